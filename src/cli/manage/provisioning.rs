@@ -79,7 +79,7 @@ pub(crate) enum ProvisioningCommand {
 pub(crate) struct SettingsArgs {
     #[command(flatten)]
     app: AppArg,
-    /// Base URL of the application's SCIM API, without `/Users`. A new URL forgets all links.
+    /// Base URL of the application's SCIM API, without `/Users`. A new URL forgets all links, and pauses.
     #[arg(long, value_name = "URL", value_parser = NonEmptyStringValueParser::new())]
     scim_url: Option<String>,
     /// Read the application's bearer token from standard input.

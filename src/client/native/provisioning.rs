@@ -91,7 +91,8 @@ pub struct ProvisioningAttribute {
 #[derive(Clone, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct ProvisioningChanges {
-    /// The `https` base URL of the application's SCIM API. A new URL forgets all links, and requires `token`.
+    /// The `https` base URL of the application's SCIM API. A new URL forgets all links, requires `token`, and pauses unless
+    /// you set `state`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
     /// The application's bearer token.

@@ -21,7 +21,7 @@ use crate::{
     AccountId, Context, GroupId, Noun, ProvisioningId, Rejection, Reply, Rows, Sealed, account, audit, group,
 };
 
-/// `None` keeps a value. New settings require `url` and `token`, and are paused by default.
+/// `None` keeps a value. A new `url`, also the first, requires `token`, and pauses unless there is a `state`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProvisioningChanges {
     pub url: Option<ProvisioningUrl>,
@@ -151,7 +151,8 @@ fn apply_changes(
     };
     let token = token.ok_or_else(|| Rejection::invalid("token", "a token is required with a new URL"))?;
 
-    let state = changes.state.or(before.map(|before| before.state)).unwrap_or(State::Paused);
+    // Another server deserves a preview before it gets all users.
+    let state = changes.state.or(at_same_url.map(|before| before.state)).unwrap_or(State::Paused);
     let listed = before.map(|before| before.groups.as_slice()).unwrap_or_default();
     let groups = select_groups(context, changes.groups.as_deref().unwrap_or(listed), listed, state)?;
     let attributes = changes.attributes.as_ref().or(before.map(|before| &before.attributes));

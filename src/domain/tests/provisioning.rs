@@ -175,6 +175,19 @@ fn a_new_url_requires_its_own_token_and_forgets_the_links() {
 }
 
 #[test]
+fn a_new_url_pauses_unless_a_state_comes_with_it() {
+    let mut stage = provisioned();
+    for (url, state, expected) in [
+        (URL, None, State::Active),
+        ("https://second.example/scim", Some(State::Active), State::Active),
+        ("https://third.example/scim", None, State::Paused),
+    ] {
+        stage.set(ProvisioningChanges { state, ..endpoint(url) }).unwrap();
+        assert_eq!(stage.settings().state, expected, "{url}");
+    }
+}
+
+#[test]
 fn users_are_not_matched_by_a_value_that_they_choose_or_share() {
     let mut stage = provisioned();
     for (name, source, is_accepted) in [

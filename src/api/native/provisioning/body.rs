@@ -31,7 +31,7 @@ pub(in crate::api) struct ProvisioningRequest {
     token: Option<Secret<String>>,
     /// Whose rules the requests follow: `generic` (the default), `aws`, `slack`, `github` or `atlassian`.
     profile: Option<String>,
-    /// `active`, `paused` or `removals_only`. Without it, new settings are `paused`, and others keep their state.
+    /// `active`, `paused` or `removals_only`. Without it, a new `url` means `paused`, and the same one keeps the state.
     state: Option<String>,
     /// The groups that are sent, by ID or name: at most 500. Members of nested groups are included.
     groups: Option<Vec<String>>,
@@ -43,7 +43,8 @@ pub(in crate::api) struct ProvisioningRequest {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(in crate::api) struct ProvisioningPatch {
-    /// The `https` base URL of the application's SCIM API. A new URL forgets all links, and requires `token`.
+    /// The `https` base URL of the application's SCIM API. A new URL forgets all links, requires `token`, and pauses unless
+    /// you send `state`.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     url: Patch<String>,

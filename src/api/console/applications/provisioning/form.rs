@@ -1,6 +1,4 @@
 //! The form that sets up or changes the provisioning of an application. No page ever contains the token.
-//!
-//! A new URL pauses, as new settings do: another server deserves a preview before it gets all users.
 
 use askama::Template;
 use conclave_cluster::state::View;
@@ -18,7 +16,7 @@ use crate::api::console::users::GroupFields;
 use crate::app::Failure;
 use crate::app::provisioning::settings::{NewToken, SettingsUpdate};
 use crate::domain::openid::client::ClientId;
-use crate::domain::provisioning::{self, Profile, Provisioning, ProvisioningChanges, ProvisioningUrl, State};
+use crate::domain::provisioning::{self, Profile, Provisioning, ProvisioningChanges, ProvisioningUrl};
 use crate::domain::{Rejection, Reply};
 use crate::http::form;
 use crate::http::problem::Problem;
@@ -75,10 +73,12 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
     let mut form = ProvisioningForm::new(page, &target, stored.as_ref(), form::parse(single.as_bytes())?)?;
     let Some(update) = form.validate(page, stored.as_ref())? else { return page.invalid(&form) };
 
-    let message = match (&stored, update.changes.state) {
-        (None, _) => "Provisioning was set up. Nothing is sent until you start it.",
-        (Some(_), Some(_)) => "The new URL was saved, and all links were forgotten. Provisioning is paused.",
-        (Some(_), None) => "The provisioning settings were saved.",
+    let message = match &stored {
+        None => "Provisioning was set up. Nothing is sent until you start it.",
+        Some(stored) if update.changes.url.as_ref() != Some(&stored.url) => {
+            "The new URL was saved, and all links were forgotten. Provisioning is paused."
+        }
+        Some(_) => "The provisioning settings were saved.",
     };
     let action = target.updating(page, update)?;
     match page.save(target.resource(), form.input.revision, action).await? {
@@ -154,8 +154,7 @@ impl ProvisioningForm {
             self.attributes.resolve(stored.map(|stored| stored.attributes.as_slice()).unwrap_or_default());
 
         let is_valid = profile.is_some() && url.is_some() && groups.is_some() && attributes.is_some();
-        let state = is_moved.then_some(State::Paused);
-        let changes = ProvisioningChanges { url, token: None, profile, state, groups, attributes };
+        let changes = ProvisioningChanges { url, token: None, profile, state: None, groups, attributes };
         Ok(token.filter(|_| is_valid).map(|token| SettingsUpdate { changes, token }))
     }
 

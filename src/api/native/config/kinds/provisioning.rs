@@ -114,7 +114,7 @@ impl Kind for ProvisionedClients {
 
         let is_update = change.action == Verb::Update;
         let url = change.new_value("url").filter(|_| is_update);
-        let url = url.map(|_| "all links will be forgotten, and users stay active at the old URL");
+        let url = url.map(|_| "all links will be forgotten, users stay active at the old URL, and without `state` it pauses");
         let state = match change.new_value("state").and_then(Value::as_str) {
             Some("active") => {
                 Some("all users whom the access rule admits will be sent, and other linked users deactivated")
@@ -165,7 +165,10 @@ fn drop_unchanged(
 
 /// A pipeline that runs after a restore must not reactivate the leavers whom the backup has enabled. Returns the warning.
 fn keep_removals_only(stored: &Provisioning, update: &mut SettingsUpdate) -> Option<String> {
-    update.changes.state.take_if(|state| *state == State::Active && stored.state == State::RemovalsOnly)?;
+    if update.changes.state != Some(State::Active) || stored.state != State::RemovalsOnly {
+        return None;
+    }
+    update.changes.state = Some(State::RemovalsOnly);
 
     let warning = "stays `removals_only`, as after a restore: disable the users who have left since the backup, then \
                    resume provisioning in the console or with the API";
