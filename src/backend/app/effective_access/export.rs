@@ -17,7 +17,7 @@ use crate::clock::{LogTime, rfc3339};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::binding::Target;
 use crate::domain::effective::{Audience, Entitlement, MAX_LISTED_BINDINGS};
-use crate::domain::{Noun, Origin, Rejection, Resource, Timestamp, UserId};
+use crate::domain::{Noun, Origin, Rejection, Resource, Timestamp, UserId, end_date};
 
 #[derive(Clone, Debug)]
 pub enum Report {
@@ -135,7 +135,8 @@ impl AccessReader {
             let page = self.read_page(&roster, (audience, filter), after, PART).map_err(io::Error::other)?;
             let mut part = String::new();
             for user in &page.users {
-                part.extend(user.paths.iter().map(|path| format_row(&user.profile, path, None)));
+                let end = self.read_end_date(user.profile.user.id).map_err(io::Error::other)?;
+                part.extend(user.paths.iter().map(|path| format_row(&user.profile, end, path, None)));
             }
             send(to, part)?;
 
@@ -148,9 +149,12 @@ impl AccessReader {
 
     fn format_user_access(&self, id: UserId) -> Result<String, Rejection> {
         let access = self.read_user_access(id)?;
+        let end = self.read_end_date(id)?;
         let mut text = String::new();
         for holding in access.applications.iter().chain(&access.groups).chain(&access.roles) {
-            text.extend(holding.paths.iter().map(|path| format_row(&access.profile, path, Some(holding))));
+            text.extend(
+                holding.paths.iter().map(|path| format_row(&access.profile, end, path, Some(holding))),
+            );
         }
 
         if access.is_cut {
@@ -161,16 +165,27 @@ impl AccessReader {
         }
         Ok(text)
     }
+
+    fn read_end_date(&self, id: UserId) -> Result<Option<Timestamp>, Rejection> {
+        Ok(end_date::of_user(self.rows(), self.account(), id)?.map(|end| self.ahead.date(end)))
+    }
 }
 
 fn send(to: &mpsc::Sender<Bytes>, part: String) -> io::Result<()> {
     to.blocking_send(part.into()).map_err(|_| io::ErrorKind::BrokenPipe.into())
 }
 
-fn format_row(profile: &Profile, path: &Path, holding: Option<&Holding>) -> String {
+fn format_row(
+    profile: &Profile,
+    user_end: Option<Timestamp>,
+    path: &Path,
+    holding: Option<&Holding>,
+) -> String {
     let user = &profile.user;
     let item = path.steps.last().map(|step| &step.to);
     let latest = path.latest_step();
+    let role_end = holding.and_then(|holding| holding.expires_at);
+    let end = path.steps.iter().filter_map(|step| step.expires_at).chain(user_end).chain(role_end).min();
 
     let cells: [String; COLUMNS.len()] = [
         user.id.to_string(),
@@ -184,7 +199,7 @@ fn format_row(profile: &Profile, path: &Path, holding: Option<&Holding>) -> Stri
         or_empty(item.map(|item| item.kind.name())),
         or_empty(item.and_then(|item| item.name.as_ref())),
         or_empty(holding.and_then(|holding| holding.on.as_ref()).map(Target::as_str)),
-        or_empty(holding.and_then(|holding| holding.expires_at).map(format_time)),
+        or_empty(end.map(format_time)),
         path.to_string(),
         format_grantor(latest.and_then(|step| step.granted_by.as_ref())),
         format_grant_time(latest.and_then(|step| step.granted_at)),

@@ -65,6 +65,25 @@ async fn a_row_answers_an_auditor_alone_and_runs_no_formula() {
 }
 
 #[tokio::test]
+async fn a_row_ends_at_the_earlier_date_of_user_and_membership() {
+    let company = Company::new().await;
+    let Company { world, account } = &company;
+    let member = json!({"member": "users/bob", "expires_at": "2098-01-31"});
+    account.send(world, 0, "POST", "/groups/Engineering/members", member).await.is(200);
+
+    for (user_end, expected) in [
+        (None, "2098-01-31T23:59:59.000Z"),
+        (Some("2099-01-31"), "2098-01-31T23:59:59.000Z"),
+        (Some("2097-01-31"), "2097-01-31T23:59:59.000Z"),
+    ] {
+        account.send(world, 0, "PATCH", "/users/bob", json!({"expires_at": user_end})).await.is(200);
+        for path in ["/users/bob/access?format=csv", "/clients/vault/users?format=csv&search=bob"] {
+            assert_eq!(cell(&company.download(path).await, 1, "expires_at"), expected, "{path}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_file_of_several_parts_has_each_user_once() {
     const USERS: usize = 2_100;
     let company = Company::new().await;
