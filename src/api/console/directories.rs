@@ -129,7 +129,7 @@ async fn list(page: &Page<'_>) -> Answer {
     let mut all = directory::list(permit.rows(), permit.account())?;
     all.sort_by_cached_key(|row| row.value.name.folded());
     page.show(&Directories {
-        frame: Frame::new(page, Section::Directories, "SCIM provisioning")?,
+        frame: Frame::new(page, Section::Directories, "SCIM clients")?,
         list: all.iter().map(|row| Summary::new(page, &row.value)).collect::<Result<_, _>>()?,
         may_write: page.holds(permission::EVERYTHING)?,
     })

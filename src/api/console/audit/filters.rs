@@ -48,7 +48,7 @@ const KINDS: [(&str, &str); 18] = [
     ("service-account.*", "Service accounts"),
     ("identity-provider.*", "Identity providers"),
     ("identity.*", "Linked identities"),
-    ("directory.*", "SCIM provisioning"),
+    ("directory.*", "SCIM clients"),
     ("api-key.*", "API keys"),
     ("client.*", "Applications"),
     ("webhook.*", "Webhooks"),
