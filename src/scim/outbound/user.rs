@@ -102,6 +102,10 @@ impl RemoteUser {
         value::member(&self.resource, "externalId").and_then(to_text)
     }
 
+    pub fn has_email(&self, email: &str) -> bool {
+        Field::EMAIL.read(&self.resource).iter().any(|shown| is_same_name(shown, email))
+    }
+
     /// Whether somebody has deactivated or changed the user there since the application accepted `intended`.
     ///
     /// Applications drop attributes, fill in defaults and reformat values, and sending the user again would not change that.

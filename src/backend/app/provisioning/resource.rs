@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use conclave_cluster::state::View;
-use conclave_scim::outbound::{Dialect, Field, MissingValue, User};
+use conclave_scim::outbound::{Dialect, Field, MissingValue, RemoteUser, User};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
@@ -56,6 +56,36 @@ impl Template {
             values.insert(*field, value.and_then(|value| to_text(value, source)));
         }
         Ok(User::new(self.dialect, user.to_string(), values))
+    }
+
+    /// Whether `found`, the result of a search for `intended`, may be linked to the user.
+    ///
+    /// People choose their username when they register. So it proves nothing: somebody could pick `admin`.
+    pub(super) fn may_link(
+        &self,
+        view: &View,
+        user: UserId,
+        intended: &User,
+        found: &RemoteUser,
+    ) -> Result<bool, Failure> {
+        let searched_by = if self.dialect.matches_by_email() { Field::EMAIL } else { Field::USER_NAME };
+        if self.sources.get(&searched_by) != Some(&Source::Login) {
+            return Ok(true);
+        }
+
+        let subject = Subject { view, account: self.account, principal: &Principal::User(user) };
+        let email = subject.value(&self.client, &Source::Email, None)?;
+        let id = user.to_string();
+        // Without a username, the login is the email address or the ID.
+        let login = intended.value(searched_by);
+
+        let is_own_id = login == Some(id.as_str())
+            || found.external_id().is_some_and(|shown| shown.eq_ignore_ascii_case(&id));
+        let is_own_email = email
+            .as_ref()
+            .and_then(Value::as_str)
+            .is_some_and(|email| login == Some(email) || found.has_email(email));
+        Ok(is_own_id || is_own_email)
     }
 }
 

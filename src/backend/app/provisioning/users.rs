@@ -20,6 +20,8 @@ const USERS: Source = |agenda| &mut agenda.users;
 /// After this time, a round takes no more users.
 const ROUND: Duration = Duration::from_secs(1);
 const TAKEN: &str = "The matching user in the application is linked to another user, perhaps a deleted one.";
+const UNPROVEN: &str = "An account in the application has this username, but not the user's confirmed email address. \
+                        If it is theirs, set the address there and sync. Otherwise change the username.";
 
 impl<H: Host> Worker<H> {
     /// Takes the next step for some users, and changes their memberships together.
@@ -175,7 +177,12 @@ impl<H: Host> Worker<H> {
 
         set_name(&mut draft.link, intended);
         match found {
-            Some(found) => self.adopt(draft, found)?,
+            Some(found) => {
+                if !self.target.template.may_link(&self.host.view(), draft.user, intended, &found)? {
+                    return Err(reject_match(draft, UNPROVEN));
+                }
+                self.adopt(draft, found)?;
+            }
             None => {
                 self.agenda.with(|agenda| agenda.absent.insert(draft.user));
             }
@@ -256,9 +263,7 @@ impl<H: Host> Worker<H> {
     /// Links a remote user, unless they belong to another link.
     fn adopt(&self, draft: &mut Draft, remote: RemoteUser) -> Result<(), Halt> {
         if self.target.is_taken(&self.host.view(), draft.user, &remote)? {
-            draft.link.progress = Progress::Unsent;
-            draft.link.groups.clear();
-            return Err(Halt::rejected(TAKEN));
+            return Err(reject_match(draft, TAKEN));
         }
         draft.set_remote_id(Some(remote.id));
         Ok(())
@@ -276,6 +281,13 @@ impl<H: Host> Worker<H> {
         draft.link.was_active = true;
         draft.link.error = None;
     }
+}
+
+/// The match is somebody else's, so it must not be deactivated with the user either.
+fn reject_match(draft: &mut Draft, reason: &str) -> Halt {
+    draft.link.progress = Progress::Unsent;
+    draft.link.groups.clear();
+    Halt::rejected(reason)
 }
 
 fn set_name(link: &mut UserLink, user: &User) {

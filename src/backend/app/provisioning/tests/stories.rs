@@ -5,19 +5,21 @@ use serde_json::json;
 use tokio::time::Duration;
 
 use super::{
-    Fate, HOUR, MINUTE, QUICK, World, account, change_client, client, email, emails, group, mentions,
+    Fate, HOUR, MINUTE, QUICK, World, account, change_client, client, email, emails, group, label, mentions,
     new_user, pass, provisioning_id, set_member, user,
 };
 use crate::app::provisioning::worker::Host;
 use crate::domain::group::GroupCommand;
 use crate::domain::openid::access::AccessChanges;
 use crate::domain::openid::client::ClientSetting;
+use crate::domain::openid::mapping::Source;
 use crate::domain::openid::options::ClientOption;
 use crate::domain::provisioning::{
-    self, Entry, Profile, Progress, ProvisioningCommand, Record, State, UserLink,
+    self, AttributeMapping, Entry, Profile, Progress, ProvisioningChanges, ProvisioningCommand, Record,
+    State, UserLink,
 };
-use crate::domain::user::UserStatus;
-use crate::domain::{Action, Timestamp};
+use crate::domain::user::{NewUser, UserStatus};
+use crate::domain::{Action, Timestamp, UserName};
 
 #[tokio::test(start_paused = true)]
 async fn aws_gets_250_members_and_loses_120() {
@@ -129,6 +131,52 @@ async fn a_match_is_linked_unless_it_belongs_to_another_link() {
     world.must(Action::Provisioning(ProvisioningCommand::ForgetUser { client: client(), user: user(0) }));
     pass(5).await;
     assert_eq!(world.active_users(), emails([0]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_username_alone_links_no_account() {
+    let world = World::with_users(0).await;
+    let application = &world.application;
+    let attributes = Some(vec![AttributeMapping { name: label("userName"), source: Source::Login }]);
+    world.change_settings(ProvisioningChanges { attributes, ..ProvisioningChanges::default() });
+    pass(5).await;
+
+    let remote_ids = ["admin", "amara", "ben", email(3).as_str()].map(|name| application.insert_user(name));
+    application.set_attribute(&remote_ids[1], "emails", json!([{"value": email(1).to_uppercase()}]));
+    application.set_attribute(&remote_ids[2], "externalId", json!(user(2).to_string()));
+    application.set_attribute(&remote_ids[3], "emails", json!([]));
+    let admin = application.user("admin");
+    for (number, name) in [Some("admin"), Some("amara"), Some("ben"), None].into_iter().enumerate() {
+        let name = name.map(|name| UserName::parse(name).unwrap());
+        world.must(Action::CreateUser(NewUser { name, ..new_user(number, &email(number)) }));
+    }
+    pass(5).await;
+
+    for (number, remote_id) in remote_ids.iter().enumerate().skip(1) {
+        assert_eq!(world.find_link(number).unwrap().remote_id.as_ref(), Some(remote_id));
+    }
+    let link = world.find_link(0).unwrap();
+    assert!(link.progress == Progress::Unsent && link.error.is_some(), "{link:?}");
+
+    world.disable(0);
+    pass(2 * MINUTE).await;
+    assert_eq!(application.user("admin"), admin);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_link_of_a_deleted_user_loses_the_name_and_then_rests() {
+    let world = World::with_users(2).await;
+    world.disable(0);
+    pass(2 * MINUTE).await;
+    for number in 0..2 {
+        world.must(Action::DeleteUser { user: user(number) });
+    }
+    pass(2 * MINUTE).await;
+    assert!((0..2).all(|number| world.find_link(number).unwrap().user_name.is_empty()));
+
+    world.take_commits();
+    pass(2 * MINUTE).await;
+    assert_eq!(world.take_commits(), 0);
 }
 
 #[tokio::test(start_paused = true)]
