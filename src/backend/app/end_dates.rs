@@ -17,7 +17,7 @@ type Skipped = BTreeMap<AccountId, BTreeSet<Principal>>;
 /// The pause while no date is due.
 const IDLE: Duration = Duration::from_millis(500);
 /// How often a rejected expiry is tried again.
-const RETRY: Duration = Duration::from_secs(60);
+const RETRY: Duration = Duration::from_mins(1);
 
 impl App {
     /// Runs until the future is dropped.

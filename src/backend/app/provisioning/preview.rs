@@ -135,7 +135,7 @@ impl Census {
                         preview.reactivated.add(example);
                     }
                     Some((Progress::Unsent | Progress::Sending { .. }, _)) | None => {
-                        preview.sent.add(example)
+                        preview.sent.add(example);
                     }
                 }
 

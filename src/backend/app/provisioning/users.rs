@@ -163,6 +163,7 @@ impl<H: Host> Worker<H> {
         if may_exist
             && !has_name
             && let Some(found) = self.search_own_user(scim, draft).await?
+            && self.target.template.may_link(&self.host.view(), draft.user, intended, &found)?
         {
             draft.set_remote_id(Some(found.id));
             self.announce(draft);
