@@ -123,7 +123,15 @@ pub(super) fn takes_upload(method: &Method, path: &str) -> bool {
 
 /// All operations, by topic.
 pub(super) fn operations() -> Vec<Section> {
-    let section = |tag, about, operations| Section { tag, about, operations };
+    identity_sections().into_iter().chain(access_sections()).collect()
+}
+
+const fn section(tag: &'static str, about: &'static str, operations: Vec<Operation>) -> Section {
+    Section { tag, about, operations }
+}
+
+/// Accounts, their principals, and where these come from.
+fn identity_sections() -> Vec<Section> {
     vec![
         section("Accounts", "Accounts (tenants) and their signing keys.", accounts::operations()),
         section("Settings", "Settings of an account.", settings::operations()),
@@ -188,6 +196,12 @@ pub(super) fn operations() -> Vec<Section> {
             "Lazy migration of passwords from a previous identity provider.",
             password_source::operations(),
         ),
+    ]
+}
+
+/// What principals may use, and the operation of an account.
+fn access_sections() -> Vec<Section> {
+    vec![
         section("Bindings", "Roles of groups, and roles on resources.", bindings::operations()),
         section(
             "Clients",

@@ -264,7 +264,7 @@ fn what_the_new_level_decides_otherwise_is_listed() {
         return;
     }
     assert_eq!(
-        include_str!("decisions/changed.txt"),
+        super::golden::read("tests/decisions/changed.txt"),
         actual,
         "level {} decides otherwise than the list says. If that is meant: CONCLAVE_GOLDEN=write cargo test --lib \
          decisions",

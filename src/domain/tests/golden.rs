@@ -39,6 +39,7 @@ mod variants;
 mod webhooks;
 
 use std::fmt::Write as _;
+use std::sync::LazyLock;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -58,6 +59,8 @@ use crate::testing::MemoryRows;
 use crate::{AccountId, Action, Rejection, Reply};
 use samples as sample;
 
+static GOLDEN: LazyLock<String> = LazyLock::new(|| read("tests/golden/golden.txt"));
+
 #[test]
 fn stored_bytes_stay_as_they_are() {
     let actual = lines();
@@ -66,7 +69,7 @@ fn stored_bytes_stay_as_they_are() {
         std::fs::write(path, actual).unwrap();
         return;
     }
-    let golden = include_str!("golden/golden.txt");
+    let golden = GOLDEN.as_str();
     let mut wrong = Vec::new();
     for line in golden.lines().filter(|line| !actual.lines().any(|other| other == *line)) {
         let name = line.split(' ').next().unwrap_or_default();
@@ -98,7 +101,7 @@ fn blocks_are_read_as_they_were_written() {
 /// Readers of an audit trail look up the actions on that page.
 #[test]
 fn the_page_on_the_audit_log_lists_all_actions() {
-    let page = include_str!("../../../docs/reference/audit-events.md");
+    let page = read("../../docs/reference/audit-events.md");
     for action in all_actions() {
         let (name, _) = described(&action, &Reply::Done);
         // Names without a dot belong to actions that contain other actions with records of their own.
@@ -200,7 +203,7 @@ pub(crate) fn sample_rows() -> impl Iterator<Item = SampleRow> {
     let unhex = |text: &str| -> Vec<u8> {
         (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
     };
-    include_str!("golden/golden.txt").lines().filter_map(move |line| {
+    GOLDEN.lines().filter_map(move |line| {
         let [table, key, value] = line.strip_prefix("row/")?.split(' ').collect::<Vec<_>>()[..] else {
             return None;
         };
@@ -212,6 +215,11 @@ pub(crate) fn sample_rows() -> impl Iterator<Item = SampleRow> {
             value: unhex(value),
         })
     })
+}
+
+/// Reads a generated file at run time, so that writing it again requires no new build.
+pub(super) fn read(path: &str) -> String {
+    std::fs::read_to_string(std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()
 }
 
 /// Compares `actual` with the file of this name, or writes the file if `CONCLAVE_GOLDEN` is set.
