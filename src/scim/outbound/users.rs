@@ -63,7 +63,8 @@ impl<T: Transport> Client<T> {
 
     /// Sends a PATCH. If the application rejects its form or ignores it, sends the same change as a PUT.
     async fn change_user(&mut self, id: &str, change: Change<'_>) -> Result<(), Error> {
-        let patch_error = match self.patch(USERS, id, change.operations()).await? {
+        let patched = self.patch(USERS, id, change.operations()).await?;
+        let patch_error = match self.show_deactivation(id, change, patched).await? {
             Written::Shown(user) if change.is_missing_in(&user) => {
                 Error::rejected("The application has accepted the change, but has not made it.")
             }
@@ -75,13 +76,33 @@ impl<T: Transport> Client<T> {
         let mut resource = self.read(USERS, id).await?;
         change.merge_into(&mut resource);
 
-        match self.put(USERS, id, resource).await? {
+        let replaced = self.put(USERS, id, resource).await?;
+        match self.show_deactivation(id, change, replaced).await? {
             // Values that differ after a PUT are ones that the application rewrites.
             Written::Shown(user) => change.check_active(&user),
             Written::NotShown => Ok(()),
             // The user exists, so the application has no PUT, and the first error says more.
             Written::Rejected(rejection) if matches!(rejection.status, 404 | 405 | 501) => Err(patch_error),
             Written::Rejected(rejection) => Err(rejection.into_error()),
+        }
+    }
+
+    /// Reads the user if a deactivation got 204. An application may ignore it, and a success completes an offboarding.
+    async fn show_deactivation(
+        &mut self,
+        id: &str,
+        change: Change<'_>,
+        written: Written,
+    ) -> Result<Written, Error> {
+        if !matches!((change, &written), (Change::Deactivation, Written::NotShown)) {
+            return Ok(written);
+        }
+
+        match self.read(USERS, id).await {
+            Ok(user) => Ok(Written::Shown(user)),
+            Err(error @ Error::Unavailable { .. }) => Err(error),
+            // Some applications hide deactivated users.
+            Err(Error::NotFound | Error::Rejected { .. } | Error::Conflict { .. }) => Ok(written),
         }
     }
 }

@@ -99,6 +99,21 @@ fn an_empty_200_is_read_back() {
 }
 
 #[test]
+fn a_deactivation_without_content_is_read_back_at_once() {
+    let ignored = || Some(Fault::Respond(Response::new(204, "")));
+    let (application, mut client) = connect(Dialect::Generic, &[]);
+    let id = application.insert_user(AMARA);
+
+    application.queue_faults([ignored(), None, None, ignored()]);
+    assert!(is_rejected(&run(client.deactivate_user(&id))));
+    assert_eq!(methods(&application), "PATCH GET GET PUT GET");
+
+    application.queue_faults([ignored()]);
+    run(client.deactivate_user(&id)).unwrap();
+    assert_eq!(application.is_active(AMARA), Some(false));
+}
+
+#[test]
 fn a_result_without_a_name_proves_nothing() {
     let (application, mut client) = connect(Dialect::Generic, &[]);
     application.set_fault(Some(respond(200, &json!({"totalResults": 1, "Resources": [{"id": "1"}]}))));
