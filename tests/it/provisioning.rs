@@ -4,6 +4,7 @@ mod listener;
 
 use std::collections::BTreeSet;
 
+use conclave::app::backups::RestoreLimits;
 use conclave::clock::{Clock, LogTime, SystemClock, rfc3339};
 use conclave_scim::outbound::Response;
 use conclave_scim::outbound::mock::{Application, Fault, TOKEN};
@@ -143,4 +144,37 @@ async fn a_new_leader_sends_the_waiting_deactivation_and_an_echoed_token_is_neve
     leader.cluster().transfer_leader(None, Instant::now() + TEST_TIMEOUT).await.unwrap();
     wiki.application.set_fault(None);
     wiki.await_user("amara", false).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restore_reactivates_no_leaver_and_spares_newer_users() {
+    let cluster = Own::start(1, ALLOWED).await;
+    // Whole, and in steps.
+    for rows in [10_000_u32, 5] {
+        let account = Account::open(&cluster).await;
+        let wiki = Wiki::provision(&cluster, &account).await;
+        for name in ["leaver", "witness"] {
+            wiki.create_user(name).await;
+            wiki.await_user(name, true).await;
+        }
+        let limits = RestoreLimits { rows_at_once: u64::from(rows), rows_per_step: rows };
+        let restore = account.backup_within(&cluster.nodes[0], limits).await;
+
+        wiki.ask("POST", "/users/leaver/disable").await;
+        wiki.create_user("newer").await;
+        wiki.await_user("leaver", false).await;
+        wiki.await_user("newer", true).await;
+        restore.await;
+        assert_eq!(wiki.ask("GET", SETTINGS).await.json["state"], "removals_only");
+
+        // This deactivation shows that the reconciler has seen the restored rows.
+        wiki.ask("POST", "/users/witness/disable").await;
+        wiki.await_user("witness", false).await;
+        assert_eq!(wiki.application.is_active("leaver"), Some(false));
+        assert_eq!(wiki.application.is_active("newer"), Some(true));
+
+        wiki.send("PATCH", SETTINGS, json!({"state": "active"})).await;
+        wiki.await_user("leaver", true).await;
+        wiki.await_user("newer", false).await;
+    }
 }

@@ -13,13 +13,21 @@ use super::{Account, TEST_TIMEOUT};
 impl Account {
     /// Saves the account. The result restores it when it is awaited.
     pub(crate) async fn backup(&self, node: &Node) -> impl Future<Output = ()> + use<> {
+        self.backup_within(node, RestoreLimits { rows_at_once: 10_000, rows_per_step: 10_000 }).await
+    }
+
+    /// The same. Low limits restore it in steps.
+    pub(crate) async fn backup_within(
+        &self,
+        node: &Node,
+        limits: RestoreLimits,
+    ) -> impl Future<Output = ()> + use<> {
         let (app, id) = (Arc::clone(node.app()), AccountId::parse(&self.id).unwrap());
         let mut saving = app.backup(Some(id), Instant::now() + TEST_TIMEOUT).await.unwrap().parts;
         let (to, upload) = mpsc::channel(1_000);
         while let Some(part) = saving.recv().await {
             to.send(part).await.unwrap();
         }
-        let limits = RestoreLimits { rows_at_once: 10_000, rows_per_step: 10_000 };
         async move {
             app.restore_account_within(id, upload, Origin::default(), limits).await.unwrap();
         }

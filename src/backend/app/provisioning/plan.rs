@@ -11,7 +11,7 @@ use super::schedule::Fingerprint;
 use super::target::{RemoteGroups, Target};
 use crate::app::Failure;
 use crate::app::mail::one_line;
-use crate::domain::provisioning::{Fault, Member, Progress, State, UserLink};
+use crate::domain::provisioning::{Fault, Member, Progress, UserLink};
 use crate::domain::{GroupId, Lifetime, Rejection, Stored, Timestamp, UserId, user};
 
 /// Plans for the users of one application.
@@ -145,10 +145,8 @@ impl Planner<'_> {
             (Intent::Unwanted, Progress::Sending { .. } | Progress::Active { .. }) => {
                 return Some(Progress::Deactivating { since: self.now });
             }
-            // A restore enables users who have really left.
-            (Intent::Wanted { .. }, Progress::Deactivating { .. }) => {
-                self.target.settings.state != State::RemovalsOnly
-            }
+            // A restore enables users who have really left, also during a pause.
+            (Intent::Wanted { .. }, Progress::Deactivating { .. }) => self.target.is_active(),
             (Intent::Wanted { user: Ok(user), .. }, Progress::Active { digest: accepted, .. }) => {
                 self.target.is_active() && digest(user) != accepted
             }

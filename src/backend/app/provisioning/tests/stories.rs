@@ -246,8 +246,9 @@ async fn after_a_restore_only_removals_are_sent() {
     let users = vec![Entry { id: user(9), revision: None, link }];
     let record = Record { client: client(), id: provisioning_id(), users, groups: Vec::new(), status: None };
     world.must(Action::Provisioning(ProvisioningCommand::Record(record)));
-    world.set_state(State::RemovalsOnly);
     world.must(Action::SetUserStatus { user: user(3), status: UserStatus::Active });
+    pass(5).await;
+    world.set_state(State::RemovalsOnly);
 
     world.take_sent();
     world.create_user(4);
