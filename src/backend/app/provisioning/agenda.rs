@@ -54,6 +54,8 @@ pub(super) struct Agenda {
     pub(super) claimed: BTreeSet<UserId>,
     /// The users whom a search has just not found, and who can be created without another one.
     pub(super) absent: BTreeSet<UserId>,
+    /// By `userName`, the remote ID of another link that a creation has returned. Repeating it would activate that account again.
+    pub(super) returned_ids: BTreeMap<String, String>,
 
     pub(super) sync: Option<RunningSync>,
     pub(super) unchecked_users: BTreeSet<UserId>,
@@ -103,6 +105,7 @@ impl SharedAgenda {
             stalled_group: None,
             claimed: BTreeSet::new(),
             absent: BTreeSet::new(),
+            returned_ids: BTreeMap::new(),
             sync: None,
             unchecked_users: BTreeSet::new(),
             unchecked_groups: BTreeSet::new(),
@@ -158,9 +161,15 @@ impl Agenda {
     pub(super) fn retry_all(&mut self) {
         self.backoffs.clear();
         self.absent.clear();
+        self.returned_ids.clear();
         self.leavers.retry_all();
         self.users.retry_all();
         self.groups.retry_all();
+    }
+
+    pub(super) fn check_user(&mut self, user: UserId) {
+        self.unchecked_users.insert(user);
+        self.users.push(user, Priority::Recent);
     }
 
     pub(super) fn check_group(&mut self, group: GroupId) {

@@ -102,12 +102,14 @@ impl Target {
         Ok(links.into_iter().filter_map(|(group, row)| Some((group, row.value.remote_id?))).collect())
     }
 
+    pub(super) fn find_owner(&self, rows: &View, remote_id: &str) -> Result<Option<UserId>, Rejection> {
+        provisioning::user_of_remote_id(rows, self.account, self.settings.id, remote_id)
+    }
+
     /// Whether a remote user belongs to another link than that of `user`. If the response to their creation was lost, only
     /// `externalId` says so.
     pub(super) fn is_taken(&self, rows: &View, user: UserId, remote: &RemoteUser) -> Result<bool, Rejection> {
-        if let Some(owner) =
-            provisioning::user_of_remote_id(rows, self.account, self.settings.id, &remote.id)?
-        {
+        if let Some(owner) = self.find_owner(rows, &remote.id)? {
             return Ok(owner != user);
         }
 

@@ -55,7 +55,7 @@ impl<H: Host> Worker<H> {
         let found =
             self.observe(draft.user.uuid(), scim.find_user(user_name, match_email.as_deref()).await)?;
         let Some(found) = found else { return Ok(None) };
-        let is_taken = self.target.is_taken(&self.host.view(), draft.user, &found)?;
+        let is_taken = self.check_owner(draft.user, &found)?;
         Ok((!is_taken).then_some(found))
     }
 
@@ -184,6 +184,7 @@ impl<H: Host> Worker<H> {
                 }
                 self.adopt(draft, found)?;
             }
+            None if self.is_name_taken(draft.user, intended)? => return Err(reject_match(draft, TAKEN)),
             None => {
                 self.agenda.with(|agenda| agenda.absent.insert(draft.user));
             }
@@ -195,7 +196,10 @@ impl<H: Host> Worker<H> {
 
     async fn create_user(&self, scim: &mut Scim<H>, draft: &mut Draft, intended: &User) -> Result<(), Halt> {
         let created = self.observe(draft.user.uuid(), scim.create_user(intended).await)?;
-        self.adopt(draft, created)?;
+        let remote_id = created.id.clone();
+        self.adopt(draft, created).inspect_err(|_| {
+            self.agenda.with(|agenda| agenda.returned_ids.insert(intended.user_name().to_owned(), remote_id));
+        })?;
         self.confirm(draft, intended);
         Ok(())
     }
@@ -263,11 +267,28 @@ impl<H: Host> Worker<H> {
 
     /// Links a remote user, unless they belong to another link.
     fn adopt(&self, draft: &mut Draft, remote: RemoteUser) -> Result<(), Halt> {
-        if self.target.is_taken(&self.host.view(), draft.user, &remote)? {
+        if self.check_owner(draft.user, &remote)? {
             return Err(reject_match(draft, TAKEN));
         }
         draft.set_remote_id(Some(remote.id));
         Ok(())
+    }
+
+    /// Whether a remote user belongs to another link. That one is then compared with the application: some hide deactivated users
+    /// from searches, and activate them again when their name is created.
+    fn check_owner(&self, user: UserId, remote: &RemoteUser) -> Result<bool, Halt> {
+        let rows = self.host.view();
+        if let Some(owner) = self.target.find_owner(&rows, &remote.id)?.filter(|owner| *owner != user) {
+            self.agenda.with(|agenda| agenda.check_user(owner));
+        }
+        Ok(self.target.is_taken(&rows, user, remote)?)
+    }
+
+    /// Whether creating this name has returned an account that still belongs to another link.
+    fn is_name_taken(&self, user: UserId, intended: &User) -> Result<bool, Halt> {
+        let returned = self.agenda.with(|agenda| agenda.returned_ids.get(intended.user_name()).cloned());
+        let Some(remote_id) = returned else { return Ok(false) };
+        Ok(self.target.find_owner(&self.host.view(), &remote_id)?.is_some_and(|owner| owner != user))
     }
 
     fn announce(&self, draft: &mut Draft) {

@@ -2,6 +2,7 @@
 
 use conclave_scim::outbound::mock::Fault;
 use conclave_scim::outbound::{Method, Request, Response};
+use serde_json::json;
 use tokio::time::Duration;
 
 use super::{Fate, HOUR, MINUTE, QUICK, World, change_email, email, emails, mentions, pass};
@@ -153,4 +154,24 @@ async fn late_requests_of_a_former_leader_are_undone() {
         let progress = world.find_link(0).unwrap().progress;
         assert!(matches!(progress, Progress::Deactivated { is_read_back: true, .. }), "{progress:?}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_creation_that_activates_a_leaver_is_undone_and_not_repeated() {
+    let world = World::with_users(1).await;
+    world.disable(0);
+    pass(2 * MINUTE).await;
+
+    let remote_id = world.application.user_id(&email(0)).unwrap();
+    let created = Response::new(201, json!({"id": remote_id, "active": true}).to_string());
+    world.application.queue_faults([None, Some(Fault::Respond(created))]);
+    world.application.set_attribute(&remote_id, "active", json!(true));
+    world.create_user(1);
+    pass(5).await;
+    assert_eq!(world.active_users(), emails([]));
+    assert!(world.find_link(1).unwrap().error.is_some());
+
+    world.take_sent();
+    pass(HOUR + MINUTE).await;
+    assert_eq!(world.take_writes(), []);
 }
