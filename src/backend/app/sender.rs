@@ -25,6 +25,8 @@ pub(super) trait Kind: Clone + Send + Sync + 'static {
 
     /// The feature level that has brought this kind.
     const LEVEL: u32;
+    /// Limits the pause after a slow search, for requests that must not wait.
+    const MAX_PAUSE: Duration = Duration::MAX;
 
     /// Forgets what an earlier term has learned. `None` means that this node does not lead.
     fn begin_term(&self, term: Option<u64>);
@@ -61,7 +63,7 @@ pub(super) const AT_ONCE: usize = 256;
 pub(super) const IDLE: Duration = Duration::from_secs(1);
 /// The minimum pause between two searches.
 const PAUSE: Duration = Duration::from_millis(100);
-/// A search is followed by a pause of at least 20 times its duration.
+/// A search is followed by a pause of 20 times its duration, up to [`Kind::MAX_PAUSE`].
 const SHARE: u32 = 20;
 /// After this time, a run makes room for others, even if it has more to send.
 const TURN: Duration = Duration::from_secs(5);
@@ -89,7 +91,7 @@ impl App {
                 running.spawn(Arc::clone(self).take_turn::<K>(run, queue));
             }
 
-            sleep(PAUSE.max(searched_for * SHARE)).await;
+            sleep(PAUSE.max(searched_for * SHARE).min(K::MAX_PAUSE)).await;
             tokio::select! {
                 _ = progress.changed() => {}
                 () = wake.notified() => {}

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use conclave_cluster::state::View;
 use conclave_scim::outbound::{Client, NoResponse, Request, Response, Transport};
 use tokio::sync::Notify;
+use tokio::time::Duration;
 
 use super::agenda::Lane;
 use super::resource::dialect_of;
@@ -108,6 +109,8 @@ impl Kind for Reconciler {
     type Run = LeaderRun;
 
     const LEVEL: u32 = level::PROVISIONING;
+    /// A deactivation takes two searches: one begins the comparison, the next the request.
+    const MAX_PAUSE: Duration = Duration::from_millis(250);
 
     fn begin_term(&self, _: Option<u64>) {
         *self.lock() = Watch::default();

@@ -33,6 +33,9 @@ struct Views<'v> {
     after: &'v View,
 }
 
+/// Beyond this many users to compare, those without a link join the backlog.
+const MAX_RECENT: usize = 500;
+
 impl Watch {
     /// Takes time for the changes and the provisioned applications, not for other accounts.
     pub(super) fn begin_due_runs<H: Host>(&mut self, rows: &View, host: &H) -> Vec<Run<H>> {
@@ -169,7 +172,12 @@ impl Agenda {
 
     fn note_change(&mut self, views: Views<'_>, change: &Change) -> Result<(), Rejection> {
         match change {
-            Change::User(user) => self.changed.push(*user, Priority::Recent),
+            Change::User(user) => {
+                // Only a linked user can be a leaver, who must not wait for the users of an import.
+                let is_urgent = self.changed.count_recent() < MAX_RECENT
+                    || self.target.find_link(views.after, *user)?.is_some();
+                self.changed.push(*user, if is_urgent { Priority::Recent } else { Priority::Backlog });
+            }
             Change::Group(group) => self.note_group(views, *group)?,
             Change::Client(client) if *client == self.target.client => self.compare_all(),
             Change::Wide => self.compare_all(),
