@@ -16,7 +16,14 @@ use crate::domain::provisioning::{self, Entry, GroupLink, Member, Record, UserLi
 use crate::domain::{GroupId, Label, Stored, UserId};
 
 /// Selects the links of users.
-type Filter = Arc<dyn Fn(&UserLink) -> bool + Send + Sync>;
+#[derive(Clone)]
+struct Filter(Arc<dyn Fn(&UserLink) -> bool + Send + Sync>);
+
+impl Filter {
+    fn new(is_match: impl Fn(&UserLink) -> bool + Send + Sync + 'static) -> Self {
+        Self(Arc::new(is_match))
+    }
+}
 
 /// The selected links of one page.
 struct Matches {
@@ -179,7 +186,7 @@ impl<H: Host> Worker<H> {
 
     /// Stores each membership of a linked user that differs there as unconfirmed. Other members are the application's own.
     async fn mark_drifted_members(&self, group: GroupId, members: BTreeSet<String>) -> Result<(), Halt> {
-        let has_drifted: Filter = Arc::new(move |link: &UserLink| {
+        let has_drifted = Filter::new(move |link: &UserLink| {
             let is_member = link.remote_id.as_ref().is_some_and(|remote_id| members.contains(remote_id));
             let known = link.groups.iter().find(|member| member.group == group);
             known.map_or(is_member, |member| member.is_confirmed && !is_member)
@@ -206,8 +213,8 @@ impl<H: Host> Worker<H> {
 
     /// Deletes the link, once no user is a member any more. The group itself stays there.
     async fn forget_group(&self, group: GroupId, revision: u64) -> Result<Option<Retry>, Halt> {
-        let is_member: Filter =
-            Arc::new(move |link: &UserLink| link.groups.iter().any(|member| member.group == group));
+        let is_member =
+            Filter::new(move |link: &UserLink| link.groups.iter().any(|member| member.group == group));
         let mut after = None;
         loop {
             let Matches { links, last } = self.select_links(after, &is_member).await?;
@@ -232,11 +239,11 @@ impl<H: Host> Worker<H> {
     async fn select_links(&self, after: Option<UserId>, filter: &Filter) -> Result<Matches, Halt> {
         let rows = self.current_rows()?;
         let target = Arc::clone(&self.target);
-        let filter = Arc::clone(filter);
+        let filter = filter.clone();
         let scanning = self.host.scan(move || {
             target.list_links(&rows, after, LINKS_PER_PAGE).map(|mut links| {
                 let last = links.get(LINKS_PER_PAGE - 1).map(|(user, _)| *user);
-                links.retain(|(_, row)| filter(&row.value));
+                links.retain(|(_, row)| filter.0(&row.value));
                 Matches { links, last }
             })
         });

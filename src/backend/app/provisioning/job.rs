@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use conclave_cluster::state::View;
 use conclave_scim::outbound::{Client, NoResponse, Request, Response, Transport};
+use futures_util::future::BoxFuture;
 use tokio::sync::Notify;
 use tokio::time::Duration;
 
@@ -157,8 +158,11 @@ impl Host for Node {
     }
 
     /// The queue of the lane limits these scans. In the account's queue, a leaver would wait for an administrator's export.
-    async fn scan<T: Send + 'static>(&self, scan: impl FnOnce() -> T + Send + 'static) -> Result<T, Failure> {
-        run_unqueued(scan).await
+    fn scan<T: Send + 'static>(
+        &self,
+        scan: impl FnOnce() -> T + Send + 'static,
+    ) -> BoxFuture<'static, Result<T, Failure>> {
+        Box::pin(run_unqueued(scan))
     }
 }
 

@@ -11,6 +11,7 @@ use conclave_cluster::state::{LogPosition, State as Rows, View};
 use conclave_cluster::{Applied, LogTime, Proposal, RequestId};
 use conclave_scim::outbound::mock::Application;
 use conclave_scim::outbound::{Client, Method, NoResponse, Request, Response, Transport};
+use futures_util::future::BoxFuture;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 use tokio::time::{Duration, Instant, sleep, timeout};
@@ -278,9 +279,14 @@ impl Host for Node {
         Ok(())
     }
 
-    async fn scan<T: Send + 'static>(&self, scan: impl FnOnce() -> T + Send + 'static) -> Result<T, Failure> {
-        sleep(Duration::from_millis(5)).await;
-        Ok(scan())
+    fn scan<T: Send + 'static>(
+        &self,
+        scan: impl FnOnce() -> T + Send + 'static,
+    ) -> BoxFuture<'static, Result<T, Failure>> {
+        Box::pin(async move {
+            sleep(Duration::from_millis(5)).await;
+            Ok(scan())
+        })
     }
 }
 

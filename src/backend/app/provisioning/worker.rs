@@ -5,6 +5,7 @@ use std::sync::Arc;
 use conclave_cluster::Proposal;
 use conclave_cluster::state::View;
 use conclave_scim::outbound::{Client, Error, Transport};
+use futures_util::future::BoxFuture;
 use tokio::time::Duration;
 use uuid::Uuid;
 
@@ -36,11 +37,11 @@ pub(super) trait Host: Clone + Send + Sync + 'static {
         command: ProvisioningCommand,
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// Runs a long read off the runtime's threads.
+    /// Runs a long read off the runtime's threads. Boxed, or the compiler cannot prove that its callers are `Send`.
     fn scan<T: Send + 'static>(
         &self,
         scan: impl FnOnce() -> T + Send + 'static,
-    ) -> impl Future<Output = Result<T, Failure>> + Send;
+    ) -> BoxFuture<'static, Result<T, Failure>>;
 }
 
 /// A lane while it has work. Dropping it frees the lane, also after a panic.
