@@ -2286,7 +2286,7 @@ class Client(BaseClient):
 
     def get_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         **options: Unpack[ReadOptions],
     ) -> types.MailText:
@@ -2310,7 +2310,8 @@ class Client(BaseClient):
         used | | `codes_locked` | somebody entered the right password, or a code from an email, and then several
         wrong codes | | `sign_in_locked` | somebody entered several wrong passwords | | `new_sign_in` | a user has
         signed in from a new IP address | | `webhook_fails` | the endpoint of a webhook has failed for a day | |
-        `test` | an administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with | |
+        `deactivation_overdue` | a provisioned application has not deactivated a user for an hour | | `test` | an
+        administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with | |
         `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages | |
         `password_demanded` | an administrator requires a new password in the console | Permission:
         `iam:settings:read`.
@@ -2380,7 +2381,7 @@ class Client(BaseClient):
 
     def preview_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         body: types.TriedMailText,
         **options: Unpack[WriteOptions],
@@ -2414,7 +2415,7 @@ class Client(BaseClient):
 
     def reset_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         **options: Unpack[WriteOptions],
     ) -> types.MailText:
@@ -2462,7 +2463,7 @@ class Client(BaseClient):
 
     def set_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         body: types.NewMailText,
         **options: Unpack[WriteOptions],
@@ -2535,6 +2536,30 @@ class Client(BaseClient):
             is_transfer=True,
         )
         return self._send(call).content
+
+    def add_group_member(
+        self,
+        group: str,
+        body: types.NewGroupMember,
+        **options: Unpack[WriteOptions],
+    ) -> types.Changed:
+        """Adds a member to a group, or changes its end date.
+
+        An earlier date requires the right to remove the member; a later one, or none, the right to add it. Nobody
+        can extend their own membership. A group that a directory manages or an identity provider maps has no end
+        dates: `managed_elsewhere`. Permission: `iam:groups:write`.
+
+        `group`: The group's ID or name.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/groups/{group}/members",
+            WriteOptions,
+            options,
+            path_values={"group": group},
+            json=body,
+        )
+        return cast("types.Changed", self._json(call))
 
     def add_group_to_group(self, group: str, member: str, **options: Unpack[WriteOptions]) -> types.Changed:
         """Adds a group to a group.
@@ -4037,6 +4062,85 @@ class Client(BaseClient):
         )
         return cast("types.Changed", self._json(call))
 
+    def confirm_offboarding(self, user: str, client: str, **options: Unpack[WriteOptions]) -> types.Offboarding:
+        """Records that a user's access to an application was ended by hand.
+
+        It ends all open items of the application, and requires the right to disable the user. The user must be
+        disabled or deleted. Pending requests to the application are still sent. Permission: `iam:users:write`.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/users/{user}/offboarding/{client}/confirm",
+            WriteOptions,
+            options,
+            path_values={"user": user, "client": client},
+        )
+        return cast("types.Offboarding", self._json(call))
+
+    def get_offboarding(self, user: str, **options: Unpack[ReadOptions]) -> types.Offboarding:
+        """Shows whether a user's access has ended in each application.
+
+        It lists each application that the user has used or was provisioned to, once for each channel. It works by
+        ID for 90 days after the user was deleted. Permission: `iam:users:read`.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/{user}/offboarding",
+            ReadOptions,
+            options,
+            path_values={"user": user},
+        )
+        return cast("types.Offboarding", self._json(call))
+
+    def list_offboardings(
+        self,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OffboardingPage:
+        """Lists the incomplete offboardings.
+
+        They are ordered by user ID. Permission: `iam:users:read`.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/offboardings",
+            ReadOptions,
+            options,
+            query={"limit": limit, "cursor": cursor},
+        )
+        return cast("types.OffboardingPage", self._json(call))
+
+    def iter_offboardings(
+        self,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> Iterator[types.Offboarding]:
+        """Yields the items of all pages of `list_offboardings`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/offboardings",
+            ReadOptions,
+            options,
+            query={"limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
     def delete_password_source(self, **options: Unpack[WriteOptions]) -> None:
         """Deletes the password source.
 
@@ -4083,6 +4187,239 @@ class Client(BaseClient):
         """
         call = Call("POST", "/v1/accounts/{account}/password-strength", ReadOptions, options, json=body)
         return cast("types.PasswordStrength", self._json(call))
+
+    def delete_provisioning(self, client: str, **options: Unpack[ConditionalOptions]) -> None:
+        """Ends the provisioning of an application, and forgets its links.
+
+        Nothing is sent: users who are active in the application stay active there. Permission:
+        `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/clients/{client}/provisioning",
+            ConditionalOptions,
+            options,
+            path_values={"client": client},
+        )
+        self._send(call)
+
+    def forget_provisioned_user(self, client: str, user: str, **options: Unpack[WriteOptions]) -> None:
+        """Forgets the link of a user to an account in the application.
+
+        Nothing is sent, and the account there is no longer changed or deactivated. A user who has access is
+        searched and linked again. Name a deleted user by ID. Permission: `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/clients/{client}/provisioning/users/{user}",
+            WriteOptions,
+            options,
+            path_values={"client": client, "user": user},
+        )
+        self._send(call)
+
+    def get_provisioning(self, client: str, **options: Unpack[ReadOptions]) -> types.Provisioning:
+        """Shows the provisioning settings of an application, and their status.
+
+        The caller also needs `iam:users:read`. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+        )
+        return cast("types.Provisioning", self._json(call))
+
+    def list_provisioned_groups(
+        self,
+        client: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.ProvisionedGroupPage:
+        """Lists the groups of a provisioned application.
+
+        The caller also needs `iam:users:read`. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/groups",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return cast("types.ProvisionedGroupPage", self._json(call))
+
+    def iter_provisioned_groups(
+        self,
+        client: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> Iterator[types.ProvisionedGroup]:
+        """Yields the items of all pages of `list_provisioned_groups`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/groups",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    def list_provisioned_users(
+        self,
+        client: str,
+        *,
+        state: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.ProvisionedUserPage:
+        """Lists the users of a provisioned application.
+
+        Those whom it should have, and those who were ever sent. The caller also needs `iam:users:read`.
+        Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `state`: Only users in this state: `active`, `deactivated`, `pending` or `failed`.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/users",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"state": state, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.ProvisionedUserPage", self._json(call))
+
+    def iter_provisioned_users(
+        self,
+        client: str,
+        *,
+        state: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> Iterator[types.ProvisionedUser]:
+        """Yields the items of all pages of `list_provisioned_users`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/users",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"state": state, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    def preview_provisioning(self, client: str, **options: Unpack[WriteOptions]) -> types.ProvisioningPreview:
+        """Tests the token, and counts what active provisioning would send.
+
+        It works while provisioning is paused, and changes nothing, neither here nor in the application.
+        Permission: `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/clients/{client}/provisioning/preview",
+            WriteOptions,
+            options,
+            path_values={"client": client},
+        )
+        return cast("types.ProvisioningPreview", self._json(call))
+
+    def set_provisioning(
+        self,
+        client: str,
+        body: types.NewProvisioning,
+        **options: Unpack[ConditionalOptions],
+    ) -> types.Provisioning:
+        """Sets up or replaces SCIM provisioning to an application.
+
+        The application gets the active users whom its access rule admits; linked users who lose access are
+        deactivated there. New settings are `paused` unless `state` says otherwise. A new `url` forgets all links
+        and requires `token`. For all changes of provisioning, the caller also needs `iam:users:read`, and `*` or
+        a role that manages all roles and groups. Permission: `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/clients/{client}/provisioning",
+            ConditionalOptions,
+            options,
+            path_values={"client": client},
+            json=body,
+        )
+        return cast("types.Provisioning", self._json(call))
+
+    def sync_provisioning(self, client: str, **options: Unpack[WriteOptions]) -> types.Provisioning:
+        """Retries failures, and compares all links with the application.
+
+        It has finished when `sync_pending` is `false`. A sync also runs daily, but never while paused.
+        Permission: `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/clients/{client}/provisioning/sync",
+            WriteOptions,
+            options,
+            path_values={"client": client},
+        )
+        return cast("types.Provisioning", self._json(call))
+
+    def update_provisioning(
+        self,
+        client: str,
+        body: types.ProvisioningPatch,
+        **options: Unpack[ConditionalOptions],
+    ) -> types.Provisioning:
+        """Changes, pauses or resumes the provisioning of an application.
+
+        Permission: `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "PATCH",
+            "/v1/accounts/{account}/clients/{client}/provisioning",
+            ConditionalOptions,
+            options,
+            path_values={"client": client},
+            json=body,
+        )
+        return cast("types.Provisioning", self._json(call))
 
     def register_user(self, body: types.Registration, **options: Unpack[WriteOptions]) -> types.User:
         """Registers the caller as a user.
@@ -4793,9 +5130,11 @@ class Client(BaseClient):
         self._send(call)
 
     def disable_user(self, user: str, **options: Unpack[ConditionalOptions]) -> types.User:
-        """Disables a user and ends the user's sessions.
+        """Disables a user and ends the user's sessions in Conclave.
 
-        Permission: `iam:users:write`.
+        Tokens that are verified offline stay valid until they expire. An application keeps its own sessions and
+        its account of the user, unless back-channel logout or provisioning reaches it. The user's offboarding
+        shows where access has ended. Permission: `iam:users:write`.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
         if the value is ambiguous.
@@ -4812,8 +5151,8 @@ class Client(BaseClient):
     def enable_user(self, user: str, **options: Unpack[ConditionalOptions]) -> types.User:
         """Enables a user again.
 
-        A user whom a directory has disabled stays so: `managed_elsewhere`. Permission: `iam:users:write`, except
-        for requests about yourself.
+        A user whom a directory has disabled stays so: `managed_elsewhere`. An end date that has passed is
+        removed. Permission: `iam:users:write`, except for requests about yourself.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
         if the value is ambiguous.

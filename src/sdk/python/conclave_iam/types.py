@@ -25,8 +25,9 @@ class AccessDifference(TypedDict):
     kept: list[KeptAccess]
     """Those who would lose one way to it, by a way that remains."""
     kind: str
-    """`administration` (being an administrator), `application`, `role`, `permission`, or `resource_permission` for a
-    permission on at least one type or resource.
+    """`administration` (being an administrator), `application`, `provisioned_account` (an active account in a
+    provisioned application: those who lose it are deactivated there), `role`, `permission`, or
+    `resource_permission` for a permission on at least one type or resource.
     """
     lost: AccessTally
     """Those who have it now, and would not."""
@@ -135,6 +136,8 @@ class AccessStep(TypedDict):
 
     everyone: bool
     """Whether this is an application that allows all users."""
+    expires_at: NotRequired[str]
+    """For the user's own membership in a group: when it ends (RFC 3339)."""
     granted_at: NotRequired[str]
     """When it was granted (RFC 3339). Missing if that is unknown."""
     granted_by: NotRequired[AccessGrantor]
@@ -1320,6 +1323,8 @@ class Group(TypedDict):
     """When it was created (RFC 3339)."""
     description: NotRequired[str]
     """What it is for: at most 200 characters."""
+    expires_at: NotRequired[str]
+    """Only in the groups of a user or service account: when its direct membership ends (RFC 3339)."""
     id: str
     """The group's ID."""
     managed_by: NotRequired[str]
@@ -1358,6 +1363,8 @@ class GroupPatch(TypedDict):
 
 
 class Holder(TypedDict):
+    expires_at: NotRequired[str]
+    """Only in the members of a group: when the direct membership ends (RFC 3339)."""
     id: str
     """The principal's ID."""
     kind: str
@@ -2312,6 +2319,15 @@ class Member(TypedDict):
     """The intended role: `voter` or `learner`. Missing if it is not recorded yet."""
 
 
+class MissingProvisioningValue(TypedDict):
+    """The users who lack a required attribute."""
+
+    attribute: str
+    """The SCIM attribute, such as `name.familyName`."""
+    users: ProvisioningTally
+    """Who they are."""
+
+
 class NewAccount(TypedDict):
     """The root user of a new account."""
 
@@ -2687,6 +2703,15 @@ class NewGroup(TypedDict):
     """The name: 1 to 200 characters, unique in the account, ignoring case."""
 
 
+class NewGroupMember(TypedDict):
+    expires_at: NotRequired[str | None]
+    """When the membership ends: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. `null`
+    removes the date. If it is absent, a member keeps its date.
+    """
+    member: str
+    """`users/{user}` or `service-accounts/{service}`."""
+
+
 class NewIdentity(TypedDict):
     """An identity to link."""
 
@@ -2910,6 +2935,27 @@ class NewPasswordSource(TypedDict):
     """An `https` URL: Cognito's regional endpoint, the Okta organization, the token endpoint, or your own endpoint."""
 
 
+class NewProvisioning(TypedDict):
+    """The provisioning settings of an application."""
+
+    attributes: NotRequired[list[ProvisioningAttribute] | None]
+    """Attributes that override or add to the default ones: at most 50."""
+    groups: NotRequired[list[str] | None]
+    """The groups that are sent, by ID or name: at most 500. Members of nested groups are included."""
+    profile: NotRequired[str | None]
+    """Whose rules the requests follow: `generic` (the default), `aws`, `slack`, `github` or `atlassian`."""
+    state: NotRequired[str | None]
+    """`active`, `paused` or `removals_only`. Without it, a new `url` means `paused`, and the same one keeps the
+    state.
+    """
+    token: NotRequired[str | None]
+    """The application's bearer token. It is stored encrypted and never shown. Required with a new `url`; otherwise
+    the stored one stays.
+    """
+    url: str
+    """The `https` base URL of the application's SCIM API, without `/Users`. A new URL forgets all links."""
+
+
 class NewRole(TypedDict):
     description: NotRequired[str | None]
     """What it is for: at most 200 characters."""
@@ -3011,6 +3057,8 @@ class NewUser(TypedDict):
     """The user's attributes: a JSON object of at most 8 KiB. Setting them requires `iam:roles:assign`."""
     email: NotRequired[str | None]
     """The email address: at most 254 bytes, unique in the account, ignoring case."""
+    expires_at: NotRequired[str | None]
+    """When the user is disabled: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC."""
     first_name: NotRequired[str | None]
     """The user's first name: at most 200 characters."""
     groups: NotRequired[list[str]]
@@ -3073,6 +3121,63 @@ class NewWebhookWithSecret(TypedDict):
     """The `https` URL that receives the events: at most 2000 characters."""
     secret: str
     """The signing secret, with which the receiver verifies events. It is shown only once."""
+
+
+class Offboarding(TypedDict):
+    """The access of a user to each application."""
+
+    complete: bool
+    """Whether the user is disabled or deleted, and all items have ended."""
+    ended_at: str | None
+    """When the user was disabled or deleted (RFC 3339). `null` for an active user, and for one who never had access."""
+    items: list[OffboardingItem]
+    """Ordered by client ID."""
+    login: NotRequired[str]
+    """The username, or else the email address. A deleted user has one only with `keep_deleted_logins`."""
+    offline_tokens_until: str | None
+    """Until when an API that verifies access tokens offline may still accept one of the user's (RFC 3339). `null` if
+    all have expired, or the user is active.
+    """
+    status: str
+    """`active`, `disabled` or `deleted`."""
+    user: str
+    """The user's ID."""
+
+
+class OffboardingItem(TypedDict):
+    """One application, and one channel through which access ends there."""
+
+    assumed: bool
+    """Whether no use is known: the application admitted the user before uses were recorded."""
+    at: NotRequired[str]
+    """When it ended or failed (RFC 3339)."""
+    by: str
+    """`scim`, `backchannel_logout` (it ends sessions, and leaves the account there), `conclave` (forward auth and
+    LDAP), or `manual` if nothing reaches the application.
+    """
+    client: str
+    """The client ID."""
+    confirmed_by: NotRequired[Principal]
+    """Who has ended it by hand."""
+    error: NotRequired[str]
+    """What went wrong. It quotes the application only for callers with `iam:clients:read`."""
+    name: str
+    """The name of the application."""
+    reason: NotRequired[str]
+    """Why it is pending: `queued`, `paused`, `client_disabled`, `application_unavailable`, `unlinked` (the SCIM link
+    or the provisioning settings were deleted first) or `no_channel`.
+    """
+    state: str
+    """`active` for an active user. Otherwise `pending`, `failed` or `ended`."""
+
+
+class OffboardingPage(TypedDict):
+    """A page of a list."""
+
+    items: list[Offboarding]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
 
 
 class OpenIdBase(TypedDict):
@@ -3353,6 +3458,8 @@ class PendingWork(TypedDict):
     """The first five of them, as `ACCOUNT/NAME`."""
     paused_webhooks: int
     """The number of webhooks that are still paused after a restore."""
+    stopped_provisioning: int
+    """The number of applications with provisioned users that are disabled, paused, or sent only removals."""
 
 
 class PhoneRequest(TypedDict):
@@ -3500,9 +3607,20 @@ class PreviewStepUpdateRole(TypedDict):
     """The role's name."""
 
 
+class PreviewedUser(TypedDict):
+    """A user in a preview of provisioning."""
+
+    id: str
+    """The user's ID."""
+    name: str
+    """The username or email address. For a deactivation, the `userName` in the application."""
+
+
 class Principal(TypedDict):
     """A user, service account or subject."""
 
+    expires_at: NotRequired[str]
+    """Only in the members of a group: when the direct membership ends (RFC 3339)."""
     id: str
     """The principal's ID."""
     kind: str
@@ -3516,6 +3634,163 @@ class PrincipalPage(TypedDict):
     """The items on this page."""
     next: NotRequired[str]
     """The cursor of the next page; missing on the last."""
+
+
+class ProvisionedGroup(TypedDict):
+    """A group in a provisioned application."""
+
+    error: NotRequired[str]
+    """Why the last attempt failed."""
+    error_at: NotRequired[str]
+    """When it failed (RFC 3339)."""
+    id: str
+    """The group's ID."""
+    name: NotRequired[str]
+    """Its name. For a deleted group, the name that was sent last."""
+    remote_id: NotRequired[str]
+    """The group's ID in the application."""
+    state: str
+    """`active`, `pending` or `failed`. Changes of members count in the state of each user."""
+
+
+class ProvisionedGroupPage(TypedDict):
+    """A page of a list."""
+
+    items: list[ProvisionedGroup]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class ProvisionedUser(TypedDict):
+    """A user in a provisioned application."""
+
+    deactivation_waiting_since: NotRequired[str]
+    """Since when the user's deactivation has been waiting (RFC 3339)."""
+    error: NotRequired[str]
+    """Why the last attempt failed."""
+    error_at: NotRequired[str]
+    """When it failed (RFC 3339)."""
+    has_access: bool
+    """Whether the user should be active in the application."""
+    id: str
+    """The user's ID."""
+    login: NotRequired[str]
+    """The username, else the email address. A deleted user has none."""
+    remote_id: NotRequired[str]
+    """The user's ID in the application."""
+    state: str
+    """`active`, `deactivated`, `pending` (something must still be sent), or `failed` (it is retried hourly)."""
+    user_name: NotRequired[str]
+    """The `userName` that was sent."""
+
+
+class ProvisionedUserPage(TypedDict):
+    """A page of a list."""
+
+    items: list[ProvisionedUser]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class Provisioning(TypedDict):
+    """The provisioning settings of an application, and their status. The token is never shown."""
+
+    attributes: list[ProvisioningAttribute]
+    """The attributes that override or add to the default ones."""
+    created_at: str
+    """When provisioning was set up (RFC 3339)."""
+    deactivation_waiting_since: NotRequired[str]
+    """Since when the oldest deactivation has been waiting (RFC 3339)."""
+    error: NotRequired[str]
+    """Why the application cannot be used at present. This and the following fields do not count in the `ETag`."""
+    error_at: NotRequired[str]
+    """When that error occurred (RFC 3339)."""
+    groups: list[str]
+    """The IDs of the groups that are sent."""
+    last_sync_at: NotRequired[str]
+    """When all links were last compared with the application (RFC 3339)."""
+    profile: str
+    """`generic`, `aws`, `slack`, `github` or `atlassian`."""
+    state: str
+    """`active`, `paused`, or `removals_only`, which a restore sets."""
+    sync_pending: bool
+    """Whether a requested sync has not finished yet."""
+    updated_at: str
+    """When the settings were last changed (RFC 3339)."""
+    url: str
+    """The base URL of the application's SCIM API."""
+
+
+ProvisioningAttribute = TypedDict(
+    "ProvisioningAttribute",
+    {
+        "from": NotRequired[str | None],
+        "name": str,
+        "value": NotRequired[Any],
+    },
+)
+"""Maps a SCIM attribute. It has either `from` or `value`.
+
+`from`: `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles` or `attributes.KEY`.
+
+`name`: An attribute of SCIM's user schema or its enterprise extension, such as `userName`, `title` or
+`department`.
+
+`value`: A constant.
+"""
+
+
+class ProvisioningPatch(TypedDict):
+    """The changes."""
+
+    attributes: NotRequired[list[ProvisioningAttribute] | None]
+    """Replaces the attribute mappings."""
+    groups: NotRequired[list[str] | None]
+    """Replaces the groups, by ID or name. An unlisted group loses its linked members in the application."""
+    profile: NotRequired[str | None]
+    """`generic`, `aws`, `slack`, `github` or `atlassian`."""
+    state: NotRequired[str | None]
+    """`active` sends everything, `paused` nothing, `removals_only` deactivations and removals from groups."""
+    token: NotRequired[str | None]
+    """Replaces the application's bearer token."""
+    url: NotRequired[str | None]
+    """The `https` base URL of the application's SCIM API. A new URL forgets all links, requires `token`, and pauses
+    unless you send `state`.
+    """
+
+
+class ProvisioningPreview(TypedDict):
+    """What an application would be sent if its provisioning were active."""
+
+    connected: bool
+    """Whether the application has accepted the token and answered a search."""
+    deactivated: ProvisioningTally
+    """Linked users who have lost access."""
+    error: NotRequired[str]
+    """Why it has not."""
+    missing_values: list[MissingProvisioningValue]
+    """Users who cannot be sent, by the attribute for which they have no value."""
+    reactivated: ProvisioningTally
+    """Deactivated users who have access again."""
+    sent: ProvisioningTally
+    """Users who would be created there, or linked to an account with their name."""
+    unchanged: int
+    """The number of linked users for whom nothing would be sent."""
+    updated: ProvisioningTally
+    """Linked users whose attributes would be sent again."""
+    warnings: list[str]
+    """Sentences for people, such as that `userName` is not the SAML `NameID`."""
+
+
+class ProvisioningTally(TypedDict):
+    """A number of users."""
+
+    count: int
+    """Their number."""
+    first: list[PreviewedUser]
+    """At most 5 of them."""
 
 
 class RecoveredUser(TypedDict):
@@ -3712,8 +3987,8 @@ class RestoreItem(TypedDict):
     id: str
     """Its ID, or that of the account if it has none."""
     kind: str
-    """Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`, `webhook`
-    or `saml_key`.
+    """Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`,
+    `webhook`, `provisioning` or `saml_key`.
     """
     name: str
     """Its name, for people."""
@@ -4435,6 +4710,8 @@ class StepCreateUser(TypedDict):
     """The user's attributes: a JSON object of at most 8 KiB. Setting them requires `iam:roles:assign`."""
     email: NotRequired[str | None]
     """The email address: at most 254 bytes, unique in the account, ignoring case."""
+    expires_at: NotRequired[str | None]
+    """When the user is disabled: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC."""
     first_name: NotRequired[str | None]
     """The user's first name: at most 200 characters."""
     groups: NotRequired[list[str]]
@@ -4683,6 +4960,8 @@ class User(TypedDict):
     """The user's email address, if there is one."""
     email_verified: bool
     """Whether the user has verified the email address, or an administrator vouches for it."""
+    expires_at: NotRequired[str]
+    """When the user is disabled (RFC 3339). A date that has passed stays until the user is enabled."""
     first_name: NotRequired[str]
     """The user's first name: at most 200 characters."""
     has_second_factor: bool
@@ -4762,6 +5041,11 @@ class UserPatch(TypedDict):
 
     email: NotRequired[str | None]
     """A new email address, unique in the account."""
+    expires_at: NotRequired[str | None]
+    """When the user is disabled: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. An
+    earlier date requires the right to disable the user; a later one, or none, the right to enable them. It never
+    enables the user, and nobody can extend their own.
+    """
     first_name: NotRequired[str | None]
     """The user's first name: at most 200 characters."""
     language: NotRequired[Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"] | None]

@@ -1128,12 +1128,12 @@ export abstract class Operations {
    * created, or one was used | | `codes_locked` | somebody entered the right password, or a code from an email,
    * and then several wrong codes | | `sign_in_locked` | somebody entered several wrong passwords | | `new_sign_in`
    * | a user has signed in from a new IP address | | `webhook_fails` | the endpoint of a webhook has failed for a
-   * day | | `test` | an administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with
-   * | | `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages | |
-   * `password_demanded` | an administrator requires a new password in the console | Permission:
-   * `iam:settings:read`.
+   * day | | `deactivation_overdue` | a provisioned application has not deactivated a user for an hour | | `test` |
+   * an administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with | |
+   * `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages | | `password_demanded`
+   * | an administrator requires a new password in the console | Permission: `iam:settings:read`.
    */
-  getMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.ReadOptions): c.Call<t.MailText> {
+  getMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.ReadOptions): c.Call<t.MailText> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, response: "json" }, options);
   }
 
@@ -1166,7 +1166,7 @@ export abstract class Operations {
    * The link in the preview does not work. `send` requires that your own email address is confirmed. Permission:
    * `iam:settings:write`.
    */
-  previewMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.TriedMailText, options?: c.WriteOptions): c.Call<t.MailPreview> {
+  previewMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.TriedMailText, options?: c.WriteOptions): c.Call<t.MailPreview> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}/preview`, json: body, response: "json", keyed: true }, options);
   }
 
@@ -1184,7 +1184,7 @@ export abstract class Operations {
    *
    * Permission: `iam:settings:write`.
    */
-  resetMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.WriteOptions): c.Call<t.MailText> {
+  resetMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.WriteOptions): c.Call<t.MailText> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, response: "json", keyed: true }, options);
   }
 
@@ -1215,7 +1215,7 @@ export abstract class Operations {
    * for a contact. An English or German template is also sent to users whose language has no template. Permission:
    * `iam:settings:write`.
    */
-  setMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.NewMailText, options?: c.WriteOptions): c.Call<t.MailText> {
+  setMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.NewMailText, options?: c.WriteOptions): c.Call<t.MailText> {
     return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, json: body, response: "json", keyed: true }, options);
   }
 
@@ -1240,6 +1240,17 @@ export abstract class Operations {
    */
   exportAccount(query?: t.ExportAccountQuery, options?: c.ReadOptions): c.Call<Blob> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/export`, query, response: "bytes" }, options);
+  }
+
+  /**
+   * Adds a member to a group, or changes its end date
+   *
+   * An earlier date requires the right to remove the member; a later one, or none, the right to add it. Nobody can
+   * extend their own membership. A group that a directory manages or an identity provider maps has no end dates:
+   * `managed_elsewhere`. Permission: `iam:groups:write`.
+   */
+  addGroupMember(group: string, body: t.NewGroupMember, options?: c.WriteOptions): c.Call<t.Changed> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/groups/${group}/members`, json: body, response: "json", keyed: true }, options);
   }
 
   /**
@@ -1926,6 +1937,40 @@ export abstract class Operations {
   }
 
   /**
+   * Records that a user's access to an application was ended by hand
+   *
+   * It ends all open items of the application, and requires the right to disable the user. The user must be
+   * disabled or deleted. Pending requests to the application are still sent. Permission: `iam:users:write`.
+   */
+  confirmOffboarding(user: string, client: string, options?: c.WriteOptions): c.Call<t.Offboarding> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/users/${user}/offboarding/${client}/confirm`, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Shows whether a user's access has ended in each application
+   *
+   * It lists each application that the user has used or was provisioned to, once for each channel. It works by ID
+   * for 90 days after the user was deleted. Permission: `iam:users:read`.
+   */
+  getOffboarding(user: string, options?: c.ReadOptions): c.Call<t.Offboarding> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/offboarding`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the incomplete offboardings
+   *
+   * They are ordered by user ID. Permission: `iam:users:read`.
+   */
+  listOffboardings(query?: t.ListOffboardingsQuery, options?: c.ReadOptions): c.Call<t.OffboardingPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listOffboardings`. `limit` is the page size. */
+  iterOffboardings(query?: t.ListOffboardingsQuery, options?: c.ReadOptions): AsyncGenerator<t.Offboarding, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, response: "json" }, options);
+  }
+
+  /**
    * Deletes the password source
    *
    * Users who are still waiting must reset their password, unless another source is set. Permission: `*`.
@@ -1971,6 +2016,104 @@ export abstract class Operations {
    */
   judgePassword(body: t.PasswordQuestion, options?: c.ReadOptions): c.Call<t.PasswordStrength> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/password-strength`, json: body, response: "json" }, options);
+  }
+
+  /**
+   * Ends the provisioning of an application, and forgets its links
+   *
+   * Nothing is sent: users who are active in the application stay active there. Permission: `iam:clients:write`.
+   */
+  deleteProvisioning(client: string, options?: c.ConditionalOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning`, keyed: true }, options);
+  }
+
+  /**
+   * Forgets the link of a user to an account in the application
+   *
+   * Nothing is sent, and the account there is no longer changed or deactivated. A user who has access is searched
+   * and linked again. Name a deleted user by ID. Permission: `iam:clients:write`.
+   */
+  forgetProvisionedUser(client: string, user: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/users/${user}`, keyed: true }, options);
+  }
+
+  /**
+   * Shows the provisioning settings of an application, and their status
+   *
+   * The caller also needs `iam:users:read`. Permission: `iam:clients:read`.
+   */
+  getProvisioning(client: string, options?: c.ReadOptions): c.Call<t.Provisioning> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the groups of a provisioned application
+   *
+   * The caller also needs `iam:users:read`. Permission: `iam:clients:read`.
+   */
+  listProvisionedGroups(client: string, query?: t.ListProvisionedGroupsQuery, options?: c.ReadOptions): c.Call<t.ProvisionedGroupPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/groups`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listProvisionedGroups`. `limit` is the page size. */
+  iterProvisionedGroups(client: string, query?: t.ListProvisionedGroupsQuery, options?: c.ReadOptions): AsyncGenerator<t.ProvisionedGroup, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/groups`, query, response: "json" }, options);
+  }
+
+  /**
+   * Lists the users of a provisioned application
+   *
+   * Those whom it should have, and those who were ever sent. The caller also needs `iam:users:read`. Permission:
+   * `iam:clients:read`.
+   */
+  listProvisionedUsers(client: string, query?: t.ListProvisionedUsersQuery, options?: c.ReadOptions): c.Call<t.ProvisionedUserPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/users`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listProvisionedUsers`. `limit` is the page size. */
+  iterProvisionedUsers(client: string, query?: t.ListProvisionedUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.ProvisionedUser, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/users`, query, response: "json" }, options);
+  }
+
+  /**
+   * Tests the token, and counts what active provisioning would send
+   *
+   * It works while provisioning is paused, and changes nothing, neither here nor in the application. Permission:
+   * `iam:clients:write`.
+   */
+  previewProvisioning(client: string, options?: c.WriteOptions): c.Call<t.ProvisioningPreview> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/preview`, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Sets up or replaces SCIM provisioning to an application
+   *
+   * The application gets the active users whom its access rule admits; linked users who lose access are
+   * deactivated there. New settings are `paused` unless `state` says otherwise. A new `url` forgets all links and
+   * requires `token`. For all changes of provisioning, the caller also needs `iam:users:read`, and `*` or a role
+   * that manages all roles and groups. Permission: `iam:clients:write`.
+   */
+  setProvisioning(client: string, body: t.NewProvisioning, options?: c.ConditionalOptions): c.Call<t.Provisioning> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Retries failures, and compares all links with the application
+   *
+   * It has finished when `sync_pending` is `false`. A sync also runs daily, but never while paused. Permission:
+   * `iam:clients:write`.
+   */
+  syncProvisioning(client: string, options?: c.WriteOptions): c.Call<t.Provisioning> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/sync`, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Changes, pauses or resumes the provisioning of an application
+   *
+   * Permission: `iam:clients:write`.
+   */
+  updateProvisioning(client: string, body: t.ProvisioningPatch, options?: c.ConditionalOptions): c.Call<t.Provisioning> {
+    return this.call({ method: "PATCH", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning`, json: body, response: "json", keyed: true }, options);
   }
 
   /**
@@ -2420,9 +2563,11 @@ export abstract class Operations {
   }
 
   /**
-   * Disables a user and ends the user's sessions
+   * Disables a user and ends the user's sessions in Conclave
    *
-   * Permission: `iam:users:write`.
+   * Tokens that are verified offline stay valid until they expire. An application keeps its own sessions and its
+   * account of the user, unless back-channel logout or provisioning reaches it. The user's offboarding shows where
+   * access has ended. Permission: `iam:users:write`.
    */
   disableUser(user: string, options?: c.ConditionalOptions): c.Call<t.User> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/users/${user}/disable`, response: "json", keyed: true }, options);
@@ -2431,8 +2576,8 @@ export abstract class Operations {
   /**
    * Enables a user again
    *
-   * A user whom a directory has disabled stays so: `managed_elsewhere`. Permission: `iam:users:write`, except for
-   * requests about yourself.
+   * A user whom a directory has disabled stays so: `managed_elsewhere`. An end date that has passed is removed.
+   * Permission: `iam:users:write`, except for requests about yourself.
    */
   enableUser(user: string, options?: c.ConditionalOptions): c.Call<t.User> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/users/${user}/enable`, response: "json", keyed: true }, options);

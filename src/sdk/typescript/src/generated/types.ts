@@ -15,8 +15,9 @@ export interface AccessDifference {
   /** Those who would lose one way to it, by a way that remains. */
   kept: KeptAccess[];
   /**
-   * `administration` (being an administrator), `application`, `role`, `permission`, or `resource_permission` for a
-   * permission on at least one type or resource.
+   * `administration` (being an administrator), `application`, `provisioned_account` (an active account in a
+   * provisioned application: those who lose it are deactivated there), `role`, `permission`, or
+   * `resource_permission` for a permission on at least one type or resource.
    */
   kind: string;
   /** Those who have it now, and would not. */
@@ -123,6 +124,8 @@ export interface AccessProfile {
 export interface AccessStep {
   /** Whether this is an application that allows all users. */
   everyone: boolean;
+  /** For the user's own membership in a group: when it ends (RFC 3339). */
+  expires_at?: string;
   /** When it was granted (RFC 3339). Missing if that is unknown. */
   granted_at?: string;
   /** Who granted it. Missing if that is unknown. */
@@ -1293,6 +1296,8 @@ export interface Group {
   created_at: string;
   /** What it is for: at most 200 characters. */
   description?: string;
+  /** Only in the groups of a user or service account: when its direct membership ends (RFC 3339). */
+  expires_at?: string;
   /** The group's ID. */
   id: string;
   /** The ID of the SCIM directory that manages it. Others cannot change the name and the members. */
@@ -1333,6 +1338,8 @@ export interface GroupPatch {
 export type GroupsClaimRequest = "roles" | "groups";
 
 export interface Holder {
+  /** Only in the members of a group: when the direct membership ends (RFC 3339). */
+  expires_at?: string;
   /** The principal's ID. */
   id: string;
   /** `user`, `service_account` or `subject` (a user of `/api`). */
@@ -2256,6 +2263,14 @@ export interface Member {
   wanted?: string | null;
 }
 
+/** The users who lack a required attribute. */
+export interface MissingProvisioningValue {
+  /** The SCIM attribute, such as `name.familyName`. */
+  attribute: string;
+  /** Who they are. */
+  users: ProvisioningTally;
+}
+
 /** The root user of a new account. */
 export interface NewAccount {
   /** The root user's email address. No other root user may have it. */
@@ -2641,6 +2656,16 @@ export interface NewGroup {
   name: string;
 }
 
+export interface NewGroupMember {
+  /**
+   * When the membership ends: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. `null`
+   * removes the date. If it is absent, a member keeps its date.
+   */
+  expires_at?: string | null;
+  /** `users/{user}` or `service-accounts/{service}`. */
+  member: string;
+}
+
 /** An identity to link. */
 export interface NewIdentity {
   /** The ID of the identity provider. */
@@ -2874,6 +2899,28 @@ export interface NewPasswordSource {
   url: string;
 }
 
+/** The provisioning settings of an application. */
+export interface NewProvisioning {
+  /** Attributes that override or add to the default ones: at most 50. */
+  attributes?: ProvisioningAttribute[] | null;
+  /** The groups that are sent, by ID or name: at most 500. Members of nested groups are included. */
+  groups?: string[] | null;
+  /** Whose rules the requests follow: `generic` (the default), `aws`, `slack`, `github` or `atlassian`. */
+  profile?: string | null;
+  /**
+   * `active`, `paused` or `removals_only`. Without it, a new `url` means `paused`, and the same one keeps the
+   * state.
+   */
+  state?: string | null;
+  /**
+   * The application's bearer token. It is stored encrypted and never shown. Required with a new `url`; otherwise
+   * the stored one stays.
+   */
+  token?: string | null;
+  /** The `https` base URL of the application's SCIM API, without `/Users`. A new URL forgets all links. */
+  url: string;
+}
+
 export interface NewRole {
   /** What it is for: at most 200 characters. */
   description?: string | null;
@@ -2964,6 +3011,8 @@ export interface NewUser {
   attributes?: { [key: string]: unknown } | null;
   /** The email address: at most 254 bytes, unique in the account, ignoring case. */
   email?: string | null;
+  /** When the user is disabled: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. */
+  expires_at?: string | null;
   /** The user's first name: at most 200 characters. */
   first_name?: string | null;
   /** The IDs or names of the groups that the user joins: at most 50. You must be allowed to add members to them. */
@@ -3032,6 +3081,63 @@ export interface NewWebhookWithSecret {
 }
 
 export type NonceRequest = "off" | "required";
+
+/** The access of a user to each application. */
+export interface Offboarding {
+  /** Whether the user is disabled or deleted, and all items have ended. */
+  complete: boolean;
+  /** When the user was disabled or deleted (RFC 3339). `null` for an active user, and for one who never had access. */
+  ended_at: string | null;
+  /** Ordered by client ID. */
+  items: OffboardingItem[];
+  /** The username, or else the email address. A deleted user has one only with `keep_deleted_logins`. */
+  login?: string;
+  /**
+   * Until when an API that verifies access tokens offline may still accept one of the user's (RFC 3339). `null` if
+   * all have expired, or the user is active.
+   */
+  offline_tokens_until: string | null;
+  /** `active`, `disabled` or `deleted`. */
+  status: string;
+  /** The user's ID. */
+  user: string;
+}
+
+/** One application, and one channel through which access ends there. */
+export interface OffboardingItem {
+  /** Whether no use is known: the application admitted the user before uses were recorded. */
+  assumed: boolean;
+  /** When it ended or failed (RFC 3339). */
+  at?: string;
+  /**
+   * `scim`, `backchannel_logout` (it ends sessions, and leaves the account there), `conclave` (forward auth and
+   * LDAP), or `manual` if nothing reaches the application.
+   */
+  by: string;
+  /** The client ID. */
+  client: string;
+  /** Who has ended it by hand. */
+  confirmed_by?: Principal;
+  /** What went wrong. It quotes the application only for callers with `iam:clients:read`. */
+  error?: string;
+  /** The name of the application. */
+  name: string;
+  /**
+   * Why it is pending: `queued`, `paused`, `client_disabled`, `application_unavailable`, `unlinked` (the SCIM link
+   * or the provisioning settings were deleted first) or `no_channel`.
+   */
+  reason?: string;
+  /** `active` for an active user. Otherwise `pending`, `failed` or `ended`. */
+  state: string;
+}
+
+/** A page of a list. */
+export interface OffboardingPage {
+  /** The items on this page. */
+  items: Offboarding[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
 
 export interface OpenIdBase {
   /** The cluster's URL, without a path, such as `https://id.example.com`. `null` disables OIDC. */
@@ -3305,6 +3411,8 @@ export interface PendingWork {
   first_directories: string[];
   /** The number of webhooks that are still paused after a restore. */
   paused_webhooks: number;
+  /** The number of applications with provisioned users that are disabled, paused, or sent only removals. */
+  stopped_provisioning: number;
 }
 
 /** A new phone. */
@@ -3457,8 +3565,18 @@ export interface PreviewStepUpdateRole {
   role: string;
 }
 
+/** A user in a preview of provisioning. */
+export interface PreviewedUser {
+  /** The user's ID. */
+  id: string;
+  /** The username or email address. For a deactivation, the `userName` in the application. */
+  name: string;
+}
+
 /** A user, service account or subject. */
 export interface Principal {
+  /** Only in the members of a group: when the direct membership ends (RFC 3339). */
+  expires_at?: string;
   /** The principal's ID. */
   id: string;
   /** `user`, `service_account` or `subject` (a user of `/api`). */
@@ -3471,6 +3589,147 @@ export interface PrincipalPage {
   items: Principal[];
   /** The cursor of the next page; missing on the last. */
   next?: string;
+}
+
+/** A group in a provisioned application. */
+export interface ProvisionedGroup {
+  /** Why the last attempt failed. */
+  error?: string;
+  /** When it failed (RFC 3339). */
+  error_at?: string;
+  /** The group's ID. */
+  id: string;
+  /** Its name. For a deleted group, the name that was sent last. */
+  name?: string;
+  /** The group's ID in the application. */
+  remote_id?: string;
+  /** `active`, `pending` or `failed`. Changes of members count in the state of each user. */
+  state: string;
+}
+
+/** A page of a list. */
+export interface ProvisionedGroupPage {
+  /** The items on this page. */
+  items: ProvisionedGroup[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** A user in a provisioned application. */
+export interface ProvisionedUser {
+  /** Since when the user's deactivation has been waiting (RFC 3339). */
+  deactivation_waiting_since?: string;
+  /** Why the last attempt failed. */
+  error?: string;
+  /** When it failed (RFC 3339). */
+  error_at?: string;
+  /** Whether the user should be active in the application. */
+  has_access: boolean;
+  /** The user's ID. */
+  id: string;
+  /** The username, else the email address. A deleted user has none. */
+  login?: string;
+  /** The user's ID in the application. */
+  remote_id?: string;
+  /** `active`, `deactivated`, `pending` (something must still be sent), or `failed` (it is retried hourly). */
+  state: string;
+  /** The `userName` that was sent. */
+  user_name?: string;
+}
+
+/** A page of a list. */
+export interface ProvisionedUserPage {
+  /** The items on this page. */
+  items: ProvisionedUser[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** The provisioning settings of an application, and their status. The token is never shown. */
+export interface Provisioning {
+  /** The attributes that override or add to the default ones. */
+  attributes: ProvisioningAttribute[];
+  /** When provisioning was set up (RFC 3339). */
+  created_at: string;
+  /** Since when the oldest deactivation has been waiting (RFC 3339). */
+  deactivation_waiting_since?: string;
+  /** Why the application cannot be used at present. This and the following fields do not count in the `ETag`. */
+  error?: string;
+  /** When that error occurred (RFC 3339). */
+  error_at?: string;
+  /** The IDs of the groups that are sent. */
+  groups: string[];
+  /** When all links were last compared with the application (RFC 3339). */
+  last_sync_at?: string;
+  /** `generic`, `aws`, `slack`, `github` or `atlassian`. */
+  profile: string;
+  /** `active`, `paused`, or `removals_only`, which a restore sets. */
+  state: string;
+  /** Whether a requested sync has not finished yet. */
+  sync_pending: boolean;
+  /** When the settings were last changed (RFC 3339). */
+  updated_at: string;
+  /** The base URL of the application's SCIM API. */
+  url: string;
+}
+
+/** Maps a SCIM attribute. It has either `from` or `value`. */
+export interface ProvisioningAttribute {
+  /** `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles` or `attributes.KEY`. */
+  from?: string | null;
+  /** An attribute of SCIM's user schema or its enterprise extension, such as `userName`, `title` or `department`. */
+  name: string;
+  /** A constant. */
+  value?: unknown;
+}
+
+/** The changes. */
+export interface ProvisioningPatch {
+  /** Replaces the attribute mappings. */
+  attributes?: ProvisioningAttribute[] | null;
+  /** Replaces the groups, by ID or name. An unlisted group loses its linked members in the application. */
+  groups?: string[] | null;
+  /** `generic`, `aws`, `slack`, `github` or `atlassian`. */
+  profile?: string | null;
+  /** `active` sends everything, `paused` nothing, `removals_only` deactivations and removals from groups. */
+  state?: string | null;
+  /** Replaces the application's bearer token. */
+  token?: string | null;
+  /**
+   * The `https` base URL of the application's SCIM API. A new URL forgets all links, requires `token`, and pauses
+   * unless you send `state`.
+   */
+  url?: string | null;
+}
+
+/** What an application would be sent if its provisioning were active. */
+export interface ProvisioningPreview {
+  /** Whether the application has accepted the token and answered a search. */
+  connected: boolean;
+  /** Linked users who have lost access. */
+  deactivated: ProvisioningTally;
+  /** Why it has not. */
+  error?: string;
+  /** Users who cannot be sent, by the attribute for which they have no value. */
+  missing_values: MissingProvisioningValue[];
+  /** Deactivated users who have access again. */
+  reactivated: ProvisioningTally;
+  /** Users who would be created there, or linked to an account with their name. */
+  sent: ProvisioningTally;
+  /** The number of linked users for whom nothing would be sent. */
+  unchanged: number;
+  /** Linked users whose attributes would be sent again. */
+  updated: ProvisioningTally;
+  /** Sentences for people, such as that `userName` is not the SAML `NameID`. */
+  warnings: string[];
+}
+
+/** A number of users. */
+export interface ProvisioningTally {
+  /** Their number. */
+  count: number;
+  /** At most 5 of them. */
+  first: PreviewedUser[];
 }
 
 /** What a recovery has done, and what is left to do. */
@@ -3669,8 +3928,8 @@ export interface RestoreItem {
   /** Its ID, or that of the account if it has none. */
   id: string;
   /**
-   * Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`, `webhook`
-   * or `saml_key`.
+   * Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`,
+   * `webhook`, `provisioning` or `saml_key`.
    */
   kind: string;
   /** Its name, for people. */
@@ -4386,6 +4645,8 @@ export interface StepCreateUser {
   attributes?: { [key: string]: unknown } | null;
   /** The email address: at most 254 bytes, unique in the account, ignoring case. */
   email?: string | null;
+  /** When the user is disabled: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. */
+  expires_at?: string | null;
   /** The user's first name: at most 200 characters. */
   first_name?: string | null;
   /** The IDs or names of the groups that the user joins: at most 50. You must be allowed to add members to them. */
@@ -4638,6 +4899,8 @@ export interface User {
   email?: string;
   /** Whether the user has verified the email address, or an administrator vouches for it. */
   email_verified: boolean;
+  /** When the user is disabled (RFC 3339). A date that has passed stays until the user is enabled. */
+  expires_at?: string;
   /** The user's first name: at most 200 characters. */
   first_name?: string;
   /** Whether the user has an authenticator app, a passkey or a security key. */
@@ -4717,6 +4980,12 @@ export interface UserPage {
 export interface UserPatch {
   /** A new email address, unique in the account. */
   email?: string | null;
+  /**
+   * When the user is disabled: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. An
+   * earlier date requires the right to disable the user; a later one, or none, the right to enable them. It never
+   * enables the user, and nobody can extend their own.
+   */
+  expires_at?: string | null;
   /** The user's first name: at most 200 characters. */
   first_name?: string | null;
   /** The language of the user's emails and hosted pages. */
@@ -5370,6 +5639,29 @@ export interface ListServiceAccountRolesQuery {
 export interface ListUserRolesQuery {
   /** `true` includes what is inherited through groups. By default, only what was assigned directly is listed. */
   transitive?: boolean;
+}
+
+export interface ListOffboardingsQuery {
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListProvisionedGroupsQuery {
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListProvisionedUsersQuery {
+  /** Only users in this state: `active`, `deactivated`, `pending` or `failed`. */
+  state?: string;
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
 }
 
 export interface DeleteRoleByNameQuery {
