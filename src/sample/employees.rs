@@ -139,7 +139,13 @@ impl<'a> Staff<'a> {
 
     pub(super) async fn change(&self, change: &Change) -> Result<(), Failure> {
         let action = match change {
-            Change::AddToGroup(employee, group) => self.add_to_group(self.id(*employee)?, group)?,
+            Change::AddToGroup(employee, group) => {
+                // The provider links no identity of an administrator, so the first sign-in must come before.
+                if employee.team().name == provider::TEAM {
+                    self.sign_in(*employee).await?;
+                }
+                self.add_to_group(self.id(*employee)?, group)?
+            }
             Change::RemoveFromGroup(employee, group) => {
                 let (group, member) = (self.group(group)?, Principal::User(self.id(*employee)?));
                 Action::Group(GroupCommand::RemoveMember { group, member })
