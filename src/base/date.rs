@@ -21,27 +21,38 @@ pub fn parse_end(text: &str, zone: &dyn Fn(i64) -> i32) -> Result<u64, DateError
 }
 
 /// Like [`parse_end`], but also accepts `today`, `tomorrow 17:00`, and durations such as `30d` or `in 2 weeks`.
+/// Months and years are those of the calendar, and last until the end of their last day.
 pub fn parse_end_from(text: &str, now_ms: u64, zone: &dyn Fn(i64) -> i32) -> Result<u64, DateError> {
     let text = normalize(text)?;
     let now_ms = i64::try_from(now_ms.min(LAST_MS)).unwrap_or_default();
 
-    match parse_seconds(&text) {
+    let duration = text.strip_prefix("in ").or_else(|| text.strip_prefix('+')).unwrap_or(&text);
+
+    if let Some(months) = parse_months(duration)? {
+        let today = Date::of_number(find_today(now_ms, &|local_ms| i64::from(zone(local_ms)) * 1000));
+        let last = today.and_then(|today| today.plus_months(months)).ok_or(DateError::OutOfRange)?;
+        return parse_date(&last.to_string(), None, zone);
+    }
+    match parse_seconds(duration) {
         Some(seconds) => check_range((now_ms / 1000).saturating_add(seconds).saturating_mul(1000)),
         None => parse_date(&text, Some(now_ms), zone),
     }
+}
+
+/// The local day, in days since 1970. The offset depends on the local time, so the first call only estimates that.
+fn find_today(now_ms: i64, offset_at: &dyn Fn(i64) -> i64) -> i64 {
+    (now_ms + offset_at(now_ms + offset_at(now_ms))).div_euclid(DAY_MS)
 }
 
 fn parse_date(text: &str, now_ms: Option<i64>, zone: &dyn Fn(i64) -> i32) -> Result<u64, DateError> {
     let (local, offset_ms) = split_zone(text)?;
     let (day, time_ms) = split_time(local)?;
     let offset_at = |local_ms: i64| offset_ms.unwrap_or_else(|| i64::from(zone(local_ms)) * 1000);
-    // The offset depends on the local time, so the first call only estimates that.
-    let today = |now_ms: i64| (now_ms + offset_at(now_ms + offset_at(now_ms))).div_euclid(DAY_MS);
 
     let words: Vec<&str> = day.split([' ', ',']).filter(|word| !FILLERS.contains(word)).collect();
     let day = match (words.as_slice(), now_ms) {
-        (["today"], Some(now_ms)) => today(now_ms),
-        (["tomorrow"], Some(now_ms)) => today(now_ms) + 1,
+        (["today"], Some(now_ms)) => find_today(now_ms, &offset_at),
+        (["tomorrow"], Some(now_ms)) => find_today(now_ms, &offset_at) + 1,
         _ => parse_day(&words)?,
     };
 
@@ -58,7 +69,7 @@ fn normalize(text: &str) -> Result<String, DateError> {
     let visible = text.chars().filter(|c| !is_invisible(*c));
     let ascii = visible.map(to_ascii).collect::<Option<String>>().ok_or(DateError::Unreadable)?;
     let mut text = ascii.split_whitespace().collect::<Vec<_>>().join(" ");
-    // In a duration, `6M` is months and `6m` is minutes.
+    // `6M` is months, whereas `6m` is ambiguous.
     if text.strip_suffix('M').is_some_and(|rest| rest.trim_end().ends_with(|c: char| c.is_ascii_digit())) {
         text.push_str("onths");
     }
@@ -81,9 +92,23 @@ fn to_ascii(c: char) -> Option<char> {
     }
 }
 
+/// The months in `3 months` or `1y`; `None` for any other text.
+fn parse_months(text: &str) -> Result<Option<i64>, DateError> {
+    let unit = text.trim_start_matches(|c: char| c.is_ascii_digit());
+    let Some(count) = text.strip_suffix(unit).and_then(|count| count.parse::<i64>().ok()) else {
+        return Ok(None);
+    };
+
+    match unit.trim_start() {
+        "m" => Err(DateError::AmbiguousUnit),
+        "mo" | "month" | "months" => Ok(Some(count)),
+        "y" | "yr" | "yrs" | "year" | "years" => Ok(Some(count.saturating_mul(12))),
+        _ => Ok(None),
+    }
+}
+
 /// The length of a duration, in the units that settings have.
 fn parse_seconds(text: &str) -> Option<i64> {
-    let text = text.strip_prefix("in ").or_else(|| text.strip_prefix('+')).unwrap_or(text);
     // Longer numbers could overflow inside `humantime`.
     if is_number(text) || text.split(|c: char| !c.is_ascii_digit()).any(|number| number.len() > 9) {
         return None;

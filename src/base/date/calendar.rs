@@ -4,6 +4,8 @@
 
 use std::fmt;
 
+use crate::clock::{LogTime, rfc3339};
+
 /// A day as it was written. It may not exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Date {
@@ -49,6 +51,19 @@ impl Date {
         let leap_days = |year: i64| year / 4 - year / 100 + year / 400;
         let before_year = (year - 1970) * 365 + leap_days(year - 1) - leap_days(1969);
         Some(before_year + lengths.iter().take(index).sum::<i64>() + day - 1)
+    }
+
+    /// The reverse of [`Self::number`].
+    pub(super) fn of_number(number: i64) -> Option<Self> {
+        let midnight = rfc3339(LogTime(u64::try_from(number * DAY_MS).ok()?));
+        Self::parse(midnight.get(..10)?).map(|[date, _]| date)
+    }
+
+    /// The same day in a later month, or that month's last day if it is shorter.
+    pub(super) fn plus_months(self, months: i64) -> Option<Self> {
+        let index = (self.year * 12 + self.month - 1).checked_add(months)?;
+        let mut days = (1..=self.day).rev().map(|day| Self { year: index / 12, month: index % 12 + 1, day });
+        days.find(|date| date.number().is_some())
     }
 
     /// `31 March 2027`

@@ -11,6 +11,8 @@ pub enum DateError {
     Unreadable,
     /// Day and month could be swapped. Holds the earlier and the later reading.
     Ambiguous(Date, Date),
+    /// `6m` could be minutes or months.
+    AmbiguousUnit,
     /// The year is missing or abbreviated: `27-03-31` could be in 2027 or in 2031.
     IncompleteYear,
     NoSuchDay,
@@ -30,6 +32,7 @@ impl fmt::Display for DateError {
                 return write!(f, "This date can mean {readings}. Write {earlier} or {later}.");
             }
             Self::Unreadable => "This is not a date. Write it like 2027-03-31 or 2027-03-31 17:00.",
+            Self::AmbiguousUnit => "The unit m can mean minutes or months. Write it like 30 min or 6 months.",
             Self::IncompleteYear => "Write the year with four digits, as in 2027-03-31.",
             Self::NoSuchDay => "This day does not exist. Check the day and the month.",
             Self::NoSuchTime => "This time does not exist. Write it like 17:00 or 5pm.",

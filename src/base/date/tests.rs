@@ -145,11 +145,17 @@ fn relative_dates_count_from_now() {
         ("30d", "2027-04-25T23:30:00Z"),
         ("In 2 Weeks", "2027-04-09T23:30:00Z"),
         ("+1h 30m", "2027-03-27T01:00:00Z"),
+        ("in 3 months", "2027-06-27T23:59:59+02:00"),
+        ("1y", "2028-03-27T23:59:59+02:00"),
+        ("6 min", "2027-03-26T23:36:00Z"),
         ("31 May 2027", "2027-05-31T23:59:59+02:00"),
     ] {
         assert_eq!(parse_end_from(text, now, &berlin), Ok(ms(expected)), "{text}");
     }
     assert_eq!(parse_end_from("6M", now, &berlin), parse_end_from("6 months", now, &berlin));
+    assert_eq!(parse_end_from("6m", now, &berlin), Err(DateError::AmbiguousUnit));
+    let january = ms("2027-01-31T12:00:00Z");
+    assert_eq!(parse_end_from("1 month", january, &berlin), Ok(ms("2027-02-28T23:59:59+01:00")));
     assert_eq!(parse_end_from("999999999 years", now, &berlin), Err(DateError::OutOfRange));
     for text in ["0", "30", "-3d", "in", "18446744073709551615s 1000000000ns"] {
         assert!(parse_end_from(text, now, &berlin).is_err(), "{text}");
