@@ -200,6 +200,8 @@ impl<H: Host> Worker<H> {
             self.store_links(entries).await?;
             self.agenda.with(|agenda| {
                 for user in users {
+                    // A member may be missing because the user was deleted there. Their old ID must not be added.
+                    agenda.unchecked_users.insert(user);
                     agenda.users.push(user, Priority::Backlog);
                 }
             });

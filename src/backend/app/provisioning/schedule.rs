@@ -1,8 +1,9 @@
 //! Which users or groups are next, and when those that have failed are tried again. Nothing is given up.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{BuildHasher, Hash, RandomState};
 use std::mem::discriminant;
+use std::sync::LazyLock;
 
 use conclave_scim::outbound::Error;
 use tokio::time::{Duration, Instant};
@@ -195,9 +196,8 @@ impl Retry {
 
 impl Fingerprint {
     pub(super) fn of(intent: &impl Hash) -> Self {
-        let mut hasher = DefaultHasher::new();
-        intent.hash(&mut hasher);
-        Self(hasher.finish())
+        static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+        Self(KEY.hash_one(intent))
     }
 }
 

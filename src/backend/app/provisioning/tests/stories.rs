@@ -72,6 +72,8 @@ async fn the_daily_sync_corrects_linked_users_and_leaves_the_others() {
     pass(2 * MINUTE).await;
 
     let remote_id = |number| application.user_id(&email(number)).unwrap();
+    let deleted = format!("\"{}\"", remote_id(0));
+    world.take_writes();
     application.delete_user(&remote_id(0));
     application.set_member(&remote_group, &remote_id(1), false);
     application.set_member(&remote_group, &remote_id(3), true);
@@ -84,6 +86,7 @@ async fn the_daily_sync_corrects_linked_users_and_leaves_the_others() {
     assert_eq!(world.active_users(), emails(0..4));
     assert_eq!(application.members("Platform"), members);
     assert_eq!(application.is_active("own@x.test"), Some(true));
+    assert!(!world.take_writes().iter().any(|request| mentions(request, &deleted)));
 }
 
 #[tokio::test(start_paused = true)]
