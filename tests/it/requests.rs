@@ -109,7 +109,7 @@ impl Things {
             binding,
             factor,
             app_password: None,
-            leaver: String::new(),
+            leaver: "nobody".to_owned(),
             directory,
             provider,
             webhook,

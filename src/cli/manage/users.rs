@@ -34,7 +34,7 @@ pub(crate) enum UserCommand {
     /// Create a user. By default, a password is generated and printed.
     #[command(after_help = CREATE_EXAMPLES)]
     Create(CreateArgs),
-    /// Change a user. An empty value clears a field.
+    /// Change a user. An empty value clears a field, but only `never` removes the end date.
     #[command(alias = "edit")]
     Update {
         #[command(flatten)]
@@ -231,7 +231,9 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
             let end = profile.end;
             let body = profile.finish(Body::default().text("name", name))?;
             let updated = end.send(api, Request::new(Method::PATCH, &["users", &user]).json(body)).await?;
-            api.report(&updated, &format!("Updated the user {user}{}", end.remark()))
+            let stays_disabled = end.expires.is_some() && text(&updated, "status") == "disabled";
+            let hint = if stays_disabled { ". The user stays disabled until you enable them" } else { "" };
+            api.report(&updated, &format!("Updated the user {user}{}{hint}", end.remark()))
         }
         UserCommand::Delete { user, restorable: false } => {
             user_deletion::delete_permanently(api, &user).await

@@ -8,7 +8,8 @@ use crate::harness::World;
 use crate::requests::{Sample, Things};
 
 /// Members that may be left out of the sample requests.
-const OPTIONAL: [&str; 18] = [
+const OPTIONAL: [&str; 19] = [
+    "expires_at",
     "create",
     "passwords",
     "directory",
