@@ -4,7 +4,7 @@
 #   tests/run provisioning -- quick      a user's life in these three and AWS, a lost response, the token, a killed leader
 #   tests/run provisioning -- -k TEXT    only the tests with this text in their name
 #
-# PORT [18930] to PORT + 22, and the ports 1000 and 2000 above, must be free.
+# PORT [18930] to PORT + 25, and the ports 1000 and 2000 above, must be free.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
 source "$here/tests/suites/ldap_source/slapd.sh"
@@ -17,7 +17,7 @@ if [ "$*" = quick ]; then
   set -- -k Scim2Server.test_a_user_joins -k DjangoScim2.test_a_user_joins -k SecondConclave.test_a_user_joins \
     -k Aws.test_a_user_joins -k lost_response_to_a_new_user -k token_in_a_rejection -k killed_leader
 else
-  export LDAP_URL=ldap://127.0.0.1:$((first_port + 22))
+  export LDAP_URL=ldap://127.0.0.1:$((first_port + 7))
   { person amara change-me && person bo change-me; } | load_slapd "$work"
   start_slapd "$work" "$LDAP_URL" || die "slapd did not start"
   printf '%s' "$slapd_pid" > "$work/pid-5"

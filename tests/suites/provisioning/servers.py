@@ -13,7 +13,7 @@ from tenant import Tenant
 from wire import Request, wait_for
 
 WORK, VENV, PORT = Path(os.environ["WORK"]), Path(os.environ["VENV"]), int(os.environ["PORT"])
-CONCLAVE_PORT, SCIM2_SERVER_PORT, DJANGO_PORT = PORT + 10, PORT + 20, PORT + 21
+CONCLAVE_PORT, SCIM2_SERVER_PORT, DJANGO_PORT = PORT + 4, PORT + 5, PORT + 6
 TOKEN = secrets.token_hex(20)
 
 
