@@ -10,8 +10,8 @@ from typing import Any
 from application import DOMAIN, Application
 from wire import PATIENCE_S, POLL_S, Request, encode, send
 
-# The most that a transaction holds.
-BATCH = 100
+# A user with groups takes several of the 100 actions of a transaction.
+BATCH = 25
 
 
 class Tenant:
