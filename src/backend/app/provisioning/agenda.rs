@@ -39,6 +39,8 @@ pub(super) struct Agenda {
     pub(super) changed: Schedule<UserId>,
     /// The users whom a lane has found up to date. Its rows may have shown a passing state, so the next search compares them.
     settled: Vec<UserId>,
+    /// All users are compared once `rows` has reached this revision.
+    pub(super) compare_from: Option<u64>,
     /// Looks for leavers among all links, which is much faster than the pass over all users.
     pub(super) link_pass: Pass,
     pub(super) user_pass: Pass,
@@ -96,6 +98,7 @@ impl SharedAgenda {
             backoffs: BTreeMap::new(),
             changed: Schedule::new(),
             settled: Vec::new(),
+            compare_from: None,
             link_pass: Pass::default(),
             user_pass: Pass::default(),
             review_at: Instant::now(),
@@ -139,6 +142,9 @@ impl Agenda {
     /// Takes the rows of a new search.
     pub(super) fn follow(&mut self, rows: &View) {
         self.rows = rows.clone();
+        if self.compare_from.take_if(|revision| *revision <= rows.revision()).is_some() {
+            self.compare_all();
+        }
         for user in std::mem::take(&mut self.settled) {
             self.changed.push(user, Priority::Backlog);
         }

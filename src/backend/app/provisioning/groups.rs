@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use conclave_scim::outbound::Error;
 
-use super::agenda::Agenda;
 use super::plan::set_error;
 use super::schedule::{Fingerprint, Priority, Retry};
 use super::worker::{Halt, Host, Scim, Worker};
@@ -115,7 +114,9 @@ impl<H: Host> Worker<H> {
             self.store_group(group, Some(revision), Some(link)).await?;
         }
         if is_relinked {
-            self.agenda.with(Agenda::compare_all);
+            // A comparison on earlier rows would miss the members of this group.
+            let revision = self.host.view().revision();
+            self.agenda.with(|agenda| agenda.compare_from = Some(revision));
         }
         Ok(retry)
     }

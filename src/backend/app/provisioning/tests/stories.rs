@@ -70,6 +70,7 @@ async fn the_daily_sync_corrects_linked_users_and_leaves_the_others() {
     world.send_group(0, "Platform", 0..3);
     world.disable(4);
     pass(2 * MINUTE).await;
+    assert_eq!(ours(application.members("Platform")), emails(0..3));
 
     let remote_id = |number| application.user_id(&email(number)).unwrap();
     let deleted = format!("\"{}\"", remote_id(0));
