@@ -37,7 +37,7 @@ class Commands(unittest.TestCase):
         Terminal(shell, "user delete tomas@example.com").answer(r"Permanently .*\[y/N\]", "").ends("canceled", 1)
         Terminal(shell, "user delete tomas@example.com").answer(r"\[y/N\]", "y").ends("Deleted")
         self.says("user show tomas@example.com", "has no user tomas@example.com", code=1)
-        Terminal(shell, "user list -S maya").ends(r"USER  EMAIL {13}STATUS  MFA  NAME\s+maya  maya@example.com  active")
+        Terminal(shell, "user list -S maya").ends(r"USER  EMAIL {13}STATUS  MFA  NAME  EXPIRES\s+maya  maya@example.com  active")
 
         shell.run("login --context maya --username maya --password-stdin", password, **self.location())
         self.says("user list", "iam:users:read", code=1)

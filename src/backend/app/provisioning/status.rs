@@ -54,6 +54,8 @@ impl<H: Host> Worker<H> {
             for (user, row) in page {
                 // A first sync would otherwise read all users whom it has just sent.
                 if !matches!(row.value.progress, Progress::Active { at, .. } if at > sync.began_at) {
+                    // A request that was on its way when the sync began may have failed since.
+                    agenda.users.settle(user);
                     agenda.unchecked_users.insert(user);
                     agenda.users.push(user, Priority::Backlog);
                 }

@@ -135,10 +135,10 @@ impl<H: Host> Worker<H> {
             }
             Step::Link(intended) => self.link_user(scim, draft, &intended).await?,
             Step::Update { remote_id, intended } => {
-                self.update_user(scim, draft, &remote_id, &intended).await?
+                self.update_user(scim, draft, &remote_id, &intended).await?;
             }
             Step::Check { remote_id, intended } => {
-                self.check_user(scim, draft, &remote_id, &intended).await?
+                self.check_user(scim, draft, &remote_id, &intended).await?;
             }
             Step::Deactivate => self.agenda.with(|agenda| agenda.leavers.push(draft.user, Priority::Recent)),
             Step::ReadBack { due_at } => self.read_back(scim, draft, due_at).await?,

@@ -175,3 +175,18 @@ async fn a_creation_that_activates_a_leaver_is_undone_and_not_repeated() {
     pass(HOUR + MINUTE).await;
     assert_eq!(world.take_writes(), []);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_sync_retries_a_request_that_fails_after_it_began() {
+    let world = World::with_users(0).await;
+    world.set_fate(|_| Fate::Takes(Duration::from_secs(10)));
+    world.application.reject_user(&email(0), Some(500));
+    world.create_user(0);
+
+    // The creation has been rejected, and the response is on its way.
+    pass(17).await;
+    world.application.reject_user(&email(0), None);
+    world.request_sync();
+    pass(2 * MINUTE).await;
+    assert_eq!(world.active_users(), emails([0]));
+}

@@ -6,7 +6,7 @@ use tokio::time::Duration;
 
 use super::{
     Fate, HOUR, MINUTE, QUICK, World, account, change_client, client, email, emails, group, label, mentions,
-    new_user, pass, provisioning_id, set_member, user,
+    new_user, ours, pass, provisioning_id, set_member, user,
 };
 use crate::app::provisioning::worker::Host;
 use crate::domain::group::GroupCommand;
