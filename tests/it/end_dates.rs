@@ -13,7 +13,7 @@ use crate::clock::Forward;
 use crate::harness::{Account, PASSWORD, Prepared, World, eventually, is_serving};
 use crate::keystone::claims;
 
-const MINUTE: Duration = Duration::from_secs(60);
+const MINUTE: Duration = Duration::from_mins(1);
 
 fn in_a_minute() -> LogTime {
     LogTime(SystemClock.now().0 + 60_000)
