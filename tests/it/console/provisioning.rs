@@ -57,7 +57,9 @@ async fn provisioning_is_set_up_previewed_started_and_removed() {
     moved.with(&[("token", TOKEN)]).submit(&mut ada).await.says("all links were forgotten");
     assert_eq!(stored().await["state"], "paused");
     // That preview was of other settings.
-    let stale = preview.form("/start").with(&[("once", "00000000-0000-4000-8000-000000000001")]);
+    let mut stale = preview.form("/start");
+    stale.values.retain(|(name, _)| name != "once");
+    stale.values.push(("once".to_owned(), "00000000-0000-4000-8000-000000000001".to_owned()));
     stale.submit(&mut ada).await.answers(412, "Someone else has changed this");
 
     account.send(&world, 0, "PATCH", SETTINGS, json!({"state": "removals_only"})).await.is(200);
