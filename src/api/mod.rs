@@ -5,6 +5,7 @@
 //! runs operations of several steps. The path selects the surface, never the format of a token.
 
 pub mod access;
+pub mod authzen;
 mod body_limit;
 pub mod call;
 pub mod console;

@@ -12,6 +12,7 @@
 mod access_preview;
 mod at_rest;
 mod audit_changes;
+mod authzen;
 mod backups;
 mod bad_input;
 mod cli;
@@ -21,6 +22,7 @@ mod clock;
 mod config;
 mod configuration;
 mod console;
+mod decisions;
 mod doctor;
 mod documented;
 mod end_dates;

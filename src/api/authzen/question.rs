@@ -1,0 +1,177 @@
+//! The parts of an AuthZEN request, and what they mean in an account. `POST …/explain` reads them too.
+//!
+//! The standard requires that unknown members are ignored.
+
+use conclave_cluster::state::View;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use crate::domain::binding::Target;
+use crate::domain::named::{self, NotNamed};
+use crate::domain::openid::{email, legacy_id};
+use crate::domain::{AccountId, Permission, Principal, Rejection, UserId, user};
+
+/// Whether a subject may perform an action on a resource.
+#[derive(Debug, Deserialize, ToSchema)]
+pub(in crate::api) struct Evaluation {
+    /// The user or service account that the question is about.
+    pub(in crate::api) subject: Subject,
+    /// What the subject wants to do.
+    pub(in crate::api) action: Action,
+    /// What the subject wants to access.
+    pub(in crate::api) resource: Resource,
+    /// The circumstances of the request. They do not affect the decision, and are not logged.
+    #[expect(dead_code, reason = "bindings have no conditions")]
+    #[schema(value_type = Option<Object>)]
+    context: Option<Ignored>,
+}
+
+/// A user or a service account.
+#[derive(Debug, Deserialize, ToSchema)]
+#[schema(as = AuthzenSubject)]
+pub(in crate::api) struct Subject {
+    /// `user`, its alias `identity`, or `service_account`.
+    #[serde(rename = "type")]
+    kind: String,
+    /// Its ID, legacy ID, name or email address. `me` is not the caller.
+    id: String,
+    /// Its attributes. They do not affect the decision, and are not logged.
+    #[expect(dead_code, reason = "bindings have no conditions")]
+    #[schema(value_type = Option<Object>)]
+    properties: Option<Ignored>,
+}
+
+/// An action on a resource.
+#[derive(Debug, Deserialize, ToSchema)]
+#[schema(as = AuthzenAction)]
+pub(in crate::api) struct Action {
+    /// A permission. A single word is an action on the resource's type: `read` on a `record` means `record:read`.
+    pub(super) name: String,
+    /// Its parameters. They do not affect the decision, and are not logged.
+    #[expect(dead_code, reason = "bindings have no conditions")]
+    #[schema(value_type = Option<Object>)]
+    properties: Option<Ignored>,
+}
+
+/// A resource of an application. It needs no registration.
+#[derive(Debug, Deserialize, ToSchema)]
+#[schema(as = AuthzenResource)]
+pub(in crate::api) struct Resource {
+    /// Its type, such as `record`. For the type `user`, only roles on `*` count.
+    #[serde(rename = "type")]
+    pub(super) kind: String,
+    /// Its ID: 1 to 256 bytes.
+    id: String,
+    /// Its attributes. They do not affect the decision, and are not logged.
+    #[expect(dead_code, reason = "bindings have no conditions")]
+    #[schema(value_type = Option<Object>)]
+    properties: Option<Ignored>,
+}
+
+/// Any JSON object. Its members are dropped.
+#[derive(Debug, Deserialize)]
+pub(super) struct Ignored {}
+
+/// The types of subjects.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum SubjectType {
+    User,
+    ServiceAccount,
+}
+
+/// The one reserved resource type that requests may name.
+const USER: &str = "user";
+
+impl Subject {
+    /// The principal; `None` if the type is unknown, or the ID identifies none or several. A principal that is named by
+    /// its ID need not exist. Only a caller with `iam:checks:read` may learn the result, unless it is the caller itself.
+    pub(in crate::api) fn find(
+        &self,
+        rows: &View,
+        account: AccountId,
+    ) -> Result<Option<Principal>, Rejection> {
+        SubjectType::parse(&self.kind).map_or(Ok(None), |kind| kind.find(rows, account, &self.id))
+    }
+}
+
+impl Resource {
+    /// What roles are bound on; `None` for a user, on whom no role can be bound.
+    pub(in crate::api) fn parse_target(&self) -> Result<Option<Target>, Rejection> {
+        if self.kind == USER { Ok(None) } else { Target::resource(&self.kind, &self.id).map(Some) }
+    }
+
+    /// The permission that `action` requires, and the resource as [`Resource::parse_target`] returns it.
+    ///
+    /// # Errors
+    /// For a name that `check` rejects.
+    pub(in crate::api) fn parse_access(
+        &self,
+        action: &Action,
+    ) -> Result<(Permission, Option<Target>), Rejection> {
+        let target = self.parse_target()?;
+        let asked = Permission::parse(&action.name)?;
+        let permission = match &target {
+            Some(target) => target.permission(asked)?,
+            None if action.name.contains([':', '.', '/']) => asked,
+            None => Permission::parse(&format!("{USER}:{asked}"))?,
+        };
+        Ok((permission, target))
+    }
+}
+
+impl SubjectType {
+    pub(super) fn parse(text: &str) -> Option<Self> {
+        match text {
+            "user" | "identity" => Some(Self::User),
+            "service_account" => Some(Self::ServiceAccount),
+            _ => None,
+        }
+    }
+
+    pub(super) fn find(
+        self,
+        rows: &View,
+        account: AccountId,
+        id: &str,
+    ) -> Result<Option<Principal>, Rejection> {
+        match self {
+            Self::User => Ok(find_user(rows, account, id)?.map(Principal::User)),
+            Self::ServiceAccount => match named::service(rows, account, None, id) {
+                Ok(service) => Ok(Some(Principal::Service(service))),
+                Err(NotNamed::Missing | NotNamed::Ambiguous(_)) => Ok(None),
+                Err(NotNamed::Rejected(rejection)) => Err(rejection),
+            },
+        }
+    }
+}
+
+/// Users may choose their logins. So one that equals another user's legacy ID identifies neither: if the legacy ID won, an
+/// application that sends logins would give its owner the other's rights.
+fn find_user(rows: &View, account: AccountId, text: &str) -> Result<Option<UserId>, Rejection> {
+    let by_legacy_id = legacy_id::user_of(rows, account, text)?;
+    let id = match named::user(rows, account, None, text) {
+        Ok(id) => id,
+        Err(NotNamed::Missing) => return Ok(by_legacy_id),
+        Err(NotNamed::Ambiguous(_)) => return Ok(None),
+        Err(NotNamed::Rejected(rejection)) => return Err(rejection),
+    };
+
+    Ok(match by_legacy_id {
+        // `named::user` takes every UUID for an ID, also one of another provider.
+        Some(other) if other == id || user::find(rows, account, id)?.is_none() => Some(other),
+        Some(_) => None,
+        None if is_claimed_address(rows, account, id, text)? => None,
+        None => Some(id),
+    })
+}
+
+/// Whether `text` is an email address that the user entered and nobody has confirmed. It may be another person's.
+fn is_claimed_address(rows: &View, account: AccountId, id: UserId, text: &str) -> Result<bool, Rejection> {
+    if !text.contains('@') {
+        return Ok(false);
+    }
+    let Some(row) = user::find(rows, account, id)? else { return Ok(false) };
+
+    let is_name = row.value.name.as_ref().is_some_and(|name| name.as_str().eq_ignore_ascii_case(text));
+    Ok(!is_name && !row.value.is_root && email::is_claimed(rows, account, &row.value)?)
+}
