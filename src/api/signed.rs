@@ -101,6 +101,7 @@ writing! {
     WriteSmsGateway = permission::EVERYTHING;
     WriteProviders = permission::EVERYTHING;
     WriteGroups = permission::WRITE_GROUPS;
+    WriteResources = permission::WRITE_RESOURCES;
     WriteClients = permission::WRITE_CLIENTS;
     WriteWebhooks = permission::WRITE_WEBHOOKS;
     WriteImports = permission::WRITE_IMPORTS;

@@ -15,7 +15,6 @@ pub mod permission;
 
 use std::cell::OnceCell;
 
-use crate::binding::Target;
 use crate::delegation::{self, Managed};
 use crate::openid::api_access::{self, Limit};
 use crate::rows::Read;
@@ -102,19 +101,6 @@ pub fn holds(
         return Ok(true);
     }
     effective::give(rows, account, principal, permission)
-}
-
-/// Like [`holds`], for one resource: roles on it and on its type count too, except for administrative permissions.
-pub fn holds_on(
-    rows: &dyn Read,
-    account: AccountId,
-    principal: &Principal,
-    (permission, resource): (&str, &Target),
-    now: Timestamp,
-) -> Result<bool, Rejection> {
-    Ok(holds(rows, account, principal, permission)?
-        || (!permission::is_administrative(permission)
-            && effective::give_on(rows, account, principal, (permission, resource), now)?))
 }
 
 /// Whether `caller` may do `action` in `account`.

@@ -173,18 +173,17 @@ pub(crate) fn give(
     Ok(roles.iter().any(|role| role::grants(rows, account, role, permission)))
 }
 
-/// Whether a role that is bound on `resource` or on its type grants `permission` to the principal at `now`.
+/// Whether a role that is bound on one of `targets` grants `permission` to the principal at `now`.
 pub(crate) fn give_on(
     rows: &dyn Read,
     account: AccountId,
     principal: &Principal,
-    (permission, resource): (&str, &Target),
+    (permission, targets): (&str, &[Target]),
     now: Timestamp,
 ) -> Result<bool, Rejection> {
     let groups = nested::all_groups_of(rows, account, principal)?;
-    let whole_type = resource.whole_type();
     for grantee in std::iter::once(Grantee::Principal(*principal)).chain(groups.ids().map(Grantee::Group)) {
-        for on in std::iter::once(resource).chain(&whole_type) {
+        for on in targets {
             for (role, validity) in binding::roles_on(rows, account, &grantee, on)? {
                 if !validity.has_expired(now) && role::grants(rows, account, &role, permission) {
                     return Ok(true);

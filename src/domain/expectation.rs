@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::binding::Target;
 use crate::openid::client::{self, ClientId};
 use crate::rows::tables;
 use crate::webhook;
@@ -45,6 +46,8 @@ pub enum Resource {
     Provider(crate::federation::ProviderId),
     /// The provisioning settings of a client.
     Provisioning(ClientId),
+    /// A registered resource of an application.
+    Registered(Target),
 }
 
 impl Expectation {
@@ -99,6 +102,9 @@ impl Resource {
             Self::Provisioning(id) => {
                 tables::CLIENT_PROVISIONING.revision(rows, account, id.as_str().as_bytes())
             }
+            Self::Registered(target) => {
+                tables::REGISTERED.revision(rows, account, target.as_str().as_bytes())
+            }
             Self::OpenIdSettings => tables::OPENID_SETTINGS.revision(rows, account, &[]),
             Self::Webhook(id) => webhook::find(rows, account, *id)?.map(|row| row.revision),
             Self::Directory(id) => directory::find(rows, account, *id)?.map(|row| row.revision),
@@ -125,6 +131,7 @@ impl std::fmt::Display for Resource {
             Self::Client(id) => write!(f, "client/{id}"),
             Self::Provider(id) => write!(f, "identity-provider/{id}"),
             Self::Provisioning(id) => write!(f, "provisioning/{id}"),
+            Self::Registered(target) => write!(f, "resource/{target}"),
             Self::OpenIdSettings => f.write_str("openid-settings"),
             Self::Webhook(id) => write!(f, "webhook/{id}"),
             Self::Attributes(id) => write!(f, "attributes/{id}"),

@@ -131,6 +131,10 @@ pub const PURGES: u32 = 7;
 pub const OFFBOARDING: u32 = 7;
 /// End dates of users and memberships.
 pub const END_DATES: u32 = 7;
+/// Registered resources, with their parents.
+pub const RESOURCES: u32 = 7;
+/// Federated credentials, with which workloads sign in as clients.
+pub const WORKLOADS: u32 = 7;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {
@@ -229,6 +233,7 @@ impl Resource {
             Self::Provider(_) => FEDERATION,
             Self::Directory(_) | Self::DirectoryUser(_) => DIRECTORIES,
             Self::Provisioning(_) => PROVISIONING,
+            Self::Registered(_) => RESOURCES,
         }
     }
 }

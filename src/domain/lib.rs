@@ -16,6 +16,7 @@ pub mod cluster;
 pub mod configuration;
 pub mod console;
 pub mod credential;
+pub mod decision;
 pub mod delegation;
 mod digit;
 pub mod directory;
@@ -53,6 +54,7 @@ pub mod provisioning;
 pub mod purge;
 mod rejection;
 pub mod reseal;
+pub mod resource;
 pub mod restore;
 pub mod role;
 pub mod rows;
@@ -412,6 +414,8 @@ pub enum Action {
     EndDate(end_date::EndDateCommand),
     /// The proof that a leaver's access has ended in each application.
     Offboarding(offboarding::OffboardingCommand),
+    /// Resources of applications, with their parents.
+    Resource(resource::ResourceCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

@@ -138,6 +138,13 @@ pub enum Rejection {
     /// An end date of the principal has passed, and the leader has not applied it yet. The same request may succeed later.
     #[error("an end date is being applied; try again in a few seconds")]
     ExpiryPending,
+    #[error("a resource cannot be its own parent or ancestor")]
+    ResourceCycle,
+    /// They would lose what they inherit through it.
+    #[error("the resource is a parent of others; move or delete these first")]
+    ResourceHasChildren,
+    #[error("a resource has at most {} ancestors", crate::resource::MAX_ANCESTORS)]
+    TooManyAncestors,
 }
 
 /// The kinds of resources that can be missing.
@@ -167,6 +174,7 @@ pub enum Noun {
     Import,
     Provisioning,
     ProvisionedUser,
+    Resource,
 }
 
 impl std::fmt::Display for Noun {
@@ -196,6 +204,7 @@ impl std::fmt::Display for Noun {
             Self::Import => "import",
             Self::Provisioning => "provisioning configuration",
             Self::ProvisionedUser => "provisioned user",
+            Self::Resource => "registered resource",
         })
     }
 }
@@ -266,6 +275,9 @@ impl Rejection {
             Self::PlanChanged => "plan_changed",
             Self::WouldLockOut(_) => "would_lock_out",
             Self::ExpiryPending => "busy",
+            Self::ResourceCycle => "resource_cycle",
+            Self::ResourceHasChildren => "resource_has_children",
+            Self::TooManyAncestors => "too_many_ancestors",
         }
     }
 }

@@ -118,6 +118,7 @@ impl Action {
             Self::Purge(command) => Some(command),
             Self::EndDate(command) => Some(command),
             Self::Offboarding(command) => Some(command),
+            Self::Resource(command) => Some(command),
             // This list is closed: a new command goes into an enum that implements `Rule`.
             Self::InstallSecrets(_)
             | Self::CreateAccount(_)

@@ -321,6 +321,9 @@ impl From<Rejection> for Problem {
         | Rejection::PlanChanged
             | Rejection::WouldLockOut(_)
             | Rejection::GroupCycle
+            | Rejection::ResourceCycle
+            | Rejection::ResourceHasChildren
+            | Rejection::TooManyAncestors
             | Rejection::RevocationPending
             | Rejection::IdentityTaken
             | Rejection::LastCredential

@@ -1,13 +1,18 @@
-//! Answers which principals have a permission, and which roles give it. Changes nothing.
+//! Answers whether a principal has a permission and why, and who has it. Changes nothing.
+
+mod explain;
+mod search;
 
 use conclave_cluster::state::View;
 
 use super::permit::{Check, Permit};
 use super::{App, Failure};
+use crate::domain::decision::{self, Decision, Facts, Question};
 use crate::domain::group::nested;
 use crate::domain::{
-    AccountId, GroupId, Permission, Principal, Rejection, RoleName, effective, end_date, role,
+    AccountId, GroupId, Permission, Principal, Rejection, RoleName, Timestamp, effective, end_date, role,
 };
+pub use explain::Explained;
 
 /// The principals that have a permission.
 #[derive(Debug)]
@@ -28,29 +33,19 @@ pub struct Holder {
     pub through: Vec<GroupId>,
 }
 
-/// Whether a principal has a permission, and why.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    /// The root user may do everything.
-    Root,
-    /// These roles give the permission. Without any role, the principal does not have it.
-    Roles(Vec<RoleName>),
-    /// A disabled principal has no permission, whatever its roles are.
-    Disabled,
-}
-
-impl Verdict {
-    /// Whether the principal has the permission.
-    pub fn is_allowed(&self) -> bool {
-        match self {
-            Self::Root => true,
-            Self::Roles(roles) => !roles.is_empty(),
-            Self::Disabled => false,
-        }
-    }
-}
-
 impl App {
+    /// Decides for `check`, AuthZEN and the console. The rows of `permit` may be those of a past revision, but `current` tells what
+    /// has expired.
+    pub fn decide(
+        &self,
+        permit: &Permit<Check>,
+        current: &View,
+        question: Question<'_>,
+    ) -> Result<Decision, Rejection> {
+        self.check_end_date(current, permit.account(), question.principal)?;
+        decision::decide(facts(permit, self.now(current)), question)
+    }
+
     /// Rejects a check about a principal whose end date has passed, until the expiry is applied. `current` must not be the rows
     /// of a past revision, where it stays pending for ever.
     pub fn check_end_date(
@@ -75,6 +70,10 @@ impl App {
     }
 }
 
+fn facts(permit: &Permit<Check>, now: Timestamp) -> Facts<'_> {
+    Facts { rows: permit.rows(), account: permit.account(), now }
+}
+
 fn who_can(permit: &Permit<Check>, permission: &Permission, most: usize) -> Result<Holders, Rejection> {
     let (rows, account) = (permit.rows(), permit.account());
     let (mut holders, mut is_cut) = (Vec::new(), false);
@@ -92,24 +91,4 @@ fn who_can(permit: &Permit<Check>, permission: &Permission, most: usize) -> Resu
         }
     }
     Ok(Holders { holders, is_cut })
-}
-
-/// Whether a principal has a permission, as [`holds`] decides it, with the reason.
-///
-/// [`holds`]: crate::domain::authority::holds
-pub fn verdict(
-    permit: &Permit<Check>,
-    principal: &Principal,
-    permission: &Permission,
-) -> Result<Verdict, Rejection> {
-    let (rows, account) = (permit.rows(), permit.account());
-    match principal.standing(rows, account) {
-        Ok(standing) if standing.is_root => return Ok(Verdict::Root),
-        Ok(_) => {}
-        Err(Rejection::NotFound(_)) => return Ok(Verdict::Disabled),
-        Err(other) => return Err(other),
-    }
-    let holding = role::which_hold(rows, account, permission.as_str())?;
-    let roles = effective::roles_of(rows, account, principal)?;
-    Ok(Verdict::Roles(roles.into_iter().filter(|role| holding.contains(role)).collect()))
 }

@@ -44,6 +44,7 @@ reading! {
     ReadAudit = permission::READ_AUDIT;
     ReadSettings = permission::READ_SETTINGS;
     ReadGroups = permission::READ_GROUPS;
+    ReadResources = permission::READ_RESOURCES;
     ReadClients = permission::READ_CLIENTS;
     ReadWebhooks = permission::READ_WEBHOOKS;
     ReadImports = permission::WRITE_IMPORTS;

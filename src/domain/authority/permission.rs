@@ -25,6 +25,8 @@ pub const WRITE_CLIENTS: &str = "iam:clients:write";
 pub const READ_WEBHOOKS: &str = "iam:webhooks:read";
 pub const WRITE_WEBHOOKS: &str = "iam:webhooks:write";
 pub const WRITE_IMPORTS: &str = "iam:imports:write";
+pub const READ_RESOURCES: &str = "iam:resources:read";
+pub const WRITE_RESOURCES: &str = "iam:resources:write";
 
 /// Whether a permission is about Conclave itself, and not about an application. The routes of Keystone, which work in every
 /// account, require `admin:` permissions.
@@ -33,7 +35,7 @@ pub fn is_administrative(permission: &str) -> bool {
 }
 
 /// All `iam:` permissions.
-pub const ALL: [&str; 22] = [
+pub const ALL: [&str; 24] = [
     READ_USERS,
     WRITE_USERS,
     READ_SERVICES,
@@ -56,4 +58,6 @@ pub const ALL: [&str; 22] = [
     READ_WEBHOOKS,
     WRITE_WEBHOOKS,
     WRITE_IMPORTS,
+    READ_RESOURCES,
+    WRITE_RESOURCES,
 ];

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Permission, Rejection};
 
-/// `*`, `record/*` or `record/42`. The resources are those of applications: Conclave stores nothing else about them.
+/// `*`, `record/*` or `record/42`. The resources are those of applications, and need not be [registered](crate::resource).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Target(String);
 
@@ -76,6 +76,16 @@ impl Target {
         Some(self.0.split_once('/')?.0)
     }
 
+    /// The ID, which is `*` for a whole type; `None` for `*`.
+    pub fn id(&self) -> Option<&str> {
+        Some(self.0.split_once('/')?.1)
+    }
+
+    /// Whether it is one resource, and no wildcard.
+    pub fn is_single(&self) -> bool {
+        self.id().is_some_and(|id| id != "*")
+    }
+
     /// All resources of the same type; `None` for `*`.
     pub fn whole_type(&self) -> Option<Self> {
         Some(Self(format!("{}/*", self.kind()?)))
@@ -89,11 +99,6 @@ impl Target {
             }
             Some(_) | None => Ok(asked),
         }
-    }
-
-    /// Whether a role that is bound here applies to `resource`.
-    pub fn covers(&self, resource: &Self) -> bool {
-        self.is_all() || self == resource || resource.whole_type().as_ref() == Some(self)
     }
 }
 
@@ -132,11 +137,10 @@ mod tests {
 
     #[test]
     fn only_a_whole_id_is_a_wildcard() {
-        let resource = Target::resource("record", "42").unwrap();
-        for (on, covers) in
-            [("*", true), ("record/*", true), ("record/42", true), ("record/4*", false), ("folder/*", false)]
+        for (on, is_single) in
+            [("*", false), ("record/*", false), ("record/42", true), ("record/4*", true), ("file/a/*", true)]
         {
-            assert_eq!(Target::parse(on).unwrap().covers(&resource), covers, "{on}");
+            assert_eq!(Target::parse(on).unwrap().is_single(), is_single, "{on}");
         }
     }
 }

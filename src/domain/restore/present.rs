@@ -32,6 +32,7 @@ use crate::openid::key::Key;
 use crate::openid::secret::ClientSecret;
 use crate::password_source::PasswordSource;
 use crate::provisioning::{Fault, GroupLink, Progress, Provisioning, UserLink};
+use crate::resource::Registered;
 use crate::role::Role;
 use crate::rows::{Table, next_account, tables};
 use crate::saml::key::SamlKey;
@@ -229,6 +230,7 @@ has_times! {
     Membership { since } but {};
     Granted { at } but { by };
     Validity { created_at, expires_at } but {};
+    Registered { created_at, updated_at } but { parents };
     Group { created_at, updated_at } but { id, name, description };
     Key { created_at, signs_from } but { id, algorithm, public, private };
     SamlKey { created_at } but { id, owner, certificate, private, is_active, expires_at, warned_days };

@@ -39,7 +39,7 @@ use crate::level::{
     IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML,
     SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
-use crate::level::{END_DATES, GUARDS, PURGES};
+use crate::level::{END_DATES, GUARDS, PURGES, RESOURCES};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::first_password::DailyCount;
@@ -77,6 +77,7 @@ use crate::operator::Rights;
 use crate::password_source::{AwaitedPassword, PasswordSource, SourceError};
 use crate::provisioning::{self, GroupLink, Provisioning, UserLink};
 use crate::purge;
+use crate::resource::Registered;
 use crate::restore::present::{Times, move_trails};
 use crate::restore::{Progress, Restore, RestorePart, Terms};
 use crate::role::Role;
@@ -433,6 +434,14 @@ tables! {
     ROLE_BINDING: () = 0xc3, since BINDINGS, restore FromBackup, times none;
     /// By target, NUL, the key of the binding.
     TARGET_BINDING: () = 0xc4, since BINDINGS, restore FromBackup, times none;
+    /// By resource.
+    REGISTERED: Registered = 0x3a, since RESOURCES, restore FromBackup, times shift;
+    /// By resource; only if it has any.
+    REGISTERED_ATTRIBUTES: Attributes = 0x3b, since RESOURCES, restore FromBackup, times none;
+    /// By parent, NUL, child.
+    RESOURCE_CHILD: () = 0x3c, since RESOURCES, restore FromBackup, times none;
+    /// By the type of a parent, NUL, the type of its child: the number of such rows in `RESOURCE_CHILD`.
+    RESOURCE_NESTING: u64 = 0x3d, since RESOURCES, restore FromBackup, times none;
     /// By role.
     ROLE_MANAGES: Manages = 0xc5, since DELEGATION, restore FromBackup, times none;
     STRICT_DELEGATION: bool = 0xc6, since DELEGATION, restore FromBackup, times none;

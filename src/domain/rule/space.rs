@@ -28,6 +28,7 @@ use crate::openid::client::ClientSetting;
 use crate::operator::OperatorCommand;
 use crate::provisioning::ProvisioningCommand;
 use crate::purge::PurgeCommand;
+use crate::resource::ResourceCommand;
 use crate::restore::RestoreCommand;
 use crate::saml::SamlCommand;
 use crate::settings::SettingsChanges;
@@ -131,6 +132,7 @@ impl Action {
             Self::Purge(command) => command.frees_space(),
             Self::Offboarding(command) => command.frees_space(),
             Self::EndDate(command) => command.frees_space(),
+            Self::Resource(command) => command.frees_space(),
         }
     }
 }
@@ -212,6 +214,15 @@ impl EndDateCommand {
         match self {
             Self::Expire { .. } => true,
             Self::SetUser { .. } | Self::AddMember { .. } => false,
+        }
+    }
+}
+
+impl ResourceCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Delete { .. } => true,
+            Self::Set { .. } => false,
         }
     }
 }

@@ -1,0 +1,74 @@
+//! Runs the searches of [`crate::domain::decision::search`] as scans, behind the gate of end dates.
+
+use conclave_cluster::state::View;
+
+use super::facts;
+use crate::app::permit::{Check, Permit};
+use crate::app::{App, Failure};
+use crate::domain::binding::Target;
+use crate::domain::decision::Facts;
+use crate::domain::decision::search::{self, Found, Paging, SubjectKind};
+use crate::domain::{Permission, Principal, Rejection};
+
+impl App {
+    /// One page of the principals that have a permission.
+    pub async fn search_subjects(
+        &self,
+        (permit, current): (&Permit<Check>, &View),
+        kind: SubjectKind,
+        (permission, resource): (Permission, Option<Target>),
+        paging: Paging,
+    ) -> Result<Found<Principal>, Failure> {
+        let found = self
+            .run_search(permit, current, move |facts| {
+                search::subjects(facts, kind, (&permission, resource.as_ref()), &paging)
+            })
+            .await?;
+
+        for principal in &found.results {
+            self.check_end_date(current, permit.account(), principal)?;
+        }
+        Ok(found)
+    }
+
+    /// One page of the resources of the type `kind` on which a principal has a permission.
+    pub async fn search_resources(
+        &self,
+        (permit, current): (&Permit<Check>, &View),
+        (principal, permission): (Principal, Permission),
+        kind: String,
+        paging: Paging,
+    ) -> Result<Found<Target>, Failure> {
+        self.check_end_date(current, permit.account(), &principal)?;
+        self.run_search(permit, current, move |facts| {
+            search::resources(facts, (&principal, &permission), &kind, &paging)
+        })
+        .await
+    }
+
+    /// One page of a principal's permissions on a resource of the type `kind`. Without a resource, roles on `*` decide.
+    pub async fn search_actions(
+        &self,
+        (permit, current): (&Permit<Check>, &View),
+        principal: Principal,
+        (kind, resource): (String, Option<Target>),
+        paging: Paging,
+    ) -> Result<Found<Permission>, Failure> {
+        self.check_end_date(current, permit.account(), &principal)?;
+        self.run_search(permit, current, move |facts| {
+            search::actions(facts, &principal, (&kind, resource.as_ref()), &paging)
+        })
+        .await
+    }
+
+    async fn run_search<T: Send + 'static>(
+        &self,
+        permit: &Permit<Check>,
+        current: &View,
+        search: impl FnOnce(Facts<'_>) -> Result<Found<T>, Rejection> + Send + 'static,
+    ) -> Result<Found<T>, Failure> {
+        let now = self.now(current);
+        let permit = permit.clone();
+        Ok(self.scans.run(permit.account(), move || search(facts(&permit, now))).await??)
+    }
+}

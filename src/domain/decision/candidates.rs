@@ -1,0 +1,167 @@
+//! Follows bindings to the few principals or resources that a search must try.
+//!
+//! The candidates include everything that is allowed, and may include more. `None` means that they are too many to collect.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use uuid::Uuid;
+
+use super::search::SubjectKind;
+use super::{Decision, Facts, Question, Reach, decide};
+use crate::binding::{self, BindingKey, Filter, Grantee, Target};
+use crate::group::{self, nested};
+use crate::resource::nesting::Nesting;
+use crate::rows::{Table, joined, tables};
+use crate::{GroupId, Permission, Principal, Rejection, account, membership, resource, role};
+
+/// How many more rows may be read.
+struct Budget<'a> {
+    facts: Facts<'a>,
+    left: usize,
+}
+
+impl Budget<'_> {
+    /// Pays for the rows with this prefix, if they fit. To count them costs much less than to read them.
+    fn pay<V: Serialize + DeserializeOwned>(&mut self, table: &Table<V>, prefix: &[u8]) -> bool {
+        let count = table.count(self.facts.rows, self.facts.account, prefix, self.left.saturating_add(1));
+        let fits = count <= self.left;
+        self.left = self.left.saturating_sub(count);
+        fits
+    }
+}
+
+/// The IDs of the principals that may have the permission.
+pub(super) fn of_subjects(
+    facts: Facts<'_>,
+    kind: SubjectKind,
+    (permission, resource): (&Permission, Option<&Target>),
+    budget: usize,
+) -> Result<Option<BTreeSet<Uuid>>, Rejection> {
+    let Facts { rows, account, .. } = facts;
+    let mut budget = Budget { facts, left: budget };
+    let root = account::find(rows, account)?.and_then(|row| row.value.root());
+    let mut principals: Vec<_> = root.map(Principal::User).into_iter().collect();
+
+    let roles = role::which_hold(rows, account, permission.as_str())?;
+    for role in &roles {
+        if !budget.pay(&tables::ROLE_MEMBER, &joined(role.as_str().as_bytes(), &[])) {
+            return Ok(None);
+        }
+        principals.extend(membership::members_of(rows, account, role, None, usize::MAX)?);
+    }
+
+    let mut groups = Vec::new();
+    for on in Reach::of(facts, resource)?.targets_for(permission).iter().cloned().chain([Target::all()]) {
+        if !budget.pay(&tables::TARGET_BINDING, &joined(on.as_str().as_bytes(), &[])) {
+            return Ok(None);
+        }
+        let bindings =
+            binding::bound(rows, account, &Filter { on: Some(on), ..Filter::default() }, None, usize::MAX)?;
+        for binding in bindings.iter().filter(|binding| roles.contains(&binding.key.role)) {
+            match binding.key.grantee {
+                Grantee::Principal(principal) => principals.push(principal),
+                Grantee::Group(group) => groups.push(group),
+            }
+        }
+    }
+
+    let Some(members) = list_members(&mut budget, groups)? else { return Ok(None) };
+    Ok(Some(principals.into_iter().chain(members).filter_map(|one| kind.id_of(one)).collect()))
+}
+
+/// The members of the groups, and of all groups inside them.
+fn list_members(
+    budget: &mut Budget<'_>,
+    mut groups: Vec<GroupId>,
+) -> Result<Option<Vec<Principal>>, Rejection> {
+    let Facts { rows, account, .. } = budget.facts;
+    let mut seen = BTreeSet::new();
+    let mut members = Vec::new();
+    while let Some(group) = groups.pop() {
+        if !seen.insert(group) {
+            continue;
+        }
+        if !budget.pay(&tables::GROUP_MEMBER, group.uuid().as_bytes()) {
+            return Ok(None);
+        }
+        members.extend(group::members_of(rows, account, group, None, usize::MAX)?);
+        groups.extend(nested::children_of(rows, account, group)?);
+    }
+    Ok(Some(members))
+}
+
+/// The IDs of the resources of a type on which the principal may have the permission.
+pub(super) fn of_resources(
+    facts: Facts<'_>,
+    (principal, permission): (&Principal, &Permission),
+    kind: &str,
+    budget: usize,
+) -> Result<Option<BTreeSet<String>>, Rejection> {
+    match decide(facts, Question { principal, permission, resource: None })? {
+        Decision::Root | Decision::Granted => return Ok(None),
+        Decision::Inactive => return Ok(Some(BTreeSet::new())),
+        Decision::NoRole | Decision::TooManyAncestors => {}
+    }
+
+    let mut budget = Budget { facts, left: budget };
+    let nesting = Nesting::of(facts.rows, facts.account)?;
+    let kinds = nesting.above(kind);
+    let Some(mut waiting) = list_bound(&mut budget, (principal, permission), &kinds)? else {
+        return Ok(None);
+    };
+
+    let mut reached = BTreeSet::new();
+    while let Some(parent) = waiting.pop() {
+        if reached.contains(&parent) {
+            continue;
+        }
+        let child_kinds = nesting.children_of(parent.kind().unwrap_or_default());
+        for child_kind in child_kinds.filter(|child_kind| kinds.contains(*child_kind)) {
+            let prefix = joined(parent.as_str().as_bytes(), format!("{child_kind}/").as_bytes());
+            if !budget.pay(&tables::RESOURCE_CHILD, &prefix) {
+                return Ok(None);
+            }
+            waiting.extend(resource::children_of(
+                facts.rows,
+                facts.account,
+                (&parent, Some(child_kind)),
+                None,
+                usize::MAX,
+            )?);
+        }
+        reached.insert(parent);
+    }
+
+    let wanted = reached.iter().filter(|one| one.kind() == Some(kind));
+    Ok(Some(wanted.filter_map(|one| one.id().map(str::to_owned)).collect()))
+}
+
+/// The resources of these types on which the principal or one of its groups has a role with the permission. A whole type is too many.
+fn list_bound(
+    budget: &mut Budget<'_>,
+    (principal, permission): (&Principal, &Permission),
+    kinds: &BTreeSet<String>,
+) -> Result<Option<Vec<Target>>, Rejection> {
+    let Facts { rows, account, now } = budget.facts;
+    let roles = role::which_hold(rows, account, permission.as_str())?;
+    let groups = nested::all_groups_of(rows, account, principal)?;
+
+    let mut bound = Vec::new();
+    for grantee in std::iter::once(Grantee::Principal(*principal)).chain(groups.ids().map(Grantee::Group)) {
+        for kind in kinds {
+            let prefix = [grantee.key().as_slice(), kind.as_bytes(), b"/"].concat();
+            if !budget.pay(&tables::BINDING, &prefix) {
+                return Ok(None);
+            }
+            for (key, row) in tables::BINDING.scan(rows, account, &prefix, None, usize::MAX)? {
+                let key = BindingKey::from_bytes(&key).ok_or(Rejection::Damaged)?;
+                if roles.contains(&key.role) && !row.value.has_expired(now) {
+                    bound.push(key.on);
+                }
+            }
+        }
+    }
+    Ok(bound.iter().all(Target::is_single).then_some(bound))
+}

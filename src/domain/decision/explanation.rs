@@ -1,0 +1,130 @@
+//! Why a question has its decision: the bindings that grant the permission, or those that nearly do.
+
+use std::collections::BTreeSet;
+
+use super::{Decision, Facts, Question, Reach, decide};
+use crate::binding::{self, Filter, Grantee, Target};
+use crate::effective::{self, Grant};
+use crate::group::nested;
+use crate::{Rejection, RoleName, role};
+
+/// The most bindings that are listed as reasons.
+pub const MAX_REASONS: usize = 100;
+pub const MAX_NEAR_MISSES: usize = 10;
+/// The most bindings of a principal that are searched for near misses on other resources.
+const MAX_SEARCHED: usize = 20_000;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Explanation {
+    pub decision: Decision,
+    /// Not empty for [`Decision::Granted`], and only for that. The principal's own bindings come first.
+    pub allowed_by: Vec<Grant>,
+    /// Whether more bindings grant the permission than are listed.
+    pub is_truncated: bool,
+    /// If an active principal is denied: what comes close, the closest first.
+    pub closest: Vec<NearMiss>,
+}
+
+/// Something that has the permission, but does not grant it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NearMiss {
+    /// The binding would apply, but has expired.
+    Expired(Grant),
+    /// The binding reaches the resource, but the permission is administrative.
+    Administrative(Grant),
+    /// The binding is on a target that does not reach the resource.
+    Elsewhere(Grant),
+    /// No listed binding gives the principal this role.
+    Role(RoleName),
+}
+
+impl NearMiss {
+    pub const fn grant(&self) -> Option<&Grant> {
+        match self {
+            Self::Expired(grant) | Self::Administrative(grant) | Self::Elsewhere(grant) => Some(grant),
+            Self::Role(_) => None,
+        }
+    }
+
+    pub const fn role(&self) -> &RoleName {
+        match self {
+            Self::Expired(grant) | Self::Administrative(grant) | Self::Elsewhere(grant) => {
+                &grant.binding.key.role
+            }
+            Self::Role(role) => role,
+        }
+    }
+}
+
+/// Decides like [`decide`], and gives the reasons.
+pub fn explain(facts: Facts<'_>, question: Question<'_>) -> Result<Explanation, Rejection> {
+    let decision = decide(facts, question)?;
+    let mut explanation =
+        Explanation { decision, allowed_by: Vec::new(), is_truncated: false, closest: Vec::new() };
+    if matches!(decision, Decision::Root | Decision::Inactive) {
+        return Ok(explanation);
+    }
+
+    let reach = Reach::of(facts, question.resource)?;
+    let roles = role::which_hold(facts.rows, facts.account, question.permission.as_str())?;
+    let mut reaching = list_reaching(facts, question, &reach, &roles)?;
+
+    if decision.is_allowed() {
+        reaching.retain(|grant| reach.applies(&grant.binding, question.permission, facts.now));
+        explanation.is_truncated = reaching.len() > MAX_REASONS;
+        reaching.truncate(MAX_REASONS);
+        explanation.allowed_by = reaching;
+    } else {
+        explanation.closest = list_near_misses(facts, question, (&reach, reaching), roles)?;
+    }
+    Ok(explanation)
+}
+
+/// The principal's bindings of `roles` on `*` and within reach, also expired ones.
+fn list_reaching(
+    facts: Facts<'_>,
+    question: Question<'_>,
+    reach: &Reach,
+    roles: &BTreeSet<RoleName>,
+) -> Result<Vec<Grant>, Rejection> {
+    let groups = nested::all_groups_of(facts.rows, facts.account, question.principal)?;
+    let own = (Grantee::Principal(*question.principal), Vec::new());
+    let inherited = groups.ids().map(|group| (Grantee::Group(group), groups.path(group)));
+
+    let mut grants = Vec::new();
+    for (grantee, through) in std::iter::once(own).chain(inherited) {
+        for on in reach.targets.iter().cloned().chain([Target::all()]) {
+            let filter = Filter { grantee: Some(grantee), role: None, on: Some(on) };
+            let found = binding::list(facts.rows, facts.account, &filter, None, usize::MAX)?;
+            let granting = found.into_iter().filter(|binding| roles.contains(&binding.key.role));
+            grants.extend(granting.map(|binding| Grant { binding, through: through.clone() }));
+        }
+    }
+    Ok(grants)
+}
+
+fn list_near_misses(
+    facts: Facts<'_>,
+    question: Question<'_>,
+    (reach, reaching): (&Reach, Vec<Grant>),
+    mut roles: BTreeSet<RoleName>,
+) -> Result<Vec<NearMiss>, Rejection> {
+    let is_administrative = reach.targets_for(question.permission).is_empty();
+    let miss = if is_administrative { NearMiss::Administrative } else { NearMiss::Expired };
+    let mut misses: Vec<_> = reaching.into_iter().map(miss).collect();
+
+    let mut others = effective::grants_of(facts.rows, facts.account, question.principal, MAX_SEARCHED)?;
+    others.retain(|Grant { binding, .. }| {
+        roles.contains(&binding.key.role)
+            && !reach.targets.contains(&binding.key.on)
+            && !binding.validity.has_expired(facts.now)
+    });
+    misses.extend(others.into_iter().map(NearMiss::Elsewhere));
+
+    for miss in &misses {
+        roles.remove(miss.role());
+    }
+    misses.extend(roles.into_iter().map(NearMiss::Role));
+    misses.truncate(MAX_NEAR_MISSES);
+    Ok(misses)
+}
