@@ -40,6 +40,11 @@
 # import_rate does the same for an import of USERS (1000000).
 # bindings compares a node that has BINDINGS (1000000) role bindings with one that has 1000.
 #
+# decisions compares AuthZEN evaluations with those of OPA's server, which micromamba installs from conda-forge. Its large
+# account has BINDINGS (1000000), RESOURCES (100000) and USERS (100000). For a quick trial, also of a development build:
+#
+#   BIN=FILE SPAN=1 ROUNDS=1 BINDINGS=2000 RESOURCES=1000 USERS=1000 scripts/bench.sh decisions
+#
 # access lists the users of applications, groups and roles among USERS (300000), and exports them as CSV.
 #
 # provisioning disables users while an application is idle, and during a first sync of USERS (100000), for at most SYNC_S (90).
@@ -97,6 +102,11 @@ if [ $# -gt 0 ] && [ "$*" != plot ]; then
   if runs status_list; then
     python3 -m venv "$here/target/bench/sdk" || die "this needs the venv of Python"
     "$here/target/bench/sdk/bin/pip" install --quiet --disable-pip-version-check "$here/src/sdk/python"
+  fi
+  if runs decisions; then
+    opa=$here/target/opa-1.17.0
+    [ -x "$opa/bin/opa" ] || micromamba create -y -q -p "$opa" --override-channels -c conda-forge opa=1.17.0
+    PATH=$opa/bin:$PATH
   fi
   [ -n "${BIN:-}" ] || "$here/scripts/image.sh" binary
 fi

@@ -139,6 +139,13 @@ FIGURES = {
         "until all have expired": ("until all have expired", VALUE),
         "allowed checks in an account without dates": ("allowed: ours", "{ratio} × the previous release"),
         "denied checks there": ("denied: ours", "{ratio} × the previous release")},
+    "decisions": {
+        "AuthZEN evaluations, one node": ("one node", RATE + "; {ratio} × OPA"),
+        "the same on the leader of three": ("three nodes, leader", RATE + "; {ratio} × OPA"),
+        "through 3 ancestors": ("3 ancestors", "{ratio} × the rate with a direct binding"),
+        "among 1,000,000 bindings and 100,000 resources": ("many bindings: p99", "p99 {p99_ms} ms, {ratio} × that among 1,000"),
+        "subject search, first 200 among 100,000 users": ("subject search", VALUE),
+        "resource search, first 200 among 100,000 records": ("resource search", VALUE)},
 }
 # A run without OLD lacks these rows, and the page keeps its figures.
 REQUIRE_OLD = {"allowed: ours", "denied: ours"}

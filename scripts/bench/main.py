@@ -20,6 +20,7 @@ import company
 import configuration
 import console
 import credentials
+import decisions
 import docs
 import end_dates
 import factors
@@ -65,6 +66,7 @@ RUNS = {
     "check": (checks.check, "permission checks against a bare route with the same bytes"),
     "groups": (bindings.groups, "checks through 5 nested groups against direct ones; those against OLD=FILE"),
     "bindings": (bindings.bindings, "p99 of checks on a resource among BINDINGS (1000000) against 1000"),
+    "decisions": (decisions.decisions, "AuthZEN against OPA, through 3 ancestors, among BINDINGS (1000000); searches"),
     "access": (access.access, "who may use an application, among USERS (300000): first pages, and CSV exports"),
     "forward_auth": (forward_auth.forward_auth, "forward auth with a session's cookie against a permission check"),
     "ldap": (ldap.ldap, "LDAP searches against slapd, and binds against sign-ins"),
