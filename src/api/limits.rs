@@ -38,7 +38,7 @@ use crate::rate::{Allowance, Exceeded, Rate, source_of};
 pub enum LimitClass {
     /// None: probes and documents.
     Exempt,
-    /// `rate_limit_native`: `/v1` and `/iam`, and the console for users who are signed in.
+    /// `rate_limit_native`: `/v1`, `/access` and `/iam`, and the console for users who are signed in.
     Native,
     /// `rate_limit_api`: `/api/v1`.
     Keystone,

@@ -91,6 +91,8 @@ impl Api {
                     .render(rodmena::render)
                     .behind(rodmena::gate),
             )
+            .with(authzen::surface(self.filter(authzen::routes())?))
+            .with(authzen::metadata::surface(self.filter(authzen::metadata::routes())?))
             .with(scim::surface(self, self.filter(scim::routes())?))
             .with(Surface::new("/health", probes.clone()).probe())
             .with(Surface::new("/ready", probes.clone()).probe())
@@ -126,7 +128,8 @@ impl Api {
             .with(Surface::new("/setup", console).render(console::render).shared(|_| false)))
     }
 
-    /// Every route of every API, and the pages of the cluster. The routes of [`openid`], [`saml`] and [`scim`] are not included: standards define them.
+    /// Every route of every API, and the pages of the cluster. The routes of [`authzen`], [`openid`], [`saml`] and [`scim`]
+    /// are not included: standards define them.
     pub fn routes() -> Vec<Route> {
         [
             native::routes(),

@@ -7,11 +7,12 @@ use futures_util::FutureExt;
 use http_body_util::Full;
 use tower_service::Service;
 use warp::filters::BoxedFilter;
-use warp::http::{HeaderMap, Method, StatusCode};
+use warp::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use warp::reject::{self, Rejection};
 use warp::reply::{Reply, Response};
 use warp::{Filter, http::Request};
 
+use super::context::REQUEST_ID;
 use super::json::MAX_BODY_BYTES;
 use super::problem::{self, Problem, Render};
 
@@ -53,6 +54,15 @@ pub struct Surface {
     is_page: bool,
     is_probe: bool,
     is_forwarded: bool,
+    request_ids: RequestIds,
+}
+
+/// Which values of `X-Request-Id` a response repeats.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RequestIds {
+    /// Those that are safe to log.
+    Plain,
+    All,
 }
 
 impl Surface {
@@ -73,6 +83,7 @@ impl Surface {
             is_page: false,
             is_probe: false,
             is_forwarded: false,
+            request_ids: RequestIds::Plain,
         }
     }
 
@@ -166,6 +177,18 @@ impl Surface {
     pub fn forwarded(mut self) -> Self {
         self.is_forwarded = true;
         self.shared(|_| false)
+    }
+
+    /// Returns `X-Request-Id` as it was sent. The log still has an ID of its own in the place of an unusual one.
+    #[must_use]
+    pub fn echoing_request_ids(mut self) -> Self {
+        self.request_ids = RequestIds::All;
+        self
+    }
+
+    /// The header `X-Request-Id` of a request, if the response must repeat it whatever it is.
+    pub(super) fn request_id_to_echo(&self, headers: &HeaderMap) -> Option<HeaderValue> {
+        if self.request_ids == RequestIds::All { headers.get(REQUEST_ID).cloned() } else { None }
     }
 
     pub(super) const fn is_forwarded(&self) -> bool {

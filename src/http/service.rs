@@ -81,6 +81,7 @@ impl Edge {
         let version = parts.version;
         let origin = parts.headers.get(ORIGIN).cloned();
         let languages = parts.headers.get(ACCEPT_LANGUAGE).cloned();
+        let echoed_id = surface.and_then(|surface| surface.request_id_to_echo(&parts.headers));
         let context = Context {
             request_id: id.clone(),
             peer: ends.peer,
@@ -117,6 +118,9 @@ impl Edge {
             limit::tell(response.headers_mut(), left, (self.date)());
         }
         Self::finish(ends, surface, version, &id, &mut response);
+        if let Some(sent) = echoed_id {
+            response.headers_mut().insert(REQUEST_ID, sent);
+        }
         match surface.and_then(|surface| surface.is_shared(uri.path())) {
             // Allow every request, with or without an origin, because caches store these replies independent of the origin.
             Some(true) => {

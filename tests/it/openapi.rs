@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use conclave::api::{Api, docs};
+use conclave::api::{Api, authzen, docs};
 use serde_json::{Value, json};
 
 use crate::schema::{fits, resolve};
@@ -29,7 +29,8 @@ fn document_and_routes_agree() {
         .map(|(method, path, _)| format!("{} {path}", method.to_uppercase()))
         .collect();
     let pages: BTreeSet<&str> = docs::routes().iter().map(|route| route.name).collect();
-    let routes = Api::routes().into_iter().map(|route| route.name).filter(|name| !pages.contains(name));
+    let routes = Api::routes().into_iter().chain(authzen::routes());
+    let routes = routes.map(|route| route.name).filter(|name| !pages.contains(name));
     let routes: BTreeSet<String> = routes.map(str::to_owned).collect();
     assert!(routes.len() > 60, "{}", routes.len());
     assert_eq!(told.difference(&routes).collect::<Vec<_>>(), Vec::<&String>::new(), "told but not routed");
@@ -173,7 +174,9 @@ fn check_body(document: &Value, place: &str, operation: &Value) {
     // Clients of the token service may say more than it reads, and so may those of RFC 7662 and RFC 7009.
     let is_of_oauth =
         ["/tokens/introspect", "/tokens/revoke", "/tokens/validate"].iter().any(|end| place.ends_with(end));
-    let takes_more = place.contains(" /api/v1/") || is_of_oauth || place.ends_with("/attributes");
+    let is_of_authzen = place.contains(" /access/") || place.ends_with("/explain");
+    let takes_more =
+        place.contains(" /api/v1/") || is_of_oauth || is_of_authzen || place.ends_with("/attributes");
     assert_eq!(fits(document, &content["schema"], &more).is_ok(), takes_more, "{place}: unknown members");
 }
 

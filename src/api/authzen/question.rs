@@ -7,6 +7,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::domain::binding::Target;
+use crate::domain::decision::search::SubjectKind;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::openid::{email, legacy_id};
 use crate::domain::{AccountId, Permission, Principal, Rejection, UserId, user};
@@ -72,15 +73,28 @@ pub(in crate::api) struct Resource {
 #[derive(Debug, Deserialize)]
 pub(super) struct Ignored {}
 
-/// The types of subjects.
+/// An evaluation in plain texts, whichever part of a request each comes from.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum SubjectType {
-    User,
-    ServiceAccount,
+pub(super) struct Names<'r> {
+    /// The type and the ID.
+    pub(super) subject: (&'r str, &'r str),
+    pub(super) action: &'r str,
+    /// The type and the ID.
+    pub(super) resource: (&'r str, &'r str),
 }
 
 /// The one reserved resource type that requests may name.
 const USER: &str = "user";
+
+impl Evaluation {
+    pub(super) fn names(&self) -> Names<'_> {
+        Names {
+            subject: (&self.subject.kind, &self.subject.id),
+            action: &self.action.name,
+            resource: (&self.resource.kind, &self.resource.id),
+        }
+    }
+}
 
 impl Subject {
     /// The principal; `None` if the type is unknown, or the ID identifies none or several. A principal that is named by
@@ -90,14 +104,14 @@ impl Subject {
         rows: &View,
         account: AccountId,
     ) -> Result<Option<Principal>, Rejection> {
-        SubjectType::parse(&self.kind).map_or(Ok(None), |kind| kind.find(rows, account, &self.id))
+        find_subject(rows, account, (&self.kind, &self.id))
     }
 }
 
 impl Resource {
     /// What roles are bound on; `None` for a user, on whom no role can be bound.
     pub(in crate::api) fn parse_target(&self) -> Result<Option<Target>, Rejection> {
-        if self.kind == USER { Ok(None) } else { Target::resource(&self.kind, &self.id).map(Some) }
+        parse_target((&self.kind, &self.id))
     }
 
     /// The permission that `action` requires, and the resource as [`Resource::parse_target`] returns it.
@@ -108,40 +122,54 @@ impl Resource {
         &self,
         action: &Action,
     ) -> Result<(Permission, Option<Target>), Rejection> {
-        let target = self.parse_target()?;
-        let asked = Permission::parse(&action.name)?;
-        let permission = match &target {
-            Some(target) => target.permission(asked)?,
-            None if action.name.contains([':', '.', '/']) => asked,
-            None => Permission::parse(&format!("{USER}:{asked}"))?,
-        };
-        Ok((permission, target))
+        parse_access(&action.name, (&self.kind, &self.id))
     }
 }
 
-impl SubjectType {
-    pub(super) fn parse(text: &str) -> Option<Self> {
-        match text {
-            "user" | "identity" => Some(Self::User),
-            "service_account" => Some(Self::ServiceAccount),
-            _ => None,
-        }
-    }
+fn parse_target((kind, id): (&str, &str)) -> Result<Option<Target>, Rejection> {
+    if kind == USER { Ok(None) } else { Target::resource(kind, id).map(Some) }
+}
 
-    pub(super) fn find(
-        self,
-        rows: &View,
-        account: AccountId,
-        id: &str,
-    ) -> Result<Option<Principal>, Rejection> {
-        match self {
-            Self::User => Ok(find_user(rows, account, id)?.map(Principal::User)),
-            Self::ServiceAccount => match named::service(rows, account, None, id) {
-                Ok(service) => Ok(Some(Principal::Service(service))),
-                Err(NotNamed::Missing | NotNamed::Ambiguous(_)) => Ok(None),
-                Err(NotNamed::Rejected(rejection)) => Err(rejection),
-            },
-        }
+pub(super) fn parse_access(
+    action: &str,
+    resource: (&str, &str),
+) -> Result<(Permission, Option<Target>), Rejection> {
+    let target = parse_target(resource)?;
+    let asked = Permission::parse(action)?;
+    let permission = match &target {
+        Some(target) => target.permission(asked)?,
+        None if is_single_word(action) => Permission::parse(&format!("{USER}:{asked}"))?,
+        None => asked,
+    };
+    Ok((permission, target))
+}
+
+/// Whether an action gets the type of its resource as a prefix.
+pub(super) fn is_single_word(action: &str) -> bool {
+    !action.contains([':', '.', '/'])
+}
+
+pub(super) fn parse_subject_type(text: &str) -> Option<SubjectKind> {
+    match text {
+        "user" | "identity" => Some(SubjectKind::User),
+        "service_account" => Some(SubjectKind::ServiceAccount),
+        _ => None,
+    }
+}
+
+pub(super) fn find_subject(
+    rows: &View,
+    account: AccountId,
+    (kind, id): (&str, &str),
+) -> Result<Option<Principal>, Rejection> {
+    match parse_subject_type(kind) {
+        Some(SubjectKind::User) => Ok(find_user(rows, account, id)?.map(Principal::User)),
+        Some(SubjectKind::ServiceAccount) => match named::service(rows, account, None, id) {
+            Ok(service) => Ok(Some(Principal::Service(service))),
+            Err(NotNamed::Missing | NotNamed::Ambiguous(_)) => Ok(None),
+            Err(NotNamed::Rejected(rejection)) => Err(rejection),
+        },
+        None => Ok(None),
     }
 }
 

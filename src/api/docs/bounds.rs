@@ -102,6 +102,7 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         }
         (_, "trusted_domains") => Some(json!({"minLength": 1, "maxLength": 200})),
         ("NewIdentityProvider" | "IdentityProviderSettings", _) => of_provider(member),
+        ("SearchPageRequest", "limit") => between(0, 1_000),
         ("NewIdentity", "subject") => Some(json!({"minLength": 1, "maxLength": 255})),
         (_, "slug") => text(SLUG),
         ("NewClient", "id") | ("NewIdentity", "provider") => text(CLIENT_ID),
@@ -238,7 +239,7 @@ fn count(schema: &str, member: &str) -> Option<(usize, usize)> {
     match (schema, member) {
         (_, "steps") => Some((1, 50)),
         ("Transaction" | "AccessPreviewRequest", "actions") | ("NewInvitations", "emails") => Some((1, 100)),
-        ("CheckBatch", "checks") => Some((0, 200)),
+        ("CheckBatch", "checks") | ("EvaluationBatch", "evaluations") => Some((0, 200)),
         ("GroupMembers", "members") => Some((0, 1_000)),
         ("NewIdentityProvider" | "IdentityProviderSettings", "scopes") => Some((0, 20)),
         ("NewIdentityProvider" | "IdentityProviderSettings", "urls") => Some((1, 4)),

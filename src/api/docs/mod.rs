@@ -29,7 +29,9 @@ pub(super) use operation::{Operation, Section, routes_of};
 pub(crate) use operation::{ReadsBody, ReadsQuery};
 
 use super::call::Call;
-use super::{Answer, Api, LimitClass, Route, health, iam, in_class, keystone, native, rodmena, route};
+use super::{
+    Answer, Api, LimitClass, Route, authzen, health, iam, in_class, keystone, native, rodmena, route,
+};
 use crate::http::problem::Problem;
 
 /// The files that the browser loads.
@@ -83,7 +85,7 @@ pub(crate) fn readers() -> (Vec<ReadsBody>, Vec<ReadsQuery>) {
 /// All operations, in a good reading order for new users.
 fn operations() -> Vec<Section> {
     let probes = vec![iam::operations(), rodmena::operations(), health::operations()];
-    [native::operations(), keystone::operations(), probes].concat()
+    [native::operations(), vec![authzen::operations()], keystone::operations(), probes].concat()
 }
 
 async fn openapi(_: &Api, _: &Call) -> Answer {

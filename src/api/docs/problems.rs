@@ -33,12 +33,13 @@ const REFUSALS: [(u16, &str, &str); 14] = [
     ),
 ];
 
-/// The formats of error responses: RFC 9457, those of `/iam` and `/api/v1`, and the envelope of `/api`.
-const SHAPES: [(&str, &str, &str); 4] = [
+/// The formats of error responses: RFC 9457, those of `/iam` and `/api/v1`, the envelope of `/api`, and the text of `/access`.
+const SHAPES: [(&str, &str, &str); 5] = [
     ("", "application/problem+json", "Problem"),
     ("Iam", "application/json", "IamProblem"),
     ("Keystone", "application/json", "KeystoneProblem"),
     ("Authz", "application/json", "AuthzProblem"),
+    ("Authzen", "text/plain", "AuthzenProblem"),
 ];
 
 /// A reference to the error response of an operation at this path.
@@ -47,6 +48,7 @@ pub(super) fn reference(path: &str, status: u16) -> Value {
         _ if path.starts_with("/iam/") => "Iam",
         _ if path.starts_with("/api/v1/") => "Keystone",
         _ if path.starts_with("/api/") => "Authz",
+        _ if path.starts_with("/access/") => "Authzen",
         _ => "",
     };
     let name = REFUSALS.iter().find(|(of, _, _)| *of == status).map_or("", |(_, name, _)| *name);
@@ -83,7 +85,7 @@ pub(super) fn responses() -> Value {
 }
 
 /// The bodies of error responses.
-pub(super) fn schemas() -> [(String, Value); 4] {
+pub(super) fn schemas() -> [(String, Value); 5] {
     let request_id = json!({"type": "string", "description": "Identifies the request in the node's log."});
     let code = json!({"type": "string", "description": "A stable, machine-readable error code.", "examples": ["email_taken"]});
     let detail =
@@ -178,6 +180,14 @@ pub(super) fn schemas() -> [(String, Value); 4] {
             "timestamp": {"type": "string", "description": "When the error occurred, in UTC, without a time zone."},
         },
     });
-    [("Problem", problem), ("IamProblem", iam), ("KeystoneProblem", keystone), ("AuthzProblem", authz)]
-        .map(|(name, schema)| (name.to_owned(), schema))
+    let authzen =
+        json!({"type": "string", "description": "An error message. It may change between releases."});
+    [
+        ("Problem", problem),
+        ("IamProblem", iam),
+        ("KeystoneProblem", keystone),
+        ("AuthzProblem", authz),
+        ("AuthzenProblem", authzen),
+    ]
+    .map(|(name, schema)| (name.to_owned(), schema))
 }

@@ -2,14 +2,19 @@
 
 use std::sync::Arc;
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use conclave_cluster::state::View;
+use serde::Deserialize;
 
 use super::openid::token::Audience;
 use super::terms::KEYSTONE;
 use super::tokens::{SERVICE, subject};
 use super::{AUDIENCE, App, Failure, Request};
 use crate::auth::claims::Claims;
+use crate::auth::token;
 use crate::auth::verifier::{Expected, Presented, TokenError};
+use crate::domain::account::open_account;
 use crate::domain::authority::{self, permission};
 use crate::domain::delegation::{self, Managed};
 use crate::domain::openid::api_access::{self, ApiSession};
@@ -17,7 +22,7 @@ use crate::domain::principal::Standing;
 use crate::domain::session::{Live, TokenProfile};
 use crate::domain::{
     AccountId, Action, Actor, Command, Expectation, Principal, Rejection, SessionId, Timestamp, openid,
-    session,
+    service, session,
 };
 use conclave_cluster::LogTime;
 
@@ -180,6 +185,51 @@ impl App {
             claims: Arc::default(),
             mark: mark.is_of_user().then(|| Arc::new(mark)),
             issued_at: Some(good.claims.made_at()),
+        }))
+    }
+
+    /// The account whose OpenID Provider a token names as its issuer, **unverified**: use it only for
+    /// [`App::application_caller`], where no path names the account.
+    pub fn claimed_issuer(&self, view: &View, token: &str) -> Result<Option<AccountId>, Failure> {
+        #[derive(Deserialize)]
+        struct Issued {
+            iss: String,
+        }
+        let payload = token.split('.').nth(1).and_then(|payload| URL_SAFE_NO_PAD.decode(payload).ok());
+        let claims = payload.and_then(|json| serde_json::from_slice::<Issued>(&json).ok());
+        let Some(Issued { iss }) = claims else { return Ok(None) };
+
+        match iss.rsplit_once("/oidc/").and_then(|(_, account)| AccountId::parse(account).ok()) {
+            Some(account) => Ok(Some(account)),
+            None => Ok(self.openid_base(view)?.and_then(|base| base.root)),
+        }
+    }
+
+    /// The service account behind an API key that is sent with each request; `None` for the key of a directory, and for all
+    /// that could not sign in. The key opens no session, and its ID stands for one in the audit log: this caller can only read.
+    ///
+    /// # Errors
+    /// If this node cannot check the key, or an end date of the service account is being applied.
+    pub fn key_caller(&self, view: &View, account: AccountId, key: &str) -> Result<Option<Caller>, Failure> {
+        let found = service::find_key(view, account, &token::hash(key))?;
+        let Some((id, key)) = found.filter(|(_, key)| key.is_good(self.now(view))) else { return Ok(None) };
+
+        let principal = Principal::Service(id);
+        let standing = match open_account(view, account).and_then(|_| principal.standing(view, account)) {
+            Ok(standing) => standing,
+            Err(Rejection::NotFound(_)) => return Ok(None),
+            Err(rejection) => return Err(rejection.into()),
+        };
+        self.check_end_date(view, account, &principal)?;
+        Ok(Some(Caller {
+            account,
+            principal,
+            session: SessionId::new(*key.id.uuid()),
+            is_root: false,
+            name: standing.name,
+            claims: Arc::default(),
+            mark: None,
+            issued_at: None,
         }))
     }
 

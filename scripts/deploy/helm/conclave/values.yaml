@@ -71,6 +71,7 @@ ingress:
   paths:
     /: Exact
     /.well-known: Prefix
+    /access: Prefix
     /api: Prefix
     /console: Prefix
     /device: Prefix

@@ -1,0 +1,75 @@
+//! The Access Evaluation API: one decision.
+
+use serde::Serialize;
+use utoipa::ToSchema;
+use warp::http::StatusCode;
+
+use super::caller::Evaluator;
+use super::question::{Evaluation, Names, find_subject, parse_access};
+use crate::api::call::Call;
+use crate::api::signed::Signed;
+use crate::api::{Answer, Api, reply};
+use crate::app::permit::Check;
+use crate::domain::decision::Question;
+use crate::http::problem::Problem;
+
+#[derive(Serialize, ToSchema)]
+#[schema(as = EvaluationDecision)]
+pub(super) struct Decision {
+    /// Whether the subject may perform the action.
+    decision: bool,
+}
+
+/// A decision, with its event and target for the audit log.
+pub(super) struct Outcome {
+    pub(super) is_allowed: bool,
+    /// `None` for an invalid name, which may be any text.
+    record: Option<(&'static str, String)>,
+}
+
+pub(super) async fn evaluate(api: &Api, call: &Call, Evaluator(signed): &Evaluator) -> Answer {
+    let evaluation: Evaluation = super::read_body(call)?;
+    let outcome = decide(api, signed, evaluation.names())?;
+
+    let decision = Decision { decision: outcome.is_allowed };
+    outcome.audit(api, call, signed);
+    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &decision))
+}
+
+/// Denies an unknown subject, and a name that `check` rejects.
+pub(super) fn decide(api: &Api, signed: &Signed, names: Names<'_>) -> Result<Outcome, Problem> {
+    let Signed { caller, now, rows } = signed;
+    let subject = find_subject(rows, caller.account(), names.subject)?;
+    // Without the permission, an unknown subject must look like any other.
+    let permit = match &subject {
+        Some(subject) => caller.authorize_about::<Check>(subject, now, rows)?,
+        None => caller.authorize::<Check>(now, rows)?,
+    };
+    let Ok((permission, resource)) = parse_access(names.action, names.resource) else {
+        return Ok(Outcome { is_allowed: false, record: None });
+    };
+
+    let is_allowed = match &subject {
+        Some(principal) => {
+            let question = Question { principal, permission: &permission, resource: resource.as_ref() };
+            api.app.decide(&permit, now, question)?.is_allowed()
+        }
+        None => false,
+    };
+
+    // An unknown name may be anything, even a password in the wrong field, so it is not recorded.
+    let who = subject.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
+    let record = match resource {
+        Some(resource) => ("check.resource", format!("{} {permission} for {who}", resource.escaped())),
+        None => ("check.permission", format!("{permission} for {who}")),
+    };
+    Ok(Outcome { is_allowed, record: Some(record) })
+}
+
+impl Outcome {
+    pub(super) fn audit(self, api: &Api, call: &Call, signed: &Signed) {
+        if let Some((event, target)) = self.record {
+            api.saw(call, signed.caller.asks(), event, target, self.is_allowed);
+        }
+    }
+}

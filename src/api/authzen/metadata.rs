@@ -1,0 +1,42 @@
+//! The metadata of the policy decision point.
+
+use serde_json::json;
+use warp::filters::BoxedFilter;
+use warp::http::StatusCode;
+use warp::reply::Response;
+
+use crate::api::call::Call;
+use crate::api::limits::LimitClass;
+use crate::api::routes::{Route, route};
+use crate::api::{Answer, Api};
+use crate::http::json;
+use crate::http::problem::Problem;
+use crate::http::router::Surface;
+
+pub(in crate::api) fn routes() -> Vec<Route> {
+    vec![route!(GET "/.well-known/authzen-configuration", open => show).class(LimitClass::Exempt)]
+}
+
+pub(in crate::api) fn surface(filter: BoxedFilter<(Response,)>) -> Surface {
+    Surface::new("/.well-known/authzen-configuration", filter)
+        .render(super::render)
+        .echoing_request_ids()
+        .shared(|_| true)
+}
+
+async fn show(api: &Api, _: &Call) -> Answer {
+    let missing =
+        || Problem::not_found("The cluster has no URL yet. An operator sets it with `conclave openid base`.");
+    let base = api.app.openid_address().ok_or_else(missing)?;
+
+    let endpoint = |path: &str| format!("{base}/access/v1/{path}");
+    let metadata = json!({
+        "policy_decision_point": base,
+        "access_evaluation_endpoint": endpoint("evaluation"),
+        "access_evaluations_endpoint": endpoint("evaluations"),
+        "search_subject_endpoint": endpoint("search/subject"),
+        "search_resource_endpoint": endpoint("search/resource"),
+        "search_action_endpoint": endpoint("search/action"),
+    });
+    Ok(json::reply(StatusCode::OK, &metadata))
+}
