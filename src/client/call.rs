@@ -81,6 +81,7 @@ pub struct Call<T, K> {
     request: Result<Outgoing, &'static str>,
     repeat: Repeat,
     deadline: Option<Duration>,
+    allows_if_match: bool,
     read: fn(Raw) -> Result<T, Error>,
     kind: PhantomData<K>,
 }
@@ -128,7 +129,16 @@ impl<T, K> Call<T, K> {
     ) -> Self {
         let request = target.finish().map(|target| Outgoing::new(method, target));
         let (client, proof) = (client.clone(), proof.clone());
-        Self { client, proof, request, repeat: Repeat::Safe, deadline: None, read, kind: PhantomData }
+        Self {
+            client,
+            proof,
+            request,
+            repeat: Repeat::Safe,
+            deadline: None,
+            allows_if_match: true,
+            read,
+            kind: PhantomData,
+        }
     }
 
     fn header(mut self, name: reqwest::header::HeaderName, value: &str, wrong: &'static str) -> Self {
@@ -229,6 +239,12 @@ impl<T> Call<T, Write> {
         self
     }
 
+    /// For a route that would ignore `If-Match`, and make the change anyway.
+    pub(super) fn without_if_match(mut self) -> Self {
+        self.allows_if_match = false;
+        self
+    }
+
     /// Sets the idempotency key instead of the random one: for a caller that may repeat the call after a restart. 1 to
     /// 255 visible ASCII characters. The cluster stores a key for a while, per caller and route.
     pub fn idempotency_key(self, key: impl AsRef<str>) -> Self {
@@ -242,7 +258,11 @@ impl<T> Call<T, Write> {
     /// Makes the change only if the last change of the resource was at this revision: the [`Answer::tag`] of an earlier
     /// read. Otherwise the call is refused with `precondition_failed`, and nothing is changed.
     pub fn if_match(mut self, tag: u64) -> Self {
-        self.request = self.request.map(|request| request.if_match(tag));
+        self.request = if self.allows_if_match {
+            self.request.map(|request| request.if_match(tag))
+        } else {
+            Err("this call does not support If-Match")
+        };
         self
     }
 }

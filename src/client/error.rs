@@ -88,8 +88,8 @@ impl fmt::Display for Refusal {
 }
 
 impl Refusal {
-    /// Reads an answer that is not a success. If it is not JSON, only its status is used: the page of a proxy does not
-    /// belong in a log.
+    /// Reads an answer that is not a success. If it is neither JSON nor a node's plain text, only its status is used: the
+    /// page of a proxy does not belong in a log.
     pub(super) fn read(raw: &Raw) -> Self {
         let status = raw.status.as_u16();
         let members = match serde_json::from_slice(&raw.body) {
@@ -99,8 +99,11 @@ impl Refusal {
         let text = |names: &[&str]| names.iter().find_map(|name| members.get(*name)?.as_str());
         // `/api` uses `message` and `reason`, like RODMENA `auth`.
         let detail = text(&["detail", "message", "hint", "reason", "error_description"]);
-        let detail = detail.or_else(|| raw.status.canonical_reason()).unwrap_or_default().to_owned();
-        let code = text(&["code", "reason", "error"]).map_or_else(|| format!("http_{status}"), str::to_owned);
+        let plain = read_plain_text(raw);
+        let detail =
+            detail.or(plain).or_else(|| raw.status.canonical_reason()).unwrap_or_default().to_owned();
+        let code = text(&["code", "reason", "error"]).or_else(|| plain.and(read_challenge(raw)));
+        let code = code.map_or_else(|| format!("http_{status}"), str::to_owned);
         let request_id = text(&["request_id"]).or_else(|| raw.header("x-request-id")).map(str::to_owned);
         let seconds = raw.header("retry-after").and_then(|text| text.parse::<u32>().ok());
         let retry_after = seconds.map(|seconds| Duration::from_secs(seconds.into()));
@@ -122,6 +125,19 @@ impl Refusal {
         let within = self.members.get("details").and_then(|details| details.get(name));
         within.or_else(|| self.members.get(name))
     }
+}
+
+/// The errors of the AuthZEN API are one line of text. A node's response has a request ID.
+fn read_plain_text(raw: &Raw) -> Option<&str> {
+    let is_of_node =
+        raw.header("content-type")?.starts_with("text/plain") && raw.header("x-request-id").is_some();
+    let text = std::str::from_utf8(&raw.body).ok()?.trim();
+    (is_of_node && (1..=1000).contains(&text.len()) && !text.contains(char::is_control)).then_some(text)
+}
+
+/// The `error` in `WWW-Authenticate` (RFC 6750), such as `invalid_token`.
+fn read_challenge(raw: &Raw) -> Option<&str> {
+    raw.header("www-authenticate")?.split_once("error=\"")?.1.split('"').next()
 }
 
 impl Error {

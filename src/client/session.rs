@@ -10,14 +10,14 @@ use uuid::Uuid;
 
 use super::call::new_key;
 use super::flight::Flight;
-use super::native::{Account, Tokens};
+use super::native::{Account, ApplicationToken, ClientAssertion, Tokens};
 use super::{Client, Error};
 use crate::secret::Secret;
 
 /// A signed-in user or service account. Clones share the session.
 ///
 /// The access token is renewed when a fifth of its lifetime remains, with the refresh token or, for a service account,
-/// with its API key. Meanwhile calls use the current token. Only if that has expired do calls wait, all for the same
+/// with its API key or its platform's token. Meanwhile calls use the current token. Only if that has expired do calls wait, all for the same
 /// renewal. So a short time without a leader does not affect callers whose token is still valid.
 ///
 /// A renewal runs to its end, even if the caller that needed it has gone away. If its outcome is unknown, it is
@@ -39,7 +39,7 @@ struct Inner {
 }
 
 /// Requests the next tokens with an idempotency key: by a call to the cluster, or by a replacement in tests.
-type Ask = Box<dyn Fn(With, String) -> BoxFuture<'static, Result<Tokens, Error>> + Send + Sync>;
+type Ask = Box<dyn Fn(With, String) -> BoxFuture<'static, Result<ApplicationToken, Error>> + Send + Sync>;
 
 struct State {
     held: Arc<Held>,
@@ -63,16 +63,20 @@ enum With {
     Nothing,
     RefreshToken(Secret<String>),
     ApiKey(Secret<String>),
+    Assertion { client_id: String, assertion: ClientAssertion },
 }
 
 impl With {
-    async fn ask(self, account: Account, key: String) -> Result<Tokens, Error> {
+    async fn ask(self, account: Account, key: String) -> Result<ApplicationToken, Error> {
         let call = match self {
             Self::Nothing => return Err(Error::Invalid("the session cannot be refreshed".to_owned())),
             Self::RefreshToken(token) => account.tokens().refresh(token),
             Self::ApiKey(api_key) => account.sign_in_with_key(None, api_key),
+            Self::Assertion { client_id, assertion } => {
+                return account.sign_in_with_assertion(&client_id, &assertion).await;
+            }
         };
-        Ok(call.idempotency_key(key).await?.value)
+        Ok(call.idempotency_key(key).await?.value.into())
     }
 }
 
@@ -111,13 +115,36 @@ impl Session {
         Ok(Self::renewed_with(client, tokens.value, With::ApiKey(key)))
     }
 
+    /// Signs a workload in with its platform's token, and again with the current one when the access token expires or is
+    /// revoked. The application needs a federated credential, a service account and `api_access.service`.
+    ///
+    /// # Errors
+    /// As [`Account::sign_in_with_assertion`].
+    pub async fn with_client_assertion(
+        client: &Client,
+        account: impl Into<String>,
+        client_id: impl Into<String>,
+        assertion: ClientAssertion,
+    ) -> Result<Self, Error> {
+        let account = client.account(account);
+        let client_id = client_id.into();
+
+        let asked_at = Instant::now();
+        let token = account.sign_in_with_assertion(&client_id, &assertion).await?;
+        let held = Held::new(asked_at, token.expires_in, token.access_token);
+
+        let with = With::Assertion { client_id, assertion };
+        Ok(Self::start(&account, Uuid::nil(), held, with, ask_cluster(account.clone())))
+    }
+
     /// The account, with this session as credentials.
     #[must_use]
     pub fn account(&self) -> Account {
         self.0.client.account(&*self.0.account).with_session(self)
     }
 
-    /// The id of the session. A service account that signs in repeatedly keeps the first id.
+    /// The id of the session. A service account that signs in repeatedly keeps the first id. Nil for
+    /// [`Session::with_client_assertion`], because OAuth does not name the session.
     #[must_use]
     pub fn id(&self) -> Uuid {
         self.0.id
@@ -184,29 +211,30 @@ impl Session {
     }
 
     fn renewed_with(client: &Client, tokens: Tokens, with: With) -> Self {
-        let account = client.account(&*tokens.account);
-        let ask = Box::new(move |with: With, key| -> BoxFuture<'static, _> {
-            Box::pin(with.ask(account.clone(), key))
-        });
+        let ask = ask_cluster(client.account(&*tokens.account));
         Self::renewed_by(client, tokens, with, ask)
     }
 
     fn renewed_by(client: &Client, tokens: Tokens, with: With, ask: Ask) -> Self {
-        let state = State {
-            held: Arc::new(Held::new(tokens.received_at, tokens.expires_in, tokens.access_token)),
-            with,
-            key: new_key(),
-            not_before: None,
-        };
+        let held = Held::new(tokens.received_at, tokens.expires_in, tokens.access_token);
+        Self::start(&client.account(tokens.account), tokens.session, held, with, ask)
+    }
+
+    fn start(account: &Account, id: Uuid, held: Held, with: With, ask: Ask) -> Self {
+        let state = State { held: Arc::new(held), with, key: new_key(), not_before: None };
         Self(Arc::new(Inner {
-            client: client.clone(),
-            account: tokens.account,
-            id: tokens.session,
+            client: account.client().clone(),
+            account: account.id().to_owned(),
+            id,
             renewal: Flight::default(),
             ask,
             state: Mutex::new(state),
         }))
     }
+}
+
+fn ask_cluster(account: Account) -> Ask {
+    Box::new(move |with: With, key| -> BoxFuture<'static, _> { Box::pin(with.ask(account.clone(), key)) })
 }
 
 impl Inner {

@@ -38,7 +38,7 @@ fn session(failures: &[Error]) -> (Session, Asked) {
         let number: usize = token.expose().strip_prefix("refresh-").unwrap().parse().unwrap();
         Box::pin(async move {
             sleep(TRIP).await;
-            failure.map_or_else(|| Ok(tokens(number + 1)), Err)
+            failure.map_or_else(|| Ok(tokens(number + 1).into()), Err)
         })
     });
     let mut first = tokens(0);

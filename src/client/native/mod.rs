@@ -12,8 +12,10 @@ mod applications;
 mod audit;
 mod bindings;
 mod checks;
+mod client_assertion;
 mod cluster;
 mod config;
+mod decisions;
 mod delegation;
 mod directories;
 mod effective_access;
@@ -21,6 +23,7 @@ mod end_dates;
 mod events;
 mod export;
 mod factors;
+mod federated_credentials;
 mod groups;
 mod identity_providers;
 mod imports;
@@ -39,6 +42,7 @@ mod provisioning;
 mod provisioning_preview;
 mod recovery;
 mod reports;
+mod resources;
 mod roles;
 mod saml;
 mod service_accounts;
@@ -78,11 +82,15 @@ pub use bindings::{Binding, BindingFilter, Bindings, Grantee, NewBinding};
 pub use checks::{
     Checks, Holder, Holders, Question, ResourceQuestion, Run, Runners, Verdict, WorkflowQuestion,
 };
+pub use client_assertion::{ClientAssertion, ClientAssertionError};
 pub use cluster::{
     Admin, ClusterStatus, KeyStatus, ListedAccount, MemberStatus, NewAdmin, NodeRole, Operator,
     OperatorRights, Operators, ReloadedKeys, ReopenedAccount, SealingKey, SealingRole,
 };
 pub use config::{ConfigChange, ConfigFieldChange, ConfigPlan, ConfigRequest};
+pub use decisions::{
+    Action, Decision, Decisions, Evaluation, EvaluationsSemantic, ExplainedRole, Explanation, Search, Subject,
+};
 pub use delegation::{DelegationSettings, Manages, RoleDelegation, RoleTemplate};
 pub use directories::{Directories, Directory, DirectorySettings, DirectoryWithKey, ManagedBy};
 pub use effective_access::{
@@ -96,6 +104,7 @@ pub use factors::{
     Factor, FactorKind, Factors, NewAuthenticatorApp, OfferedFactor, PasskeyOptions, RecoveryCodes,
     RememberedDevice, SecondFactor,
 };
+pub use federated_credentials::{FederatedCredential, NewFederatedCredential, TokenTest, TokenTestResult};
 pub use groups::{Group, GroupChanges, Groups, NewGroup};
 pub use identity_providers::{
     Identity, IdentityProvider, IdentityProviders, ProviderFailure, ProviderGroups, ProviderSettings,
@@ -133,6 +142,7 @@ pub use provisioning_preview::{
 };
 pub use recovery::{RecoveredUser, RecoveryStep, RevokedCredentials, UserRecovery};
 pub use reports::{NodeReport, Reports};
+pub use resources::{Resource, ResourceChange, ResourceId, ResourceSettings, Resources};
 pub use roles::{NewRole, Role, RoleChanges, Roles};
 pub use saml::{SamlAttribute, SamlAttributeValues, SamlEndpoints, SamlKey, SamlPreview, SamlSettings};
 pub use service_accounts::{

@@ -1,4 +1,5 @@
-//! Access tokens for this API from the account's OAuth endpoints: by client credentials, or by the device flow (RFC 8628).
+//! Access tokens for this API from the account's OAuth endpoints: by client credentials with a secret or a platform's
+//! token, or by the device flow (RFC 8628).
 
 use std::time::Duration;
 
@@ -10,8 +11,8 @@ use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 use zeroize::Zeroizing;
 
-use super::Account;
 use super::sign_in::seconds;
+use super::{Account, ClientAssertion, Tokens};
 use crate::Error;
 use crate::call::{success, unstamped};
 use crate::failover::Repeat;
@@ -30,6 +31,16 @@ pub struct ApplicationToken {
     pub expires_in: Duration,
     /// For [`DeviceFlow::refresh`]. Client credentials get none.
     pub refresh_token: Option<Secret<String>>,
+}
+
+impl From<Tokens> for ApplicationToken {
+    fn from(tokens: Tokens) -> Self {
+        Self {
+            access_token: tokens.access_token,
+            expires_in: tokens.expires_in,
+            refresh_token: tokens.refresh_token,
+        }
+    }
 }
 
 /// Signs users in through a public client that has the device grant and `api_access.user`.
@@ -100,7 +111,7 @@ impl DeviceFlow {
     }
 
     async fn post(&self, endpoint: &'static str, fields: &[(&str, &str)]) -> Result<Raw, Error> {
-        self.account.post_form(endpoint, &self.client_id, fields).await
+        self.account.post_form(endpoint, &self.client_id, fields, self.account.repeat_freely()).await
     }
 }
 
@@ -116,7 +127,66 @@ impl Account {
     ) -> Result<ApplicationToken, Error> {
         let secret = client_secret.expose().as_str();
         let form = [("grant_type", "client_credentials"), ("scope", "conclave"), ("client_secret", secret)];
-        unstamped(self.post_form("token", client_id, &form).await?)
+        unstamped(self.post_form("token", client_id, &form, self.repeat_freely()).await?)
+    }
+
+    /// As [`Account::sign_in_as_application`], with a platform's token that a federated credential accepts.
+    ///
+    /// An attempt whose outcome is unknown may have used up a single-use token. So the next attempt reads `assertion`
+    /// again.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] if `assertion` has no token; [`Error::Refused`] with `invalid_client` if no credential accepts it;
+    /// [`Error::NotNow`] also if the cluster cannot get the issuer's keys.
+    pub async fn sign_in_with_assertion(
+        &self,
+        client_id: &str,
+        assertion: &ClientAssertion,
+    ) -> Result<ApplicationToken, Error> {
+        let mut token = assertion.read().await?;
+        let until = Instant::now() + self.client.deadline();
+        let mut pause = FIRST_PAUSE;
+        let mut earlier = None::<Error>;
+        let mut may_be_spent = false;
+        loop {
+            let error = match self.exchange_assertion(client_id, &token, until).await {
+                Err(error) if error.is_retryable() => error,
+                Err(error) if may_be_spent => return Err(mention_spent_token(error)),
+                result => return result,
+            };
+            // An attempt that the deadline cuts short must not hide why the earlier one has failed.
+            if Instant::now() >= until {
+                return Err(earlier.unwrap_or(error));
+            }
+            if !error.is_outcome_unknown() || Instant::now() + pause >= until {
+                return Err(error);
+            }
+
+            sleep(pause).await;
+            pause = LONGEST_PAUSE.min(pause * 2);
+            earlier = Some(error);
+
+            // A pipe can be read only once. Both tokens are our own, so the time of the comparison reveals nothing.
+            let fresh = assertion.read().await.ok().filter(|fresh| fresh.expose() != token.expose());
+            may_be_spent = fresh.is_none();
+            token = fresh.unwrap_or(token);
+        }
+    }
+
+    async fn exchange_assertion(
+        &self,
+        client_id: &str,
+        token: &Secret<String>,
+        until: Instant,
+    ) -> Result<ApplicationToken, Error> {
+        let form = [
+            ("grant_type", "client_credentials"),
+            ("scope", "conclave"),
+            ("client_assertion_type", JWT_BEARER),
+            ("client_assertion", token.expose().as_str()),
+        ];
+        let retries = Retries { repeat: Repeat::OnlyIfNotDone, until };
+        unstamped(self.post_form("token", client_id, &form, retries).await?)
     }
 
     /// The device flow of this client.
@@ -125,11 +195,16 @@ impl Account {
         DeviceFlow { account: self.stranger(), client_id: client_id.into() }
     }
 
+    fn repeat_freely(&self) -> Retries {
+        Retries { repeat: Repeat::Safe, until: Instant::now() + self.client.deadline() }
+    }
+
     async fn post_form(
         &self,
         endpoint: &'static str,
         client_id: &str,
         fields: &[(&str, &str)],
+        retries: Retries,
     ) -> Result<Raw, Error> {
         let mut form =
             Zeroizing::new(format!("client_id={}", utf8_percent_encode(client_id, NON_ALPHANUMERIC)));
@@ -137,26 +212,52 @@ impl Account {
             form.extend(["&", name, "="].into_iter().chain(utf8_percent_encode(value, NON_ALPHANUMERIC)));
         }
         let form = Bytes::from_owner(Zeroizing::new(form.as_bytes().to_vec()));
-        let response = self.send_form(&self.id, endpoint, form.clone()).await?;
+        let response = self.send_form(&self.id, endpoint, form.clone(), retries).await?;
         // A slug redirects to the account ID. Only the ID is used, so a secret goes to no other host.
         if response.status == StatusCode::TEMPORARY_REDIRECT
             && let Some(id) = response.header("location").and_then(|url| url.rsplit('/').nth(1))
         {
-            return self.send_form(id, endpoint, form).await;
+            return self.send_form(id, endpoint, form, retries).await;
         }
         Ok(response)
     }
 
-    async fn send_form(&self, account: &str, endpoint: &'static str, form: Bytes) -> Result<Raw, Error> {
+    async fn send_form(
+        &self,
+        account: &str,
+        endpoint: &'static str,
+        form: Bytes,
+        retries: Retries,
+    ) -> Result<Raw, Error> {
         let target = Target::new("/oidc").name(account).word(endpoint).finish();
         let mut request =
             Outgoing::new(Method::POST, target.map_err(|wrong| Error::Invalid(wrong.to_owned()))?);
         request.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/x-www-form-urlencoded"));
         request.body = Some(form);
-        self.client.ask(request, Repeat::Safe, Instant::now() + self.client.deadline()).await
+        self.client.ask(request, retries.repeat, retries.until).await
     }
 }
 
+#[derive(Clone, Copy)]
+struct Retries {
+    repeat: Repeat,
+    until: Instant,
+}
+
+fn mention_spent_token(mut error: Error) -> Error {
+    if let Error::Refused(refusal) = &mut error
+        && refusal.code == "invalid_client"
+    {
+        refusal
+            .detail
+            .push_str(" An earlier attempt failed, and may have used up the token if it is single-use.");
+    }
+    error
+}
+
+const JWT_BEARER: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
+const FIRST_PAUSE: Duration = Duration::from_millis(100);
+const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 const DEVICE_GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
 /// RFC 8628, section 3.5.
 const SLOW_DOWN: Duration = Duration::from_secs(5);

@@ -18,6 +18,7 @@ use crate::{Error, LONGEST, wire};
 #[must_use]
 pub struct Request {
     method: Method,
+    is_write: bool,
     is_below_account: bool,
     target: Target,
     body: Option<Value>,
@@ -33,13 +34,22 @@ impl Request {
     /// A request below the account. Each segment is encoded, so it may be any name.
     pub fn new(method: Method, segments: &[&str]) -> Self {
         let target = segments.iter().fold(Target::new(""), Target::name);
-        Self { method, is_below_account: true, target, body: None, tag: None, time_limit: None }
+        Self {
+            is_write: !method.is_safe(),
+            method,
+            is_below_account: true,
+            target,
+            body: None,
+            tag: None,
+            time_limit: None,
+        }
     }
 
     /// A request for an encoded path with an optional query. It is below the account unless it begins with `/`.
     pub fn with_path(method: Method, path: &str) -> Self {
         let is_below_account = !path.starts_with('/');
         Self {
+            is_write: !method.is_safe(),
             method,
             is_below_account,
             target: Target::encoded(path),
@@ -69,10 +79,15 @@ impl Request {
         Self { time_limit: Some(time_limit.min(LONGEST)), ..self }
     }
 
+    /// Declares that a `POST` changes nothing, so that it fails over like a `GET`.
+    pub fn read_only(self) -> Self {
+        Self { is_write: false, ..self }
+    }
+
     /// Whether the request may change something.
     #[must_use]
     pub fn is_write(&self) -> bool {
-        !self.method.is_safe()
+        self.is_write
     }
 }
 
@@ -126,11 +141,15 @@ impl Account {
     /// # Errors
     /// As any other call: a response that is not a success is an error.
     pub async fn send(self, request: Request) -> Result<Response, Error> {
-        let Request { method, is_below_account, target, body, tag, time_limit } = request;
+        let Request { method, is_write, is_below_account, target, body, tag, time_limit } = request;
         let target = if is_below_account { self.at().join(target) } else { target };
         let read = |raw| success(raw).map(Response);
-        if method.is_safe() {
+        if !is_write {
+            let body = body.filter(|_| !method.is_safe());
             let mut call = Call::reading(&self.client, &self.proof, method, target, read);
+            if let Some(body) = &body {
+                call = call.json(body);
+            }
             if let Some(time_limit) = time_limit {
                 call = call.slow(time_limit);
             }
