@@ -108,15 +108,14 @@ async fn follow(remote: &mut Remote, mut import: Import, progress: &Progress) ->
         progress.show_bar(if import.dry_run { "Dry run" } else { "Importing" }, import.read, import.total);
         sleep(pause).await;
         pause = LONGEST_PAUSE.min(pause * 2);
-        let read = remote.account().await?.imports().get(import.id).await;
-        import = read.map_err(|error| remote.failure(&error))?.value;
+        let id = import.id;
+        import = remote.call(|account| account.imports().get(id)).await?.value;
     }
     Ok(import)
 }
 
 async fn stop(remote: &mut Remote, id: Uuid) -> Result<Import, Failure> {
-    let stopped = remote.account().await?.imports().stop(id).await;
-    Ok(stopped.map_err(|error| remote.failure(&error))?.value)
+    Ok(remote.call(|account| account.imports().stop(id)).await?.value)
 }
 
 /// Prints the result, and writes the report.

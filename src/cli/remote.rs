@@ -9,12 +9,12 @@ pub(super) mod cluster;
 pub(super) mod contexts;
 pub(super) mod environment;
 mod errors;
+mod script_session;
 pub(super) mod session;
 pub(super) mod sign_in;
 
 use conclave_client::Error;
 use conclave_client::native::Account;
-use tokio::time::Instant;
 
 use super::terminal::Prompt;
 use super::{BadInput, Failure};
@@ -26,6 +26,7 @@ use contexts::Context;
 pub(super) use environment::VARIABLES;
 use environment::{ACCOUNT, Credentials, URL, setting};
 use errors::describe;
+use script_session::ScriptSession;
 use session::Method;
 use sign_in::SignIn;
 
@@ -40,15 +41,8 @@ pub(super) struct Remote {
 
 /// Where access tokens come from.
 enum Source {
-    Context {
-        name: String,
-        context: Box<Context>,
-    },
-    /// `token` is the last one, with the time at which to replace it.
-    Environment {
-        credentials: Credentials,
-        token: Option<(Secret<String>, Instant)>,
-    },
+    Context { name: String, context: Box<Context> },
+    Environment(Box<ScriptSession>),
 }
 
 const STEP_UP: &str = "insufficient_user_authentication";
@@ -62,7 +56,7 @@ impl Remote {
             let urls = setting(args.url.as_deref(), URL)?.ok_or_else(|| BadInput(no_url()))?;
             let cluster = Cluster::parse(&urls)?.trusting(&args.trust);
             let name = setting(args.account.as_deref(), ACCOUNT)?.unwrap_or_else(|| MAIN.to_owned());
-            let source = Source::Environment { credentials, token: None };
+            let source = Source::Environment(Box::new(ScriptSession::new(credentials)));
             Self { account: cluster.client()?.account(&name), name, source }
         } else {
             let (name, mut context) = args.select_context().await?;
@@ -103,10 +97,7 @@ impl Remote {
             |result: &Result<T, Error>, code| matches!(result, Err(error) if error.code() == Some(code));
         let mut result = call(self.account().await?).await;
         // A token can be rejected before its time, as after a key rotation.
-        if has_code(&result, "invalid_token")
-            && let Source::Context { name, context } = &mut self.source
-        {
-            Box::pin(session::refresh(name, context, &self.account)).await?;
+        if has_code(&result, "invalid_token") && Box::pin(self.replace_token()).await? {
             result = call(self.account().await?).await;
         }
         if has_code(&result, STEP_UP) && Box::pin(self.offer_step_up()).await? {
@@ -124,29 +115,7 @@ impl Remote {
                 }
                 Ok(context.session.as_ref().ok_or_else(|| session::ended(name))?.tokens.access_token.clone())
             }
-            Source::Environment { token: Some((token, due)), .. } if Instant::now() < *due => {
-                Ok(token.clone())
-            }
-            Source::Environment { credentials, token } => {
-                let signed_in = match credentials {
-                    Credentials::Token(token) => return Ok(token.clone()),
-                    Credentials::ApiKey(key) => {
-                        let new = self.account.sign_in_with_key(None, key.clone()).await;
-                        new.map(|new| (new.value.access_token, new.value.expires_in))
-                    }
-                    Credentials::Application(client) => {
-                        let new =
-                            Box::pin(self.account.sign_in_as_application(&client.id, &client.secret)).await;
-                        new.map(|new| (new.access_token, new.expires_in))
-                    }
-                };
-                let (new, lifetime) = signed_in.map_err(|error| {
-                    let (variable, cause) = (credentials.variable(), describe(&self.account, &error));
-                    format!("cannot sign in to the account {} with {variable}: {cause}", self.name)
-                })?;
-                *token = Some((new.clone(), Instant::now() + lifetime / 2));
-                Ok(new)
-            }
+            Source::Environment(session) => Box::pin(session.token(&self.account, &self.name)).await,
         }
     }
 
@@ -163,7 +132,7 @@ impl Remote {
     pub(super) fn source(&self) -> String {
         match &self.source {
             Source::Context { name, .. } => format!("context {name}"),
-            Source::Environment { credentials, .. } => credentials.variable().to_owned(),
+            Source::Environment(session) => session.variable().to_owned(),
         }
     }
 
@@ -179,6 +148,16 @@ impl Remote {
         let is_bad_input =
             matches!(error, Error::Invalid(_)) || matches!(error.status(), Some(400 | 413 | 422));
         if is_bad_input { BadInput(text).into() } else { text.into() }
+    }
+
+    /// Returns whether the next call gets another token.
+    async fn replace_token(&mut self) -> Result<bool, Failure> {
+        match &mut self.source {
+            Source::Context { name, context } => {
+                session::refresh(name, context, &self.account).await.map(|()| true)
+            }
+            Source::Environment(session) => Ok(session.discard_token()),
+        }
     }
 
     /// Returns whether the user has signed in again.

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::connection::{Connection, Limit, get, items};
 use super::end_dates::with_expiry;
-use super::print::{self, Columns, Listing, text};
+use super::print::{self, Columns, Listing, list, text};
 use super::users;
 use crate::terminal::note;
 use crate::{BadInput, Failure};
@@ -204,10 +204,6 @@ fn describe_grants(path: &Value) -> String {
 /// The day of a time in RFC 3339.
 fn date<'v>(object: &'v Value, field: &str) -> Option<&'v str> {
     object.get(field)?.as_str()?.split('T').next()
-}
-
-fn list<'v>(object: &'v Value, field: &str) -> &'v [Value] {
-    object.get(field).and_then(Value::as_array).map_or(&[], Vec::as_slice)
 }
 
 fn print_table(columns: Columns, rows: &[Value]) -> Result<(), Failure> {

@@ -9,6 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::access::{self, UsersArgs};
 use super::connection::{Confirmation, Connection, Limit, get, items};
+use super::federated_credentials::{self, CredentialArgs, FederatedCredentialCommand};
 use super::fields::{Body, SetArgs};
 use super::preview::{self, DryRun};
 use super::print::{self, Columns, Listing, text};
@@ -59,6 +60,9 @@ pub(crate) enum AppCommand {
     },
     /// Create, list or revoke client secrets. A new secret leaves the others valid.
     Secret(SecretArgs),
+    /// Let workloads sign in with the token of their platform, without a stored secret.
+    #[command(subcommand, alias = "federated-credential", after_help = federated_credentials::EXAMPLES)]
+    FederatedCredentials(FederatedCredentialCommand),
     /// Send users and groups to an application by SCIM, and deactivate those who lose access.
     #[command(subcommand, after_help = provisioning::EXAMPLES)]
     Provisioning(ProvisioningCommand),
@@ -100,6 +104,8 @@ pub(crate) struct CreateArgs {
     secret_stdin: bool,
     #[command(flatten)]
     fields: Fields,
+    #[command(flatten)]
+    credential: Box<CredentialArgs>,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -162,7 +168,8 @@ const CREATE_EXAMPLES: &str = "Examples:
   conclave app create wiki --name Wiki --redirect-uri https://wiki.example.com/callback
   conclave app create grafana --recipe grafana --home-page https://grafana.example.com
   conclave app create shop --type browser --redirect-uri https://shop.example.com/callback
-  conclave app create billing --type machine --service-account billing";
+  conclave app create billing --type machine --service-account billing
+  conclave app create pipeline --type machine --service-account pipeline --github-repository-id 456789 --branch main";
 
 const COLUMNS: Columns = &[
     ("CLIENT ID", |app| text(app, "id")),
@@ -217,6 +224,7 @@ pub(super) async fn run(
             .await
         }
         AppCommand::Secret(args) => secret(api, args).await,
+        AppCommand::FederatedCredentials(command) => Box::pin(federated_credentials::run(api, command)).await,
         AppCommand::Provisioning(command) => Box::pin(provisioning::run(api, command)).await,
         AppCommand::Preview { app, user, scope, resource } => {
             let id = app.id(api).await?;
@@ -311,9 +319,11 @@ impl CreateArgs {
 
 async fn create(api: &mut Connection, args: CreateArgs, recipe_client: RecipeClient) -> Result<(), Failure> {
     let defaults = args.defaults(recipe_client)?;
+    let federated = if args.credential.is_empty() { None } else { Some(vec![args.credential.build()?]) };
     let chosen = args.secret_stdin.then(|| secret_input::from_stdin("client secret")).transpose()?;
     let body = defaults
         .with("id", Some(args.id.as_str()))
+        .with("federated_credentials", federated)
         .with("client_secret", chosen.as_ref().map(|secret| secret.expose().as_str()));
 
     let mut app = api.send(Request::new(Method::POST, &["clients"]).json(args.fields.finish(body)?)).await?;

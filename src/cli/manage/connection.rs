@@ -53,6 +53,10 @@ impl Limit {
     pub(super) const fn at_most(count: NonZeroUsize) -> Self {
         Self { limit: Some(count) }
     }
+
+    pub(super) fn count(self) -> usize {
+        self.limit.map_or(usize::MAX, NonZeroUsize::get)
+    }
 }
 
 impl Connection {
@@ -200,7 +204,7 @@ impl Connection {
         limit: Limit,
         take: &mut impl FnMut(&[Value]) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
-        let (mut left, mut cursor) = (limit.limit.map_or(usize::MAX, NonZeroUsize::get), None::<String>);
+        let (mut left, mut cursor) = (limit.count(), None::<String>);
         loop {
             let page = self
                 .send(request.clone().query("limit", Some(left.min(PAGE))).query("cursor", cursor))

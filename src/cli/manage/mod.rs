@@ -1,4 +1,4 @@
-//! The commands that administer an account from any machine: `login`, `user`, `group`, `role`, `app` and `api`.
+//! The commands that administer an account from any machine: `login`, `user`, `group`, `role`, `app` and others.
 //!
 //! They must not know a node's configuration or key file. They pass the API's JSON through instead of the client's types,
 //! so `--json` and `--set` also cover the fields of a newer cluster.
@@ -10,7 +10,9 @@ mod apps;
 mod audit;
 mod connection;
 mod contexts;
+mod decisions;
 mod end_dates;
+mod federated_credentials;
 mod fields;
 mod groups;
 mod login;
@@ -19,6 +21,7 @@ mod preview;
 mod print;
 mod provisioning;
 mod provisioning_preview;
+mod resources;
 mod roles;
 mod sign_in_failures;
 mod user_deletion;
@@ -64,6 +67,12 @@ pub(super) enum ManageCommand {
     /// Manage applications of every protocol.
     #[command(visible_alias = "client", alias = "apps", after_help = apps::EXAMPLES)]
     App(Connected<apps::AppCommand>),
+    /// Register the resources of your applications, with their parents.
+    #[command(alias = "resources", after_help = resources::EXAMPLES)]
+    Resource(Connected<resources::ResourceCommand>),
+    /// Explain an access decision, and search who may do what with which resources.
+    #[command(after_help = decisions::EXAMPLES)]
+    Access(Connected<decisions::AccessCommand>),
     /// Send a request to the API, and print the response.
     #[command(after_help = api::EXAMPLES)]
     Api(api::ApiArgs),
@@ -96,6 +105,12 @@ impl ManageCommand {
             }
             Self::App(args) => {
                 apps::run(&mut Connection::open(&args.connection).await?, args.command, recipe_client).await
+            }
+            Self::Resource(args) => {
+                Box::pin(resources::run(&mut Connection::open(&args.connection).await?, args.command)).await
+            }
+            Self::Access(args) => {
+                Box::pin(decisions::run(&mut Connection::open(&args.connection).await?, args.command)).await
             }
             Self::Api(args) => api::run(&args).await,
         }

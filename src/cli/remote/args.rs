@@ -4,7 +4,7 @@ use clap::Args;
 
 use super::cluster::{Cluster, TrustArgs};
 use super::contexts::{Context, Contexts};
-use super::environment::{ACCOUNT, API_KEY, CLIENT_ID, CLIENT_SECRET, CONTEXT, URL, setting};
+use super::environment::{ACCOUNT, API_KEY, ASSERTION_FILE, CLIENT_ID, CLIENT_SECRET, CONTEXT, URL, setting};
 use super::session;
 use crate::{BadInput, Failure, TOKEN_VARIABLE};
 
@@ -26,7 +26,8 @@ pub(crate) struct RemoteArgs {
 }
 
 const CREDENTIALS: &str = "Sign in with `conclave login`. Scripts set CONCLAVE_URL and one of: CONCLAVE_TOKEN (an access \
-                           token),\nCONCLAVE_API_KEY (of a service account), or CONCLAVE_CLIENT_ID with CONCLAVE_CLIENT_SECRET.";
+                           token),\nCONCLAVE_API_KEY (of a service account), or CONCLAVE_CLIENT_ID with CONCLAVE_CLIENT_SECRET or with\n\
+                           CONCLAVE_CLIENT_ASSERTION_FILE (the token of a CI job or a pod).";
 
 impl RemoteArgs {
     /// The named or current context. A URL or an account selects the context that has them.
@@ -66,7 +67,7 @@ impl RemoteArgs {
             &[(name, context)] => return Ok((name.clone(), context.clone())),
             [] if contexts.all.is_empty() => format!(
                 "no credentials: run `conclave login URL`, or set {URL} and one of {TOKEN_VARIABLE}, {API_KEY}, or {CLIENT_ID} \
-                 with {CLIENT_SECRET}"
+                 with {CLIENT_SECRET} or {ASSERTION_FILE}"
             ),
             [] if wanted.is_none() => {
                 "there is no current context: run `conclave context use NAME`".to_owned()

@@ -1,5 +1,6 @@
 //! The environment variables with which scripts connect.
 
+use conclave_client::native::ClientAssertion;
 use zeroize::Zeroizing;
 
 use crate::config::text;
@@ -10,6 +11,7 @@ pub(super) enum Credentials {
     Token(Secret<String>),
     ApiKey(Secret<String>),
     Application(Application),
+    Workload { client_id: String, assertion: ClientAssertion },
 }
 
 pub(super) struct Application {
@@ -23,10 +25,11 @@ pub(crate) const CONTEXT: &str = "CONCLAVE_CONTEXT";
 pub(super) const API_KEY: &str = "CONCLAVE_API_KEY";
 pub(super) const CLIENT_ID: &str = "CONCLAVE_CLIENT_ID";
 pub(super) const CLIENT_SECRET: &str = "CONCLAVE_CLIENT_SECRET";
+pub(super) const ASSERTION_FILE: &str = ClientAssertion::VARIABLE;
 
 /// These belong to a client, so they are not settings of a node.
-pub(crate) const VARIABLES: [&str; 7] =
-    [URL, ACCOUNT, CONTEXT, TOKEN_VARIABLE, API_KEY, CLIENT_ID, CLIENT_SECRET];
+pub(crate) const VARIABLES: [&str; 8] =
+    [URL, ACCOUNT, CONTEXT, TOKEN_VARIABLE, API_KEY, CLIENT_ID, CLIENT_SECRET, ASSERTION_FILE];
 
 impl Credentials {
     pub(super) fn of_environment() -> Result<Option<Self>, BadInput> {
@@ -36,12 +39,15 @@ impl Credentials {
         if let Some(key) = variable(API_KEY)? {
             return Ok(Some(Self::ApiKey(key.into())));
         }
-        match (variable(CLIENT_ID)?, variable(CLIENT_SECRET)?.map(Secret::new)) {
-            (Some(id), Some(secret)) => Ok(Some(Self::Application(Application { id, secret }))),
-            (Some(_), None) | (None, Some(_)) => {
-                Err(BadInput(format!("set both {CLIENT_ID} and {CLIENT_SECRET}")))
+        match (variable(CLIENT_ID)?, variable(CLIENT_SECRET)?.map(Secret::new), variable(ASSERTION_FILE)?) {
+            (Some(id), Some(secret), _) => Ok(Some(Self::Application(Application { id, secret }))),
+            (Some(client_id), None, Some(file)) => {
+                Ok(Some(Self::Workload { client_id, assertion: ClientAssertion::from_file(file) }))
             }
-            (None, None) => Ok(None),
+            (None, None, None) => Ok(None),
+            _ => {
+                Err(BadInput(format!("set both {CLIENT_ID} and one of {CLIENT_SECRET} or {ASSERTION_FILE}")))
+            }
         }
     }
 
@@ -50,6 +56,7 @@ impl Credentials {
             Self::Token(_) => TOKEN_VARIABLE,
             Self::ApiKey(_) => API_KEY,
             Self::Application(_) => CLIENT_SECRET,
+            Self::Workload { .. } => ASSERTION_FILE,
         }
     }
 }
