@@ -61,8 +61,8 @@ impl SubjectKind {
     /// The ID of a principal of this kind.
     pub(super) fn id_of(self, principal: Principal) -> Option<Uuid> {
         match (self, principal) {
-            (Self::User, Principal::User(id)) => Some(id.uuid()),
-            (Self::ServiceAccount, Principal::Service(id)) => Some(id.uuid()),
+            (Self::User, Principal::User(id)) => Some(*id.uuid()),
+            (Self::ServiceAccount, Principal::Service(id)) => Some(*id.uuid()),
             _ => None,
         }
     }

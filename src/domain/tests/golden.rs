@@ -26,6 +26,7 @@ mod openid;
 mod provisioning;
 mod purges;
 mod refusals;
+mod resources;
 mod revocations;
 mod saml;
 mod samples;
@@ -117,7 +118,9 @@ fn every_update_says_what_it_changes() {
         let effects = action.without_page().1.effects();
         let is_declared = effects.iter().any(|effect| matches!(effect, crate::Effect::Changes(_)));
         let is_update = name.rsplit('.').next().is_some_and(|verb| matches!(verb, "update" | "set"));
-        assert!(is_declared || !is_update, "{name}: {action:?}");
+        // Its target names the parents, and its attributes are never recorded.
+        let is_exempt = name == "resource.set";
+        assert!(is_declared || is_exempt || !is_update, "{name}: {action:?}");
     }
 }
 
@@ -179,6 +182,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         provisioning::commands().into_iter().map(Action::Provisioning).collect(),
         end_dates::commands().into_iter().map(Action::EndDate).collect(),
         offboarding::commands().into_iter().map(Action::Offboarding).collect(),
+        resources::commands().into_iter().map(Action::Resource).collect(),
     ];
     actions.concat()
 }
@@ -314,6 +318,7 @@ fn lines() -> String {
     provisioning::lines(&mut text);
     imports::lines(&mut text);
     offboarding::lines(&mut text);
+    variants_of("ResourceCommand", &resources::commands(), &mut text);
     rows(&mut text);
     text
 }
@@ -604,6 +609,10 @@ fn rows(text: &mut String) {
         USER_LOGOUT_DUE(b"path") = ();
         FAILED_SIGN_INS(b"id") = mails::failed_sign_ins();
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
+        REGISTERED(b"record/42") = resources::registered();
+        REGISTERED_ATTRIBUTES(b"record/42") = access::attributes();
+        RESOURCE_CHILD(b"folder/7\0record/42") = ();
+        RESOURCE_NESTING(b"folder\0record") = 300;
     }
     cluster_rows(rows, text);
     let chain = Chain { account, trail: Trail::Acts };

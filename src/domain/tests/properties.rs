@@ -3,7 +3,7 @@
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
 //! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`],
-//! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`], [`end_dates`].
+//! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`], [`end_dates`], [`resources`].
 //! This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
@@ -32,6 +32,7 @@ mod protocols;
 mod providers;
 mod purges;
 mod repair;
+pub(super) mod resources;
 pub(super) mod restores;
 mod sessions;
 mod status_lists;

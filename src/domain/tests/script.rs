@@ -16,7 +16,7 @@
 //! [`group_verbs`] for groups, [`factor_verbs`] for second factors, [`mail_verbs`] for mails, [`webhook_verbs`]
 //! for webhooks, [`binding_verbs`] for role bindings, [`delegation_verbs`] for managers,
 //! [`directory_verbs`] for SCIM directories, [`federation_verbs`] for identity providers,
-//! [`end_date_verbs`] for end dates, and [`console_verbs`] for the rest of the console.
+//! [`end_date_verbs`] for end dates, [`resource_verbs`] for resources, and [`console_verbs`] for the rest of the console.
 
 mod binding_verbs;
 mod console_verbs;
@@ -29,6 +29,7 @@ mod group_verbs;
 mod hosted_verbs;
 mod mail_verbs;
 mod purges;
+mod resource_verbs;
 mod restores;
 mod runner;
 mod sms_verbs;
@@ -110,6 +111,7 @@ scripts!(
     promotions,
     providers,
     recovery,
+    resources,
     saml_providers,
     roles,
     self_service,

@@ -55,7 +55,7 @@ fn name_of(action: &Action) -> String {
         Some("Console") => 3,
         Some(
             "Directory" | "LdapSource" | "Federation" | "Node" | "Group" | "OpenId" | "Trail" | "Factor"
-            | "Mail" | "Link" | "Restore" | "Setup" | "Provisioning" | "EndDate" | "Offboarding",
+            | "Mail" | "Link" | "Restore" | "Setup" | "Provisioning" | "EndDate" | "Offboarding" | "Resource",
         ) => 2,
         _ => 1,
     };

@@ -48,6 +48,9 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::PlanChanged,
         Rejection::WouldLockOut("text".to_owned()),
         Rejection::ExpiryPending,
+        Rejection::ResourceCycle,
+        Rejection::ResourceHasChildren,
+        Rejection::TooManyAncestors,
     ]
 }
 
@@ -77,6 +80,7 @@ pub(super) fn nouns() -> Vec<Noun> {
         Noun::Import,
         Noun::Provisioning,
         Noun::ProvisionedUser,
+        Noun::Resource,
     ]
 }
 

@@ -256,6 +256,7 @@ fn later_actions() -> Vec<Action> {
         Action::Provisioning(super::provisioning::commands().remove(0)),
         Action::EndDate(super::end_dates::commands().remove(0)),
         Action::Offboarding(super::offboarding::commands().remove(0)),
+        Action::Resource(super::resources::commands().remove(0)),
     ]
 }
 
@@ -442,6 +443,7 @@ pub(super) fn resources() -> Vec<Resource> {
         Resource::DirectoryUser(user()),
         Resource::Provider(super::federation::reference().id),
         Resource::Provisioning(super::openid::client_id()),
+        Resource::Registered(super::resources::record()),
     ]
 }
 

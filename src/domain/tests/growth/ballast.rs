@@ -35,6 +35,7 @@ use crate::service::{self, NewApiKey};
 use crate::session::{self, Grant, Method, NewRefresh, Opening, TokenProfile};
 use crate::subject_key::NewSubjectKey;
 use crate::tests::properties::guards::recording::{Stage, set_stage};
+use crate::tests::properties::resources;
 use crate::user::NewUser;
 use crate::user::deletion::Deletion;
 use crate::{
@@ -61,6 +62,8 @@ pub(super) static WORLD: LazyLock<World> = LazyLock::new(build);
 /// Has a session for each user, and as many revoked keys. So has the subject [`ROTATING`].
 pub(super) const ROBOT: ServiceId = ServiceId::new(Uuid::from_u128(0xb0));
 pub(super) const ROTATING: &str = "rotating";
+/// Has a record for each user.
+pub(super) const FOLDER: &str = "folder/ballast";
 /// An expired import with a line for each user.
 pub(super) const IMPORT: ImportId = ImportId::new(Uuid::from_u128(0xb1));
 /// Of the application `crm`, where the deactivation of each user is overdue.
@@ -277,6 +280,7 @@ impl Shared {
         let user = new.id;
         dispatch(context, &Action::CreateUser(new)).unwrap();
         self.add_grants(context, user, n);
+        dispatch(context, &resources::set(&format!("record/{n}"), &[FOLDER])).unwrap();
 
         let manage = DirectoryCommand::SetUserManager { user, directory: Some(self.directories[n % 2]) };
         dispatch(context, &Action::Directory(manage)).unwrap();

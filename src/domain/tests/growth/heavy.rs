@@ -1,7 +1,9 @@
 //! Counts the commands that meet the most rows, and every step of the work that they leave to the leader.
 
 use super::assert_bounded;
-use super::ballast::{self, Kind, ROBOT, ROTATING, WORLD, client, everybody, find_provider, id, name};
+use super::ballast::{
+    self, FOLDER, Kind, ROBOT, ROTATING, WORLD, client, everybody, find_provider, id, name,
+};
 use super::trial::{Trial, command};
 use crate::directory::{self, DirectoryCommand, GroupChanges, Provision};
 use crate::federation::{FederationCommand, ProviderChanges, identity};
@@ -16,6 +18,7 @@ use crate::openid::options::ClientOption;
 use crate::provisioning::ProvisioningCommand;
 use crate::settings::{Registration, SettingsChanges};
 use crate::sign_in::SignInSetting;
+use crate::tests::properties::resources;
 use crate::{Action, Actor, ApiKeyId, Command, PasswordHash, Principal, ProvisioningId, UserId};
 
 pub(super) struct Case {
@@ -31,6 +34,7 @@ pub(super) fn list_cases() -> impl Iterator<Item = Case> {
         about_sources(),
         about_principals(),
         about_subjects(),
+        about_resources(),
     ]
     .into_iter()
     .flatten()
@@ -180,6 +184,16 @@ fn about_subjects() -> Vec<Case> {
     ]
 }
 
+fn about_resources() -> Vec<Case> {
+    let actions = [
+        resources::set(FOLDER, &["drive/1"]),
+        resources::set("record/new", &[FOLDER]),
+        resources::set("record/0", &["folder/other"]),
+        resources::delete("record/0"),
+    ];
+    actions.map(by_administrator).into()
+}
+
 fn check(cases: Vec<Case>) {
     for case in cases {
         let [(small, small_steps), (large, large_steps)] = [&WORLD.small, &WORLD.large].map(|ballast| {
@@ -229,4 +243,9 @@ fn principals_and_accounts_go_in_pages() {
 #[test]
 fn subjects_may_rotate_their_keys() {
     check(about_subjects());
+}
+
+#[test]
+fn a_large_folder_moves_without_its_records() {
+    check(about_resources());
 }

@@ -1,4 +1,4 @@
-//! Random commands about nested groups, bindings, delegation, attributes and end dates.
+//! Random commands about nested groups, bindings, delegation, attributes, end dates and resources.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use proptest::test_runner::TestRunner;
 use super::pools::{GROUPS, any_group, any_principal, any_role, any_user, group, session};
 use super::steps::{By, Step};
 use super::world::World;
-use super::{core_history, end_dates};
+use super::{core_history, end_dates, resources};
 use crate::binding::{BindingKey, Grantee, Target};
 use crate::delegation::{DelegationCommand, Manages};
 use crate::group::{GroupCommand, NewGroup};
@@ -38,7 +38,7 @@ pub(super) fn first_steps() -> Vec<Step> {
 
 pub(super) fn step() -> BoxedStrategy<Step> {
     let by = prop_oneof![3 => Just(By::System), 2 => (0..4_u8).prop_map(|n| By::Session(session(n)))];
-    let action = prop_oneof![12 => action(), 1 => end_dates::expiry()];
+    let action = prop_oneof![12 => action(), 1 => end_dates::expiry(), 2 => resources::action()];
     (by, action).prop_map(|(by, action)| in_first_account(by, action)).boxed()
 }
 
@@ -107,6 +107,8 @@ fn histories_reach_these_actions() {
         "EndDate(SetUser",
         "Group(AddGroup",
         "Group(RemoveGroup",
+        "Resource(Delete",
+        "Resource(Set",
         "User(SetAttributes",
     ]);
     let (mut runner, mut has_cycle) = (TestRunner::deterministic(), false);

@@ -8,6 +8,7 @@ use super::pools::{ACCOUNTS, GROUPS, PERMISSIONS, account, every_principal, grou
 use super::world::World;
 use super::{config, history};
 use crate::binding::{BindingKey, Grantee, Target};
+use crate::decision::{Decision, Facts, Question, decide};
 use crate::group::{self as groups, nested};
 use crate::rows::tables;
 use crate::{AccountId, Permission, Principal, RoleName, authority, membership, role};
@@ -90,6 +91,7 @@ proptest! {
         let record = Target::parse("record/1").unwrap();
         for account in (0..ACCOUNTS).map(account) {
             for wanted in PERMISSIONS.iter().chain(&ASKED) {
+                let permission = Permission::parse(wanted).unwrap();
                 let which = role::which_hold(&world.rows, account, wanted).unwrap();
                 prop_assert_eq!(which, slowly_which(&world, account, wanted), "{}", wanted);
                 for principal in every_principal() {
@@ -99,7 +101,10 @@ proptest! {
                     // Roles on resources never give administrative permissions.
                     let is_administrative = *wanted == "*" || wanted.starts_with("iam:");
                     let targets: &[&str] = if is_administrative { &["*"] } else { &["*", "record/*", "record/1"] };
-                    let holds = authority::holds_on(&world.rows, account, &principal, (*wanted, &record), world.at).ok();
+                    let facts = Facts { rows: &world.rows, account, now: world.at };
+                    let question = Question { principal: &principal, permission: &permission, resource: Some(&record) };
+                    let decision = decide(facts, question).unwrap();
+                    let holds = (decision != Decision::Inactive).then_some(decision.is_allowed());
                     let slowly = slowly_holds(&world, account, &principal, wanted, targets);
                     prop_assert_eq!(holds, slowly, "{} {} on a record", principal, wanted);
                 }

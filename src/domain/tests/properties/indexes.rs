@@ -43,6 +43,7 @@ pub(super) fn check(world: &World) {
         super::end_dates::check_indexes(world, account);
         nestings(world, account);
         bindings(world, account);
+        super::resources::check_indexes(world, account);
         managers(world, account);
         sessions(world, account);
         factors(world, account);

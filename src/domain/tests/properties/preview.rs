@@ -10,6 +10,7 @@ use super::pools::{account, any_group, any_role, any_user, group, role, user};
 use super::world::World;
 use crate::authority::{self, Caller, permission};
 use crate::binding::{BindingKey, Grantee, Target};
+use crate::decision::{self, Facts, Question};
 use crate::effective::Audience;
 use crate::effective::preview::{self, Difference, Preview, Privilege, Tally, Way};
 use crate::group::GroupCommand;
@@ -140,7 +141,10 @@ fn real_difference(before: &dyn Read, after: &dyn Read, now: Timestamp) -> Sides
                 continue;
             }
             let holds = |rows: &dyn Read, on: &str| {
-                authority::holds_on(rows, account(0), &who, (text, &Target::parse(on).unwrap()), now).unwrap()
+                let resource = Target::parse(on).unwrap();
+                let question =
+                    Question { principal: &who, permission: &permission, resource: Some(&resource) };
+                decision::decide(Facts { rows, account: account(0), now }, question).unwrap().is_allowed()
             };
             for (side, [with, without]) in [[after, before], [before, after]].into_iter().enumerate() {
                 if RESOURCES.iter().any(|on| holds(with, on) && !holds(without, on)) {

@@ -1,10 +1,10 @@
 //! Script verbs for nested groups and role bindings. `group:staff` is a group where a principal can stand too.
 
-use super::runner::{listed, yes_no};
+use super::runner::listed;
 use super::words::{Labels, Words, moment};
 use crate::binding::{self, BindingCommand, BindingKey, Filter, Grantee, Target};
 use crate::group::GroupCommand;
-use crate::{AccountId, Action, Read, Timestamp, authority, effective};
+use crate::{AccountId, Action, Read, effective};
 
 /// `nest staff team` adds the second group to the first. `bind alice editor record/1 end=60` expires a minute after the script's start.
 pub(super) fn action(words: &Words<'_>, labels: &mut Labels) -> Option<Action> {
@@ -39,14 +39,9 @@ pub(super) fn answer(
     labels: &mut Labels,
     rows: &dyn Read,
     account: AccountId,
-    at: Timestamp,
 ) -> Option<String> {
     let first = words.at(1);
     Some(match words.verb() {
-        "holds-on" => {
-            let (who, resource) = (labels.principal(first), Target::parse(words.at(3)).unwrap());
-            yes_no(authority::holds_on(rows, account, &who, (words.at(2), &resource), at).unwrap())
-        }
         "effective-roles" => {
             let roles = effective::roles_of(rows, account, &labels.principal(first)).unwrap();
             listed(roles.iter().map(ToString::to_string))

@@ -7,8 +7,9 @@ use super::federation_verbs::{self, Assertions};
 use super::words::{Labels, Words, refresh_token, secret, session_id};
 use super::{
     binding_verbs, console_verbs, delegation_verbs, directory_verbs, end_date_verbs, group_verbs,
-    hosted_verbs, mail_verbs, webhook_verbs,
+    hosted_verbs, mail_verbs, resource_verbs, webhook_verbs,
 };
+use crate::decision::Facts;
 use crate::reseal::{self, SealedSecret};
 use crate::restore::RestoredRow;
 use crate::testing::MemoryRows;
@@ -131,6 +132,9 @@ impl Runner {
             return Some(action);
         }
         if let Some(action) = binding_verbs::action(words, &mut self.labels) {
+            return Some(action);
+        }
+        if let Some(action) = resource_verbs::action(words) {
             return Some(action);
         }
         if let Some(action) = console_verbs::action(words, &mut self.labels) {
@@ -355,7 +359,8 @@ impl Runner {
                 .or_else(|| delegation_verbs::answer(words, &self.labels, rows, account))
                 .or_else(|| directory_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| federation_verbs::answer(words, &mut self.labels, rows, account, at))
-                .or_else(|| binding_verbs::answer(words, &mut self.labels, rows, account, at))
+                .or_else(|| binding_verbs::answer(words, &mut self.labels, rows, account))
+                .or_else(|| resource_verbs::answer(words, &mut self.labels, Facts { rows, account, now: at }))
                 .or_else(|| end_date_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| factor_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| mail_verbs::answer(words, &mut self.labels, rows, account, at))
@@ -467,6 +472,9 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::AddressUnproven
         | Rejection::Restoring
         | Rejection::ExpiryPending
+        | Rejection::ResourceCycle
+        | Rejection::ResourceHasChildren
+        | Rejection::TooManyAncestors
         | Rejection::SlugTaken
         | Rejection::UrlAlreadySet(_)
         | Rejection::ClusterInUse

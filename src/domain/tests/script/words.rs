@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::group_verbs;
 use crate::account::{DefaultAccount, NewAccount, Reopening};
 use crate::audit::{Observation, Trail};
+use crate::binding::Target;
 use crate::cluster::ClusterSecrets;
 use crate::configuration::ConfigurationCommand;
 use crate::holder::Recovery;
@@ -421,8 +422,8 @@ impl Labels {
         }
     }
 
-    /// `account`, `user/alice`, `password/alice`, `service/robot`, `role/admin`, `group/staff`, `settings`
-    /// or `setup-offer`.
+    /// `account`, `user/alice`, `password/alice`, `service/robot`, `role/admin`, `group/staff`, `settings`,
+    /// `resource/record/1` or `setup-offer`.
     pub(super) fn resource(&mut self, path: &str) -> Resource {
         match path.split_once('/') {
             None if path == "account" => Resource::Account,
@@ -437,6 +438,7 @@ impl Labels {
             None if path == "setup-offer" => Resource::SetupOffer,
             Some(("role", name)) => Resource::Role(RoleName::parse(name).unwrap()),
             Some(("group", label)) => Resource::Group(self.group(label)),
+            Some(("resource", target)) => Resource::Registered(Target::parse(target).unwrap()),
             None | Some(_) => panic!("no resource {path}"),
         }
     }

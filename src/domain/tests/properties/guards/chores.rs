@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::super::pools::{self, session};
+use super::super::resources;
 use super::super::steps::{AS_IT_IS, By, Step};
 use super::company::{App, Company, Idp, MONTH, Team, acme, find_provider, hash_of, label, signed_in};
 use super::moves::Staff;
@@ -183,6 +184,8 @@ impl Company {
             }),
             share.clone().create(None).unwrap(),
             share.delete(),
+            resources::set("record/1", &["folder/1"]),
+            resources::delete("record/1"),
             Action::Saml(SamlCommand::AddFirstKey { owner: owner.clone(), key: key(first) }),
             Action::Saml(SamlCommand::AddKey { owner: owner.clone(), key: key(second) }),
             Action::Saml(SamlCommand::ActivateKey { owner: owner.clone(), key: SamlKeyId::new(second) }),

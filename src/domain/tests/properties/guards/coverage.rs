@@ -101,7 +101,8 @@ pub(in crate::tests) fn name_of(action: &Action) -> String {
         [
             "Binding" | "Configuration" | "Credential" | "Delegation" | "Directory" | "EndDate" | "Factor"
             | "Federation" | "Group" | "Import" | "Ldap" | "LdapSource" | "Link" | "Mail" | "Node" | "OpenId"
-            | "Provisioning" | "Restore" | "Saml" | "Setup" | "Sms" | "StatusList" | "Trail" | "User",
+            | "Provisioning" | "Resource" | "Restore" | "Saml" | "Setup" | "Sms" | "StatusList" | "Trail"
+            | "User",
             ..,
         ] => 2,
         _ => 1,
