@@ -24,6 +24,7 @@ use crate::directory::ldap::LdapProof;
 use crate::factor::{Passkey, TotpSecret};
 use crate::federation::{ProviderProof, Via};
 use crate::mail::ItemId;
+use crate::openid::federated::CredentialRef;
 use crate::openid::logout::{self, Scope, TargetKey};
 use crate::principal::Standing;
 use crate::rows::tables;
@@ -59,6 +60,7 @@ impl Session {
             Method::Password | Method::ApiKey(_) | Method::ClientSecret => level::FIRST,
             Method::Passkey | Method::MailCode => level::FACTORS,
             Method::Provider(_) => level::FEDERATION,
+            Method::Workload(_) => level::WORKLOADS,
         };
         self.grant.profile.level().max(self.refresh.level()).max(method)
     }
@@ -152,6 +154,8 @@ pub enum Method {
     MailCode,
     /// An identity provider.
     Provider(Via),
+    /// A federated credential of an OAuth client.
+    Workload(CredentialRef),
 }
 
 /// The data that opens a session. The node that received the request has checked the proof against rows that must not have

@@ -383,9 +383,11 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
         | Failure::Busy { .. }
         | Failure::ExpiryPending
         | Failure::NotReady
+        | Failure::IssuerUnavailable(_)
         | Failure::SourceUnavailable => refuse(StatusCode::SERVICE_UNAVAILABLE, t.try_again, Some(1)),
         // The API explains these to its clients in full; a page cannot help with them.
         Failure::Rejected(_)
+        | Failure::WorkloadRejected(_)
         | Failure::Password(_)
         | Failure::WeakPassword(_)
         | Failure::PasswordExpired { .. }

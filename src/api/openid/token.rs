@@ -113,8 +113,22 @@ impl<T> FromClient<T> {
                 let why = if self.proof.assertion.is_some() { BAD_ASSERTION } else { BAD_SECRET };
                 Ok(no_client(self.is_basic, why))
             }
-            Err(failure) => Err(failure.into()),
+            Err(Failure::WorkloadRejected(detail)) => {
+                self.record_rejection(api, call, account, detail);
+                Ok(no_client(self.is_basic, BAD_ASSERTION))
+            }
+            Err(failure) => {
+                if let Failure::IssuerUnavailable(detail) = &failure {
+                    self.record_rejection(api, call, account, detail.clone());
+                }
+                Err(failure.into())
+            }
         }
+    }
+
+    fn record_rejection(&self, api: &Api, call: &Call, account: AccountId, detail: String) {
+        let seen = call.seen(Actor::Anonymous, "client.refuse", self.target(), false);
+        api.app.observe(account, Observation { detail, ..seen });
     }
 
     /// The client, as audit records name it.
@@ -394,7 +408,8 @@ const BAD_ASSERTION: &str = "The client is unknown or disabled, or `client_asser
     `sub` are the client ID, `aud` is the issuer (the token endpoint, if the client's `assertion_audience` says \
     so), it has not expired (at `exp`, or 10 minutes after `iat`; without `iat`, `exp` is at most 10 minutes \
     ahead), `nbf` is not in the future, the header has no `crit`, and `jti` is new (unless the client's \
-    `assertion_reuse` is `until_expiry`).";
+    `assertion_reuse` is `until_expiry`). The token of a workload must instead match a federated credential of \
+    the client in `client_id`: an administrator can test it.";
 
 fn no_client(is_basic: bool, description: &str) -> Response {
     let mut response = refused_with(StatusCode::UNAUTHORIZED, "invalid_client", description);

@@ -136,12 +136,14 @@ fn outcome(failure: &Failure) -> &'static str {
         | Failure::SwitchedOff { .. }
         | Failure::Endangers(_)
         | Failure::RecordsLost { .. }
+        | Failure::WorkloadRejected(_)
         | Failure::KeyReused => REFUSED,
         Failure::Busy { .. } | Failure::Limited(_) | Failure::ExpiryPending => BUSY,
         Failure::Unavailable(_)
         | Failure::Revision(_)
         | Failure::NotReady
         | Failure::SourceUnavailable
+        | Failure::IssuerUnavailable(_)
         | Failure::SmsNotSent(_)
         | Failure::Upgrading(_)
         | Failure::Restoring => UNAVAILABLE,

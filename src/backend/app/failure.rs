@@ -97,6 +97,12 @@ pub enum Failure {
     /// An end date has passed, and the leader has not applied it yet. Nothing was done, and the same request may succeed later.
     #[error("an end date is being applied")]
     ExpiryPending,
+    /// No federated credential of the client accepts the token. The text is for the audit log only.
+    #[error("the token of the workload was rejected")]
+    WorkloadRejected(String),
+    /// The token matches a federated credential, but the keys of its issuer cannot be read. The text is for the audit log only.
+    #[error("the issuer of the workload's token is unavailable")]
+    IssuerUnavailable(String),
 }
 
 impl From<Rejection> for Failure {

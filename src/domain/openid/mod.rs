@@ -17,6 +17,7 @@ pub mod cutoff;
 pub mod device;
 pub mod email;
 pub(crate) mod expiry;
+pub mod federated;
 mod grant;
 pub mod idle;
 pub mod imported;
@@ -61,6 +62,7 @@ use super::{
 use assertion::AssertionId;
 use client::{ClientId, ClientSetting, NewClient};
 use device::NewDeviceRequest;
+use federated::{FederatedCredentialId, NewFederatedCredential, Workload};
 use key::NewKey;
 use logout::{Logout, Scope};
 use notice::NoticeKey;
@@ -220,6 +222,20 @@ pub enum OpenIdCommand {
     RecordLogouts {
         deliveries: Vec<(Logout, Delivery)>,
     },
+    AddFederatedCredential {
+        client: ClientId,
+        credential: NewFederatedCredential,
+    },
+    /// Also ends the sessions that the client has opened for itself with this credential.
+    DeleteFederatedCredential {
+        client: ClientId,
+        credential: FederatedCredentialId,
+    },
+    /// Like `OpenProgram`, for a client that has authenticated with a federated credential.
+    OpenWorkload {
+        program: Program,
+        workload: Workload,
+    },
 }
 
 /// The most clients that an audit record names.
@@ -260,6 +276,10 @@ impl Rule for OpenIdCommand {
             Self::ConfirmProgram(_) => {
                 Spec::new(level::OPTIMISTIC_GRANTS, Callers::System).standalone(SESSION)
             }
+            Self::AddFederatedCredential { .. } | Self::DeleteFederatedCredential { .. } => {
+                Spec::new(level::WORKLOADS, Callers::SignedIn)
+            }
+            Self::OpenWorkload { .. } => Spec::new(level::WORKLOADS, Callers::System).standalone(SESSION),
             Self::SignInBrowser { new, .. } => {
                 Spec::new(new.level().max(level::OPENID), Callers::Anyone).standalone(SESSION)
             }
@@ -286,6 +306,7 @@ impl Rule for OpenIdCommand {
             | Self::SettleLogouts { .. }
             | Self::RecordLogouts { .. }
             | Self::KeepAlive { .. }
+            | Self::OpenWorkload { .. }
             | Self::RequestDevice(_) => Err(system_only()),
             // These change only the caller's own data.
             Self::SignInBrowser { .. }
@@ -306,6 +327,8 @@ impl Rule for OpenIdCommand {
             | Self::AddSecret { .. }
             | Self::AddSecretOnTerms { .. }
             | Self::RevokeSecret { .. }
+            | Self::AddFederatedCredential { .. }
+            | Self::DeleteFederatedCredential { .. }
             | Self::Withdraw { .. } => {
                 me.need(permission::WRITE_CLIENTS)?;
                 self.may_reach(me)
@@ -320,7 +343,8 @@ impl Rule for OpenIdCommand {
             | Self::ChangeSettings(_)
             | Self::CreateClient(_)
             | Self::AddSecret { .. }
-            | Self::AddSecretOnTerms { .. } => true,
+            | Self::AddSecretOnTerms { .. }
+            | Self::AddFederatedCredential { .. } => true,
             Self::UpdateClient { client, settings } => step_up::is_needed(context, client, settings)?,
             Self::DeleteClient { client } => {
                 provisioning::is_provisioned(context.rows, context.account, client)
@@ -346,6 +370,8 @@ impl Rule for OpenIdCommand {
             | Self::RequestDevice(_)
             | Self::DecideDevice { .. }
             | Self::KeepAlive { .. }
+            | Self::DeleteFederatedCredential { .. }
+            | Self::OpenWorkload { .. }
             | Self::Withdraw { .. } => false,
         })
     }
@@ -356,6 +382,10 @@ impl Rule for OpenIdCommand {
             Self::DeleteClient { client } => vec![Effect::creates_or_deletes(NamedObject::Client(client))],
             Self::SetBase { .. } => vec![Effect::Changes(Audited::Base)],
             Self::UpdateClient { client, .. } => vec![Effect::Changes(Audited::Client(client))],
+            Self::AddFederatedCredential { client, credential: NewFederatedCredential { id, .. } }
+            | Self::DeleteFederatedCredential { client, credential: id } => {
+                vec![Effect::Changes(Audited::FederatedCredential(client, *id))]
+            }
             Self::ChangeSettings(_) => vec![Effect::Changes(Audited::OpenIdSettings)],
             Self::AddKeys { .. }
             | Self::RotateKeys { .. }
@@ -380,6 +410,7 @@ impl Rule for OpenIdCommand {
             | Self::SettleLogouts { .. }
             | Self::RecordLogouts { .. }
             | Self::ContinueRevocation
+            | Self::OpenWorkload { .. }
             | Self::KeepAlive { .. } => vec![],
         }
     }
@@ -398,6 +429,13 @@ impl Rule for OpenIdCommand {
             }
             Self::AddSecretOnTerms { client, secret, terms } => secret::add(context, client, secret, terms),
             Self::RevokeSecret { client, secret } => secret::revoke(context, client, *secret),
+            Self::AddFederatedCredential { client, credential } => {
+                federated::add(context, client, credential)
+            }
+            Self::DeleteFederatedCredential { client, credential } => {
+                federated::delete(context, client, *credential)
+            }
+            Self::OpenWorkload { program, workload } => federated::open_session(context, program, workload),
             Self::SignInBrowser { before, new } => super::session::sign_in_browser(context, *before, new),
             Self::GiveConsent { client, client_name, scopes, resources } => {
                 consent::give(context, client, client_name, scopes, resources)
@@ -445,6 +483,12 @@ impl Rule for OpenIdCommand {
             Self::RevokeSecret { client, secret } => {
                 ("client-secret.revoke", format!("{} secret/{secret}", of_client(client)))
             }
+            Self::AddFederatedCredential { client, credential } => {
+                ("federated-credential.create", format!("{} credential/{}", of_client(client), credential.id))
+            }
+            Self::DeleteFederatedCredential { client, credential } => {
+                ("federated-credential.delete", format!("{} credential/{credential}", of_client(client)))
+            }
             Self::SignInBrowser { .. } => ("session.open", session_of(reply)),
             Self::GiveConsent { client, scopes, .. } => {
                 let scopes: Vec<&str> = scopes.iter().map(Label::as_str).collect();
@@ -459,7 +503,9 @@ impl Rule for OpenIdCommand {
                 let done = if is_reuse { "client.end-on-reuse" } else { "client.sign-in" };
                 (done, format!("{} {}", of_client(&redemption.client), session_of(reply)))
             }
-            Self::OpenProgram(program) | Self::ConfirmProgram(OptimisticProgram { program, .. }) => {
+            Self::OpenProgram(program)
+            | Self::ConfirmProgram(OptimisticProgram { program, .. })
+            | Self::OpenWorkload { program, .. } => {
                 ("client.open-session", format!("{} {}", of_client(&program.client), session_of(reply)))
             }
             Self::VoidTokens { session, .. } => ("client.void-tokens", format!("session/{session}")),
@@ -483,7 +529,7 @@ impl Rule for OpenIdCommand {
 }
 
 impl OpenIdCommand {
-    /// Limits what the caller can gain through a client. Creating or changing a client, or adding a secret to it, can give
+    /// Limits what the caller can gain through a client. Creating or changing a client, or adding a credential to it, can give
     /// the caller tokens of its service account or of its users. So the caller must hold all permissions that the client may
     /// request, before and after the change. Disabling a client only needs the permission to change clients.
     fn may_reach(&self, me: &Me<'_>) -> Result<(), Rejection> {
@@ -494,7 +540,10 @@ impl OpenIdCommand {
                 return Ok(());
             }
             (Some(client), settings.as_slice())
-        } else if let Self::AddSecret { client, .. } | Self::AddSecretOnTerms { client, .. } = self {
+        } else if let Self::AddSecret { client, .. }
+        | Self::AddSecretOnTerms { client, .. }
+        | Self::AddFederatedCredential { client, .. } = self
+        {
             (Some(client), &[][..])
         } else {
             return Ok(());

@@ -398,6 +398,15 @@ fn way_of(rows: &dyn Read, account: AccountId, code: &Redemption) -> Result<Way,
 }
 
 pub(super) fn open_program(context: &mut Context<'_>, program: &Program) -> Result<Reply, Rejection> {
+    open_program_as(context, program, Method::ClientSecret)
+}
+
+/// `method` is that of a client that acts for itself. The session of an exchanged token depends on its subject instead.
+pub(super) fn open_program_as(
+    context: &mut Context<'_>,
+    program: &Program,
+    method: Method,
+) -> Result<Reply, Rejection> {
     let client = client::enabled(context.rows, context.account, &program.client)?;
     account::open_account(context.rows, context.account).map_err(gone)?;
     let (principal, authenticated_at, not_after) = if let Some(subject) = program.subject {
@@ -437,11 +446,15 @@ pub(super) fn open_program(context: &mut Context<'_>, program: &Program) -> Resu
         hand_down_proof(context, subject, program.session)?;
     }
     uses::note_sign_in(context, &principal, &program.client, Way::OwnSession)?;
-    let inherited = program.subject.map(|subject| sessions::via(context.rows, context.account, subject));
+    let method = match program.subject {
+        Some(subject) => sessions::via(context.rows, context.account, subject)?
+            .map_or(Method::ClientSecret, Method::Provider),
+        None => method,
+    };
     let opening = session::Opening {
         id: program.session,
         principal,
-        method: inherited.transpose()?.flatten().map_or(Method::ClientSecret, Method::Provider),
+        method,
         epoch: standing.epoch,
         expires_at: context.at.plus(program.access).min(not_after),
         grant: grant(program.access),

@@ -52,6 +52,10 @@ impl KeySet {
         self.0.len()
     }
 
+    pub(super) fn has_signed(&self, token: &str) -> bool {
+        matches!(self.verify(token), Ok(Some(_)))
+    }
+
     /// Verifies the signature only. `Ok(None)` if no key of this set has signed the token.
     pub(super) fn verify(&self, token: &str) -> Result<Option<Signed>, Fault> {
         crate::auth::keys::install_provider();
@@ -68,6 +72,15 @@ impl KeySet {
             Some(Signed { claims, key_issuer: key.issuer.clone() })
         }))
     }
+}
+
+/// Whether the header of a JWT names an algorithm that a key set verifies.
+pub(in crate::app) fn has_asymmetric_signature(token: &str) -> bool {
+    jose::header(token).is_some_and(|header| ALGORITHMS.contains(&header.alg))
+}
+
+pub(in crate::app) fn has_signing_key(jwks: &Value) -> bool {
+    KeySet::parse(jwks).is_ok()
 }
 
 impl Key {

@@ -16,6 +16,7 @@ mod github;
 mod groups_claim;
 mod health;
 mod id_token;
+mod issuer;
 mod keys;
 mod link;
 pub mod saml;
@@ -25,6 +26,7 @@ mod userinfo;
 
 pub use apple::is_apple_key;
 pub use attempt::{Attempt, AuthorizationResponse, CarriedRequest, Prompt, ProviderResponse};
+pub(super) use keys::{has_asymmetric_signature, has_signing_key};
 pub use link::PendingLink;
 pub use sign_in::Callback;
 pub(super) use upstream::Memory;

@@ -18,6 +18,7 @@ use super::Fault;
 use super::cache::Cached;
 use super::discovery::Metadata;
 use super::health::Recorded;
+use super::issuer::Issuers;
 use super::keys::KeySet;
 use crate::app::App;
 use crate::app::outbound::{Fetched, NamedBy, NotFetched, OutboundRequest};
@@ -25,12 +26,13 @@ use crate::app::slots::Slots;
 use crate::domain::federation::{OAuth, Provider};
 use crate::domain::{AccountId, ProviderUid};
 
-/// The memory of this node for all providers.
+/// The memory of this node for all providers, and for the issuers of workloads.
 #[derive(Default)]
 pub(in crate::app) struct Memory {
     /// Each with the time of its last use.
     remotes: Mutex<BTreeMap<Key, (Arc<Remote>, Instant)>>,
     slots: Slots<ACCOUNT_SLOTS>,
+    pub(super) issuers: Issuers,
 }
 
 type Key = (AccountId, ProviderUid);

@@ -14,6 +14,7 @@ use super::programs::session_of_assertion;
 use super::seen::id_of;
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::Mint;
+use crate::domain::openid::assertion::AssertionId;
 use crate::domain::openid::client::ClientKeys;
 use crate::domain::openid::{OpenIdCommand, assertion};
 use crate::domain::{AccountId, Action, Lifetime, Rejection, Timestamp, level, session};
@@ -91,12 +92,23 @@ impl App {
         if assertion::is_used(view, account, &id, now)? {
             return Ok(None);
         }
-        let action = Action::OpenId(OpenIdCommand::UseAssertion { id, expires_at: until });
+        Ok(self.consume_assertion(account, id, until, request).await?.then_some(id))
+    }
+
+    /// Marks an assertion as used, for all nodes. Returns whether this is its first use.
+    pub(super) async fn consume_assertion(
+        &self,
+        account: AccountId,
+        id: AssertionId,
+        expires_at: Timestamp,
+        request: &Request,
+    ) -> Result<bool, Failure> {
+        let action = Action::OpenId(OpenIdCommand::UseAssertion { id, expires_at });
         // A separate request, because the original request may run a command of its own.
         let request = Request::once(request.deadline, request.origin.clone());
         match self.execute_as_system_for(account, action, &request).await {
-            Ok(_) => Ok(Some(id)),
-            Err(Failure::Rejected(Rejection::BadCredentials)) => Ok(None),
+            Ok(_) => Ok(true),
+            Err(Failure::Rejected(Rejection::BadCredentials)) => Ok(false),
             Err(failure) => Err(failure),
         }
     }

@@ -9,6 +9,7 @@ use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::token;
 use crate::domain::openid::assertion::AssertionId;
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting, ClientType, NewClient};
+use crate::domain::openid::federated::Workload;
 use crate::domain::openid::prefix::{self, Prefixes};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, NewClientSecret, SecretTerms};
@@ -34,6 +35,8 @@ pub struct KnownClient {
     pub prefixes: Prefixes,
     /// The digest of the assertion that authenticated the client. It opens one session.
     pub assertion: Option<[u8; 16]>,
+    /// The workload whose token authenticated the client.
+    pub workload: Option<Workload>,
 }
 
 impl KnownClient {
@@ -148,17 +151,32 @@ impl App {
         &self,
         caller: &Caller,
         mut new: NewClient,
-        (name, roles): (UserName, Vec<RoleName>),
+        service: (UserName, Vec<RoleName>),
         request: &Request,
     ) -> Result<(Option<MintedSecret>, Done), Failure> {
         let minted = self.mint_client_secret(request)?;
+        new.secret = Some(NewClientSecret::from(&minted));
+        let mut actions = self.plan_service_account(&mut new, service, request)?;
+        actions.push(Action::OpenId(OpenIdCommand::CreateClient(new)));
+
+        self.make_openid_keys(caller.account(), request).await?;
+        let done =
+            self.execute(&caller.command(request, Vec::new(), Action::Transaction(actions)), request).await?;
+        Ok((Some(minted), done))
+    }
+
+    /// The actions that create a service account without a valid API key. The new client will act as it.
+    pub(super) fn plan_service_account(
+        &self,
+        new: &mut NewClient,
+        (name, roles): (UserName, Vec<RoleName>),
+        request: &Request,
+    ) -> Result<Vec<Action>, Failure> {
         let mut mint = self.mint(&request.step(1))?;
         let (service, unused) = (ServiceId::new(mint.uuid()?), unused_api_key(&mut mint)?);
         let key = unused.id;
-        new.secret = Some(NewClientSecret::from(&minted));
         new.settings.push(ClientSetting::ActsAs(Some(service)));
-        self.make_openid_keys(caller.account(), request).await?;
-        let action = Action::Transaction(vec![
+        Ok(vec![
             Action::CreateServiceAccount(NewServiceAccount {
                 id: service,
                 name,
@@ -167,10 +185,7 @@ impl App {
                 client: None,
             }),
             Action::RevokeApiKey { service, key },
-            Action::OpenId(OpenIdCommand::CreateClient(new)),
-        ]);
-        let done = self.execute(&caller.command(request, Vec::new(), action), request).await?;
-        Ok((Some(minted), done))
+        ])
     }
 
     /// Creates another secret for a client. The earlier ones stay valid.
@@ -212,6 +227,7 @@ impl App {
                 row,
                 prefixes,
                 assertion: None,
+                workload: None,
             }));
         }
         match self.registered_client(view, account, name)? {
@@ -220,7 +236,7 @@ impl App {
         }
     }
 
-    /// Authenticates a client: with one of its secrets or keys, or without any if it is public.
+    /// Authenticates a client: with one of its secrets, keys or federated credentials, or without any if it is public.
     pub async fn prove_client(
         &self,
         view: &View,
@@ -230,6 +246,11 @@ impl App {
     ) -> Result<KnownClient, Failure> {
         let mut client = self.find_client(view, account, &proof.id)?.ok_or(Rejection::BadCredentials)?;
         if let (Some(assertion), None) = (&proof.assertion, &proof.secret) {
+            client.workload =
+                self.prove_workload(view, account, &client.row.id, assertion.expose(), request).await?;
+            if client.workload.is_some() {
+                return Ok(client);
+            }
             client.assertion =
                 self.check_assertion(view, account, &client, assertion.expose(), request).await?;
             return if client.assertion.is_some() {

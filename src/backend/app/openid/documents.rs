@@ -320,6 +320,7 @@ impl App {
             row: Client { keys, ..row },
             prefixes: Prefixes::default(),
             assertion: None,
+            workload: None,
         }))
     }
 

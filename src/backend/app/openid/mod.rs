@@ -33,6 +33,7 @@ pub mod request;
 mod seen;
 pub mod token;
 mod weak_secret;
+pub mod workload;
 
 pub use assertion::SIGNED_WITH;
 

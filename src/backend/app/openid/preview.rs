@@ -54,6 +54,7 @@ impl App {
             row: client,
             prefixes: Prefixes::default(),
             assertion: None,
+            workload: None,
         };
         let resources: Vec<String> = request.resource.map(str::to_owned).into_iter().collect();
         let granted = self.granted(view, account, &client, request.scope, &resources)?.map_err(invalid)?;

@@ -131,8 +131,11 @@ impl App {
             return Ok(Err(error));
         }
         let key = program.key.clone();
-        let action = Action::OpenId(OpenIdCommand::OpenProgram(program));
-        let done = match self.execute_as_system_for(account, action, request).await {
+        let command = match client.workload.clone() {
+            Some(workload) => OpenIdCommand::OpenWorkload { program, workload },
+            None => OpenIdCommand::OpenProgram(program),
+        };
+        let done = match self.execute_as_system_for(account, Action::OpenId(command), request).await {
             // The assertion was used at another node before.
             Err(Failure::Rejected(Rejection::IdTaken)) => return Err(Rejection::BadCredentials.into()),
             done => done?,

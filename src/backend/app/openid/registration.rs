@@ -106,7 +106,13 @@ impl App {
         }
         let Registration { name: label, redirect_uris, grants, is_public } = registration;
         let row = Client { grants, ..self_made(id, label, redirect_uris, is_public) };
-        Ok(Some(KnownClient { name: name.to_owned(), row, prefixes: Prefixes::default(), assertion: None }))
+        Ok(Some(KnownClient {
+            name: name.to_owned(),
+            row,
+            prefixes: Prefixes::default(),
+            assertion: None,
+            workload: None,
+        }))
     }
 
     pub(super) fn is_registration_secret(

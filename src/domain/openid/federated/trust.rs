@@ -1,0 +1,154 @@
+//! Which tokens a federated credential accepts, and the rules that keep it from accepting those of strangers.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::federation::ProviderUrl;
+use crate::openid::Base;
+use crate::{Label, Rejection, address};
+
+/// What an administrator enters for a federated credential.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Trust {
+    /// Unique in the client.
+    pub label: Label,
+    /// Compared exactly with `iss`.
+    pub issuer: ProviderUrl,
+    /// Each claim must match one of its values. A name that begins with `/` is a JSON pointer.
+    pub claims: BTreeMap<String, Vec<String>>,
+    /// What `aud` must contain; `None` for the account's issuer.
+    pub audience: Option<Label>,
+    pub keys: IssuerKeys,
+    pub is_single_use: bool,
+}
+
+/// Where the issuer's keys come from. New variants go at the end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum IssuerKeys {
+    Discovery,
+    At(ProviderUrl),
+    /// A JWKS as JSON. The node that received it has removed all but its public keys.
+    Inline(String),
+}
+
+pub const MAX_CLAIMS: usize = 10;
+/// The most alternatives of one claim.
+pub const MAX_VALUES: usize = 20;
+/// For all names and values together. Each sign-in of the client reads them.
+const MAX_CLAIM_BYTES: usize = 4 * 1024;
+const MAX_JWKS_BYTES: usize = 16 * 1024;
+
+/// Claims that say nothing about the workload.
+const GENERIC: [&str; 6] = ["iss", "aud", "exp", "iat", "nbf", "jti"];
+
+/// Hosts that issue tokens to anybody, with the IDs that identify a customer. A name can pass to a stranger when its owner
+/// renames or deletes it. GitLab's `job_project_id` is not among them: merge requests from forks have it too.
+const SHARED_ISSUERS: [(&str, [&str; 2]); 2] = [
+    ("token.actions.githubusercontent.com", ["repository_id", "repository_owner_id"]),
+    ("gitlab.com", ["project_id", "namespace_id"]),
+];
+
+impl Trust {
+    /// Checks everything that does not depend on the rows.
+    ///
+    /// # Errors
+    /// [`Rejection::Invalid`] names the field and the rule.
+    pub fn check(&self) -> Result<(), Rejection> {
+        if self.label.as_str().trim().is_empty() || address::hides_characters(self.label.as_str()) {
+            return Err(Rejection::invalid(
+                "label",
+                "a label has 1 to 200 characters, none of them invisible",
+            ));
+        }
+        if self.audience.as_ref().is_some_and(|audience| audience.as_str().is_empty()) {
+            return Err(Rejection::invalid("audience", "the audience must not be empty"));
+        }
+        if matches!(&self.keys, IssuerKeys::Inline(jwks) if jwks.len() > MAX_JWKS_BYTES) {
+            return Err(Rejection::invalid("jwks", "a JWKS has at most 16384 bytes"));
+        }
+
+        self.check_syntax().map_err(|rule| Rejection::invalid("claims", rule))?;
+        self.check_specificity()
+    }
+
+    fn check_syntax(&self) -> Result<(), &'static str> {
+        if !(1..=MAX_CLAIMS).contains(&self.claims.len()) {
+            return Err("a federated credential has 1 to 10 claims");
+        }
+        let texts = || self.claims.keys().chain(self.claims.values().flatten());
+        if texts().map(String::len).sum::<usize>() > MAX_CLAIM_BYTES {
+            return Err("the names and values of all claims have at most 4096 bytes");
+        }
+        if texts().any(|text| text.contains(char::is_control)) {
+            return Err("the names and values of claims have no control characters");
+        }
+
+        for (name, values) in &self.claims {
+            if name.is_empty() {
+                return Err("a claim has a name");
+            }
+            if name.starts_with('/') && !name.split('~').skip(1).all(|rest| rest.starts_with(['0', '1'])) {
+                return Err("in a JSON pointer, write `~` as `~0`, and a `/` inside a name as `~1`");
+            }
+            if !(1..=MAX_VALUES).contains(&values.len()) {
+                return Err("a claim has 1 to 20 values");
+            }
+            if values.iter().any(|value| value.strip_suffix('*').unwrap_or(value).contains('*')) {
+                return Err("`*` is allowed only at the end of a value");
+            }
+        }
+        Ok(())
+    }
+
+    /// Rejects a credential that would accept the workloads of strangers, or all of an issuer.
+    fn check_specificity(&self) -> Result<(), Rejection> {
+        let is_exact = |value: &String| !value.is_empty() && !value.ends_with('*');
+        let exact: Vec<&str> = self
+            .claims
+            .iter()
+            .filter(|(_, values)| values.iter().all(is_exact))
+            .map(|(name, _)| name.strip_prefix('/').unwrap_or(name))
+            .collect();
+
+        let (host, _) = split_origin(self.issuer.as_str());
+        if let Some((_, [first, second])) = SHARED_ISSUERS.iter().find(|(shared, _)| *shared == host)
+            && !exact.iter().any(|name| name == first || name == second)
+        {
+            let rule = format!(
+                "anybody can get tokens from {host}, so `{first}` or `{second}` is required, without a wildcard"
+            );
+            return Err(Rejection::invalid("claims", &rule));
+        }
+
+        if exact.iter().all(|path| GENERIC.contains(&path.split('/').next().unwrap_or_default())) {
+            let rule = "one claim that identifies the workload, such as `sub`, is required without a wildcard; `iss`, \
+                        `aud`, `exp`, `iat`, `nbf` and `jti` do not count";
+            return Err(Rejection::invalid("claims", rule));
+        }
+        Ok(())
+    }
+}
+
+/// Whether the text of a claim matches a value of [`Trust::claims`].
+pub fn matches_value(value: &str, claim: &str) -> bool {
+    value.strip_suffix('*').map_or(value == claim, |prefix| claim.starts_with(prefix))
+}
+
+/// Whether the issuer is at the cluster's own URL. A token of the cluster could otherwise renew itself for ever, or outlive its
+/// revocation.
+pub fn is_of_cluster(issuer: &ProviderUrl, base: &Base) -> bool {
+    split_origin(issuer.as_str()) == split_origin(base.address.as_str())
+}
+
+/// The host and port of a URL, in one spelling.
+fn split_origin(url: &str) -> (String, u16) {
+    let (scheme, rest) = url.split_once("://").unwrap_or_default();
+    let authority = rest.split(['/', '?']).next().unwrap_or_default();
+    let default_port = if scheme == "http" { 80 } else { 443 };
+
+    let explicit =
+        authority.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse::<u16>().ok()?)));
+    let (host, port) = explicit.unwrap_or((authority, default_port));
+    (host.trim_end_matches('.').to_ascii_lowercase(), port)
+}
