@@ -167,6 +167,11 @@ impl Values<'_> {
                 (kind, "*") => Some(format!("every {kind}")),
                 (kind, id) => Some(format!("{kind} {id}")),
             },
+            // `record/42 in folder/7 folder/8`
+            "registered" => Some(name_resource(target.split(' ').next()?)),
+            "parents" => Some(
+                target.split_once(" in ")?.1.split(' ').map(name_resource).collect::<Vec<_>>().join(", "),
+            ),
             "number" => target.split_once('/').map(|(_, number)| number.to_owned()),
             "template" => {
                 let (kind, language) = target.strip_prefix("mail-text/")?.split_once('/')?;
@@ -272,6 +277,11 @@ impl Values<'_> {
 
 fn plain(text: impl Into<String>) -> Part {
     Part { text: text.into(), is_name: false }
+}
+
+/// `record/42` becomes "record 42".
+fn name_resource(word: &str) -> String {
+    word.replacen('/', " ", 1)
 }
 
 /// The changed fields of a user, if they are few.

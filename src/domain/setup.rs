@@ -174,7 +174,7 @@ fn create_templates(context: &mut Context<'_>) -> Result<(), Rejection> {
     for template in Template::ALL {
         let name = RoleName::parse(template.name())?;
         if role::find(context.rows, AccountId::DEFAULT, &name)?.is_none() {
-            for action in template.copy(name, None)? {
+            for action in template.copy_at_level(name, None, context.level)? {
                 in_default(context, &action)?;
             }
         }

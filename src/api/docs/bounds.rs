@@ -7,7 +7,7 @@ use crate::api::native::{Bounds, CLIENT_BOUNDS, Shape};
 use crate::api::openid::languages;
 use crate::app::provisioning::settings::MAX_TOKEN_BYTES;
 use crate::domain::mail::text::{MAX_SUBJECT, MAX_TEXT};
-use crate::domain::provisioning;
+use crate::domain::{provisioning, resource};
 
 /// Excludes names that read as an id or as a reserved word: see `UserName::check_new`.
 macro_rules! no_other_meaning {
@@ -50,9 +50,10 @@ const TITLE: &str = concat!(
 );
 pub(super) const KEYSTONE_NAME: &str = concat!("^", no_other_meaning!(), "[A-Za-z0-9_.-]{3,50}$");
 pub(super) const KEYSTONE_CLIENT_ID: &str = concat!("^", no_other_meaning!(), "[A-Za-z0-9_.-]{3,57}$");
-const RESOURCE_TYPE: &str =
+pub(super) const RESOURCE_TYPE: &str =
     "^(?!(user|service_account|group|role)$)[A-Za-z_][A-Za-z0-9_]*(::[A-Za-z_][A-Za-z0-9_]*)*$";
 const RESOURCE_ID: &str = r"^[^\u0000-\u001f\u007f-\u009f]{1,256}$";
+pub(super) const REGISTERED_ID: &str = r"^(?!\*$)[^\u0000-\u001f\u007f-\u009f]{1,256}$";
 const TARGET: &str = concat!(
     r"^(\*|(?!(user|service_account|group|role)/)(?=[^/]{1,64}/)[A-Za-z_][A-Za-z0-9_]*(::[A-Za-z_][A-Za-z0-9_]*)*",
     r"/[^\u0000-\u001f\u007f-\u009f]{1,256})$"
@@ -89,8 +90,11 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         ("NewRole", "name") => text(NEW_ROLE),
         (_, "roles") | ("NewBinding", "role") => text(ROLE_NAME),
         ("NewBinding", "on") => text(TARGET),
-        ("CheckedResource", "type") => Some(json!({"pattern": RESOURCE_TYPE, "maxLength": 64})),
+        ("CheckedResource" | "ResourceReference", "type") => {
+            Some(json!({"pattern": RESOURCE_TYPE, "maxLength": 64}))
+        }
         ("CheckedResource", "id") => text(RESOURCE_ID),
+        ("ResourceReference", "id") => text(REGISTERED_ID),
         (
             "NewUser" | "Registration" | "Invitee" | "NewInvitations" | "UserPatch" | "NewAccount"
             | "OperatorNewAccount" | "NewServiceAccount" | "NewDirectory" | "DirectoryPatch",
@@ -240,6 +244,7 @@ fn count(schema: &str, member: &str) -> Option<(usize, usize)> {
         (_, "steps") => Some((1, 50)),
         ("Transaction" | "AccessPreviewRequest", "actions") | ("NewInvitations", "emails") => Some((1, 100)),
         ("CheckBatch", "checks") | ("EvaluationBatch", "evaluations") => Some((0, 200)),
+        ("ResourceRequest", "parents") => Some((0, resource::MAX_PARENTS)),
         ("GroupMembers", "members") => Some((0, 1_000)),
         ("NewIdentityProvider" | "IdentityProviderSettings", "scopes") => Some((0, 20)),
         ("NewIdentityProvider" | "IdentityProviderSettings", "urls") => Some((1, 4)),

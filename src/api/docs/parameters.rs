@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::bounds::{REGISTERED_ID, RESOURCE_TYPE};
 use crate::app::mail::languages;
 use crate::domain::mail::text::TextKind;
 
@@ -32,6 +33,15 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "identity" => ("The identity's ID.", ID),
         "member" => ("The ID or name of the group that is a member.", ID),
         "binding" => ("The binding's ID.", "Zyyaj45tC09emlENfG8fixFyZWNvcmQvNDIAZWRpdG9y"),
+        "type" => {
+            ("The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.", "record")
+        }
+        "id" => (
+            "The resource's ID, percent-encoded. A path cannot carry an ID that has `\\`, or whose parts between slashes \
+             are empty, `.` or `..`: use a transaction, and the filter `id` of the list.",
+            "42",
+        ),
+        "credential" => ("The federated credential's ID.", ID),
         "factor" => ("The factor's ID.", ID),
         "app_password" => ("The app password's ID.", ID),
         "device" => ("The device's ID.", ID),
@@ -65,9 +75,11 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "account" => json!({"type": "string", "pattern": "^([0-9]{12}|[a-z][a-z0-9-]{1,39})$"}),
         "role" => json!({"type": "string", "pattern": r"^(?!\.{1,2}$)[A-Za-z0-9_.:-]{1,64}$"}),
         "user_id" | "client_id" | "key" | "token" | "factor" | "device" | "webhook" | "identity"
-        | "import" | "app_password" => {
+        | "import" | "app_password" | "credential" => {
             json!({"type": "string", "format": "uuid"})
         }
+        "type" => json!({"type": "string", "pattern": RESOURCE_TYPE, "maxLength": 64}),
+        "id" => json!({"type": "string", "pattern": REGISTERED_ID}),
         "list" => json!({"type": "string", "pattern": "^[0-9a-f]{32}$"}),
         "binding" => json!({"type": "string", "pattern": "^[A-Za-z0-9_-]{1,540}$"}),
         "node" => json!({"type": "string", "pattern": "^[1-9][0-9]{0,18}$"}),

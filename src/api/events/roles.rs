@@ -1,4 +1,4 @@
-//! The events of groups, roles and bindings.
+//! The events of groups, roles, bindings and resources.
 
 use super::{Event, Section};
 
@@ -38,6 +38,12 @@ const EVENTS: &[Event] = &[
         .target("group/ID")
         .done("{actor} changed {the group}: {changes} | {actor} changed {the group}")
         .changes(),
+    Event::new("resource.delete", "Resource deleted", "file")
+        .target("record/42")
+        .done("{actor} deleted the resource {registered}"),
+    Event::new("resource.set", "Resource registered or changed", "file")
+        .target("record/42 in folder/7")
+        .done("{actor} saved the resource {registered} in {parents} | {actor} saved the resource {registered} without a parent"),
     Event::new("role.assign", "Role assigned", "role")
         .target("role/editor to user/ID")
         .done("{actor} assigned {the role} to {user}"),

@@ -223,7 +223,7 @@ pub(super) fn path_of(grantee: Grantee) -> String {
     }
 }
 
-fn id_of(key: &BindingKey) -> String {
+pub(super) fn id_of(key: &BindingKey) -> String {
     URL_SAFE_NO_PAD.encode(key.to_bytes())
 }
 

@@ -10,10 +10,10 @@ use super::memberships::PrincipalView;
 use super::{Answer, Api, Call, Operation, find_service, find_user, route};
 use crate::api::reply;
 use crate::api::signed::{Asker, Reader, Signed};
-use crate::app::checks;
 use crate::app::permit::Check;
+use crate::app::{Permit, checks};
 use crate::domain::binding::{Grantee, Target};
-use crate::domain::{Permission, Principal, Rejection, authority};
+use crate::domain::{Permission, Principal, decision};
 use crate::http::problem::Problem;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -60,7 +60,7 @@ struct Question {
     /// The permission, such as `orders:read`. With a `resource`, a single word is an action on its type: `read` on a
     /// `record` means `record:read`.
     permission: String,
-    /// The resource. Without it, only roles on `*` count.
+    /// The resource. Roles on it, on its ancestors and on their types count. Without it, only roles on `*` count.
     resource: Option<CheckedResource>,
 }
 
@@ -151,56 +151,77 @@ async fn check_many(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>)
 }
 
 /// The answer to a check, and its text for the audit trail.
-struct Answered {
+pub(super) struct Answered {
     allowed: bool,
     action: &'static str,
     target: String,
 }
 
 impl Answered {
+    /// `about` is `None` for an unknown name. That may be anything, even a password in the wrong field, so it is not recorded.
+    pub(super) fn new(
+        about: Option<Principal>,
+        permission: &Permission,
+        resource: Option<&Target>,
+        allowed: bool,
+    ) -> Self {
+        let who = about.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
+        let (action, target) = match resource {
+            Some(resource) => ("check.resource", format!("{} {permission} for {who}", resource.escaped())),
+            None => ("check.permission", format!("{permission} for {who}")),
+        };
+        Self { allowed, action, target }
+    }
+
     /// Records the answer in the audit trail.
-    fn leave(self, api: &Api, call: &Call, signed: &Signed) {
+    pub(super) fn leave(self, api: &Api, call: &Call, signed: &Signed) {
         api.saw(call, signed.caller.asks(), self.action, self.target, self.allowed);
     }
 }
 
 /// A principal that does not exist, or is disabled, has no permissions: the answer is no, not an error.
 fn answer(api: &Api, signed: &Signed, question: &Question) -> Result<Answered, Problem> {
-    let about = about(api, signed, question.user.as_deref(), question.service_account.as_deref())?;
+    let (about, permit) =
+        find_subject(signed, question.user.as_deref(), question.service_account.as_deref())?;
     let resource = question.resource.as_ref().map(|one| Target::resource(&one.kind, &one.id)).transpose()?;
     let permission = Permission::parse(&question.permission)?;
     let permission = match &resource {
         Some(resource) => resource.permission(permission)?,
         None => permission,
     };
-    let (rows, account) = (&signed.rows, signed.caller.account());
-    let holds = about.as_ref().map(|principal| match &resource {
-        Some(resource) => {
-            authority::holds_on(rows, account, principal, (permission.as_str(), resource), api.app.now(rows))
+
+    let allowed = match &about {
+        Some(principal) => {
+            let asked =
+                decision::Question { principal, permission: &permission, resource: resource.as_ref() };
+            api.app.decide(&permit, &signed.now, asked)?.is_allowed()
         }
-        None => authority::holds(rows, account, principal, permission.as_str()),
-    });
-    let allowed = match holds {
-        Some(Ok(holds)) => holds,
-        None | Some(Err(Rejection::NotFound(_))) => false,
-        Some(Err(other)) => return Err(other.into()),
+        None => false,
     };
-    // An unknown name may be anything, even a password in the wrong field, so it is not recorded.
-    let who = about.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
-    let (action, target) = match resource {
-        Some(resource) => ("check.resource", format!("{} {permission} for {who}", resource.escaped())),
-        None => ("check.permission", format!("{permission} for {who}")),
-    };
-    Ok(Answered { allowed, action, target })
+    Ok(Answered::new(about, &permission, resource.as_ref(), allowed))
 }
 
-/// The principal that a question is about: the caller if it names none, `None` if the named principal does not exist.
+/// Like [`find_subject`], for questions that `App::decide` does not answer.
 pub(super) fn about(
     api: &Api,
     signed: &Signed,
     user: Option<&str>,
     service_account: Option<&str>,
 ) -> Result<Option<Principal>, Problem> {
+    let (about, permit) = find_subject(signed, user, service_account)?;
+    if let Some(principal) = &about {
+        api.app.check_end_date(&signed.now, permit.account(), principal)?;
+    }
+    Ok(about)
+}
+
+/// The principal that a question is about: the caller if it names none, `None` if the named principal does not exist. The
+/// permit allows questions about it.
+fn find_subject(
+    signed: &Signed,
+    user: Option<&str>,
+    service_account: Option<&str>,
+) -> Result<(Option<Principal>, Permit<Check>), Problem> {
     let caller = &signed.caller;
     let about = match (user, service_account) {
         // Many programs send `null` for a missing value.
@@ -218,13 +239,11 @@ pub(super) fn about(
         }
     };
     // Checked before the reply shows whether the principal exists, or is ambiguous: unauthorized callers must not learn it.
-    if !about.as_ref().is_ok_and(|about| *about == Some(caller.principal())) {
-        caller.authorize::<Check>(&signed.now, &signed.rows)?;
-        if let Ok(Some(other)) = &about {
-            api.app.check_end_date(&signed.now, caller.account(), other)?;
-        }
-    }
-    about
+    let permit = match &about {
+        Ok(Some(principal)) => caller.authorize_about::<Check>(principal, &signed.now, &signed.rows)?,
+        Ok(None) | Err(_) => caller.authorize::<Check>(&signed.now, &signed.rows)?,
+    };
+    Ok((about?, permit))
 }
 
 fn found(principal: Result<Principal, Problem>) -> Result<Option<Principal>, Problem> {

@@ -28,6 +28,7 @@ mod directories;
 pub(super) mod effective_access;
 mod end_dates;
 pub(super) mod events;
+mod explain;
 pub(super) mod export;
 mod factors;
 mod groups;
@@ -60,6 +61,7 @@ pub(super) mod references;
 mod registration;
 mod reopening;
 mod reports;
+mod resources;
 mod roles;
 mod saml_keys;
 mod service_accounts;
@@ -204,6 +206,11 @@ fn access_sections() -> Vec<Section> {
     vec![
         section("Bindings", "Roles of groups, and roles on resources.", bindings::operations()),
         section(
+            "Resources",
+            "Resources of applications, with their parents. A role on a parent also applies to its descendants.",
+            resources::operations(),
+        ),
+        section(
             "Clients",
             "Applications that sign their users in with OpenID Connect (OIDC).",
             client_operations(),
@@ -218,7 +225,11 @@ fn access_sections() -> Vec<Section> {
             "Who has an application, group or role, why, and who granted it; previews of changes.",
             [effective_access::operations(), access_preview::operations()].concat(),
         ),
-        section("Checks", "Permission checks.", checks::operations()),
+        section(
+            "Checks",
+            "Permission checks, and their explanations.",
+            [checks::operations(), explain::operations()].concat(),
+        ),
         section("Workflows", "Checks of several permissions that form a workflow.", workflows::operations()),
         section("Sessions", "List and revoke sessions.", sessions::operations()),
         section(

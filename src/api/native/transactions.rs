@@ -10,6 +10,7 @@ use warp::http::StatusCode;
 
 use super::bindings::{self, NewBinding};
 use super::new_user::NewUser;
+use super::resources::{self, SetResource};
 use super::roles::{NewRole, RolePatch, role_name};
 use super::users::UserPatch;
 use super::{Answer, Api, Call, Operation, find_principal, find_user, references, route};
@@ -20,6 +21,7 @@ use crate::app::{Caller, Request};
 use crate::domain::authority::permission;
 use crate::domain::binding::Grantee;
 use crate::domain::group::GroupCommand;
+use crate::domain::resource::ResourceCommand;
 use crate::domain::user::{UserCommand, UserStatus};
 use crate::domain::{Action, Expectation, MAX_TRANSACTION, Principal, Rejection, Resource, UserId};
 use crate::http::json::or_default;
@@ -63,7 +65,8 @@ struct Transaction {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Precondition {
-    /// `account`, `users/{user}`, `passwords/{user}`, `service-accounts/{service}` or `roles/{role}`.
+    /// `account`, `users/{user}`, `passwords/{user}`, `service-accounts/{service}`, `roles/{role}` or
+    /// `resources/{type}/{id}`.
     resource: String,
     /// The revision in the resource's `ETag`; 0 if the resource must not exist.
     revision: u64,
@@ -88,6 +91,8 @@ enum Step {
     DeleteBinding { principal: String, role: String, on: String },
     AddGroupMember { group: String, member: String },
     RemoveGroupMember { group: String, member: String },
+    SetResource(SetResource),
+    DeleteResource { r#type: String, id: String },
 }
 
 impl PartialSchema for Step {
@@ -219,6 +224,7 @@ impl Step {
             | Self::DeleteBinding { .. } => &[permission::ASSIGN_ROLES],
             Self::AddGroupMember { .. } | Self::RemoveGroupMember { .. } => &[permission::WRITE_GROUPS],
             Self::EndSessions { .. } => &[permission::END_SESSIONS],
+            Self::SetResource(_) | Self::DeleteResource { .. } => &[permission::WRITE_RESOURCES],
         }
     }
 
@@ -275,6 +281,10 @@ impl Step {
             }
             Self::AddGroupMember { group, member } => add_group_member(rows, caller, &group, &member)?,
             Self::RemoveGroupMember { group, member } => remove_group_member(rows, caller, &group, &member)?,
+            Self::SetResource(new) => new.parse()?,
+            Self::DeleteResource { r#type, id } => Action::Resource(ResourceCommand::Delete {
+                resource: resources::parse_resource(&r#type, &id)?,
+            }),
         }])
     }
 }
@@ -337,6 +347,7 @@ fn reveals_to(rows: &View, caller: &Caller, resource: &str) -> AnyOf {
             permission::ASSIGN_ROLES,
             permission::WRITE_USERS,
         ],
+        "resources" => &[permission::READ_RESOURCES, permission::WRITE_RESOURCES],
         _ => &[],
     }
 }
@@ -351,7 +362,7 @@ fn resource(rows: &View, caller: &Caller, text: &str) -> Result<Resource, Proble
     let unknown = || {
         Problem::bad_request(
             "invalid_value",
-            "resource: account, users/…, passwords/…, service-accounts/… or roles/….",
+            "resource: account, users/…, passwords/…, service-accounts/…, roles/… or resources/….",
         )
     };
     if text == "account" {
@@ -360,6 +371,7 @@ fn resource(rows: &View, caller: &Caller, text: &str) -> Result<Resource, Proble
     let (collection, name) = text.split_once('/').ok_or_else(unknown)?;
     match collection {
         "roles" => return Ok(Resource::Role(role_name(name)?)),
+        "resources" => return Ok(Resource::Registered(resources::parse_joined(name, "resource")?)),
         "users" | "passwords" | "service-accounts" => {}
         _ => return Err(unknown()),
     }

@@ -391,8 +391,11 @@ pub(super) fn is_mapped(record: &AuditRecord) -> bool {
         && matches!(Kind::of_word(&record.detail), Some((Kind::Provider, _)))
 }
 
-/// The target without the resource of a binding. Applications name their resources, so one can look like any object here.
+/// The target without resources. Applications name their resources, so one can look like any object here.
 fn own_objects(record: &AuditRecord) -> &str {
+    if record.action.starts_with("resource.") {
+        return "";
+    }
     match record.target.split_once(" on ") {
         Some((own, _)) if record.action.starts_with("binding.") => own,
         Some(_) | None => &record.target,

@@ -144,6 +144,8 @@ fn sentences_say_what_happened() {
         ("binding.create", "group/1 role/ops on *", "", known, "Ben Novak assigned the role ops to the group On-call"),
         ("binding.delete", "user/2 role/ops on record/*", "", known, "Ben Novak removed the role ops on every record from Amara Okafor"),
         ("binding.delete", "group/1 role/ops on *", "", gone, "Ben Novak removed the role ops (deleted) from a deleted group"),
+        ("resource.set", "file/a/b in folder/7 client/1", "", known, "Ben Novak saved the resource file a/b in folder 7, client 1"),
+        ("resource.set", "folder/7", "", known, "Ben Novak saved the resource folder 7 without a parent"),
         ("group.create", "group/1", "", gone, "Ben Novak created a group (since deleted)"),
         ("client.delete", "client/1", "", gone, "Ben Novak deleted an application"),
         ("group.create", "group/1", "name: none -> Doomed", known, "Ben Novak created the group On-call"),

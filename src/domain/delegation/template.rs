@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{DelegationCommand, Manages};
 use crate::authority::permission;
 use crate::role::NewRole;
-use crate::{Action, Label, Permission, Rejection, RoleName};
+use crate::{Action, Label, Permission, Rejection, RoleName, level};
 
 /// A template of a role. The setup creates these roles inside `apply`, so their content can change only with a new feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +49,7 @@ impl Template {
                 permission::CHECK,
                 permission::READ_CLIENTS,
                 permission::READ_GROUPS,
+                permission::READ_RESOURCES,
                 permission::READ_ROLES,
                 permission::READ_SERVICES,
                 permission::READ_SESSIONS,
@@ -68,9 +69,25 @@ impl Template {
 
     /// The actions that create a copy. Without a description, it has that of the template.
     pub fn copy(self, name: RoleName, description: Option<Label>) -> Result<Vec<Action>, Rejection> {
+        self.copy_at_level(name, description, level::LEVEL)
+    }
+
+    /// The same with the content that the template has at a feature level.
+    pub(crate) fn copy_at_level(
+        self,
+        name: RoleName,
+        description: Option<Label>,
+        feature_level: u32,
+    ) -> Result<Vec<Action>, Rejection> {
+        let is_known =
+            |text: &&&str| feature_level >= level::RESOURCES || **text != permission::READ_RESOURCES;
         let description = Some(description.map_or_else(|| Label::parse(self.description()), Ok)?);
-        let permissions: BTreeSet<Permission> =
-            self.permissions().iter().map(|text| Permission::parse(text)).collect::<Result<_, _>>()?;
+        let permissions: BTreeSet<Permission> = self
+            .permissions()
+            .iter()
+            .filter(is_known)
+            .map(|text| Permission::parse(text))
+            .collect::<Result<_, _>>()?;
         Ok(create_role(NewRole { name, description, permissions }, self.manages()))
     }
 }
@@ -94,5 +111,18 @@ mod tests {
         let reads: BTreeSet<&str> =
             permission::ALL.into_iter().filter(|one| one.ends_with(":read")).collect();
         assert_eq!(Template::Auditor.permissions().iter().copied().collect::<BTreeSet<_>>(), reads);
+    }
+
+    #[test]
+    fn the_auditor_reads_resources_only_from_their_level_on() {
+        for (feature_level, expected) in [(level::RESOURCES - 1, false), (level::RESOURCES, true)] {
+            let name = RoleName::parse("auditor").unwrap();
+            let actions = Template::Auditor.copy_at_level(name, None, feature_level).unwrap();
+            let [Action::CreateRole(new)] = actions.as_slice() else { panic!("{actions:?}") };
+            assert_eq!(
+                new.permissions.iter().any(|one| one.as_str() == permission::READ_RESOURCES),
+                expected
+            );
+        }
     }
 }

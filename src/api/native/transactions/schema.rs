@@ -7,6 +7,7 @@ use utoipa::openapi::{Object, Ref, RefOr, Schema};
 
 use crate::api::native::bindings::NewBinding;
 use crate::api::native::new_user::NewUser;
+use crate::api::native::resources::SetResource;
 use crate::api::native::roles::NewRole;
 
 /// A required member of an action.
@@ -24,7 +25,8 @@ pub(super) fn of_transaction() -> RefOr<Schema> {
     ];
     let end_sessions = with_fields("end_sessions", &[principal()]);
 
-    one_of(about_users.into_iter().chain(about_roles()).chain([end_sessions]).chain(about_grantees()))
+    let actions = about_users.into_iter().chain(about_roles()).chain([end_sessions]).chain(about_grantees());
+    one_of(actions.chain(about_resources()))
 }
 
 /// The actions that a preview shares with a transaction.
@@ -50,6 +52,11 @@ fn about_grantees() -> [Object; 4] {
         with_fields("add_group_member", &[group(), grantee("member")]),
         with_fields("remove_group_member", &[group(), grantee("member")]),
     ]
+}
+
+fn about_resources() -> [Object; 2] {
+    let resource = [text("type", "The resource's type, such as `record`."), text("id", "The resource's ID.")];
+    [with_body("set_resource", SetResource::schema()), with_fields("delete_resource", &resource)]
 }
 
 pub(in crate::api::native) fn one_of(actions: impl Iterator<Item = Object>) -> RefOr<Schema> {

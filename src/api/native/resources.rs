@@ -1,0 +1,304 @@
+//! Registered resources of applications, with their parents and attributes.
+
+use std::collections::BTreeSet;
+
+use conclave_cluster::state::View;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+use utoipa::{IntoParams, ToSchema};
+use warp::http::StatusCode;
+
+use super::{Answer, Api, Call, Operation, route, user_attributes};
+use crate::api::reply::{self, Page, PageQuery, time};
+use crate::api::signed::{Reader, WriteResources, Writer, signed_command};
+use crate::app::permit::ReadResources;
+use crate::domain::binding::Target;
+use crate::domain::resource::{self, Registered, ResourceCommand};
+use crate::domain::{AccountId, Action, Noun, Rejection, Resource, Stored};
+use crate::http::json::or_default;
+use crate::http::problem::Problem;
+
+pub(super) fn operations() -> Vec<Operation> {
+    let example = json!({"parents": [{"type": "folder", "id": "7"}], "attributes": {"status": "draft"}});
+    vec![
+        route!(GET "/v1/accounts/{account}/resources/{type}", Reader<ReadResources> => list)
+            .read("listResources", "Lists the registered resources of a type")
+            .about("They are ordered by ID.")
+            .query::<ResourceQuery>()
+            .lists::<ResourceView>(),
+        route!(GET "/v1/accounts/{account}/resources/{type}/{id}", Reader<ReadResources> => show)
+            .read("getResource", "Shows a registered resource")
+            .gives_tagged::<ResourceView>(),
+        route!(PUT "/v1/accounts/{account}/resources/{type}/{id}", Writer<WriteResources> => replace)
+            .write("setResource", "Registers a resource, or replaces its parents and attributes")
+            .about(
+                "A role on a parent also applies to the resource, so this also requires all permissions of its type, \
+                 such as `record:*`. A new parent for a resource that has children requires those of all types below it. \
+                 The status is 409 with `resource_cycle` if the resource would be its own ancestor, and with \
+                 `too_many_ancestors` if it would have more than 64.",
+            )
+            .guarded()
+            .takes::<ResourceRequest>(example)
+            .gives_tagged::<ResourceView>()
+            .refuses(&[409]),
+        route!(DELETE "/v1/accounts/{account}/resources/{type}/{id}", Writer<WriteResources> => remove)
+            .write("deleteResource", "Deletes a registered resource")
+            .about(
+                "It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is \
+                 409 with `resource_has_children` while it is a parent.",
+            )
+            .guarded()
+            .refuses(&[409]),
+    ]
+}
+
+/// A resource of an application, by type and ID.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct ResourceReference {
+    /// Its type, such as `folder`.
+    #[serde(rename = "type")]
+    kind: String,
+    /// Its ID: 1 to 256 bytes, and not `*`.
+    id: String,
+}
+
+/// A registered resource.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Resource)]
+struct ResourceView {
+    /// Its type, such as `record`.
+    #[serde(rename = "type")]
+    kind: String,
+    /// Its ID in the application.
+    id: String,
+    /// The resources whose role bindings also apply to this one, ordered by type and ID.
+    parents: Vec<ResourceReference>,
+    /// What the application has stored with it. It does not affect decisions.
+    #[schema(value_type = Object)]
+    attributes: Value,
+    /// When it was registered (RFC 3339).
+    #[schema(format = DateTime)]
+    created_at: String,
+    /// When it was last changed (RFC 3339).
+    #[schema(format = DateTime)]
+    updated_at: String,
+}
+
+/// The parents and attributes of a resource. Both replace the previous ones.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct ResourceRequest {
+    /// The resources whose role bindings also apply to this one: at most 8. They need no registration. Default: none.
+    #[serde(default, deserialize_with = "or_default")]
+    parents: Vec<ResourceReference>,
+    /// Any JSON object of at most 8 KiB. It does not affect decisions, and is not logged. Default: none.
+    #[schema(value_type = Option<Object>)]
+    attributes: Option<Map<String, Value>>,
+}
+
+/// Registers a resource, or replaces its parents and attributes.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SetResource {
+    /// The resource's type, such as `record`.
+    #[serde(rename = "type")]
+    kind: String,
+    /// The resource's ID: 1 to 256 bytes, and not `*`.
+    id: String,
+    /// The resources whose role bindings also apply to this one: at most 8. They need no registration. Default: none.
+    #[serde(default, deserialize_with = "or_default")]
+    parents: Vec<ResourceReference>,
+    /// Any JSON object of at most 8 KiB. It does not affect decisions, and is not logged. Default: none.
+    #[schema(value_type = Option<Object>)]
+    attributes: Option<Map<String, Value>>,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct ResourceQuery {
+    /// Only the resource with this ID. Use it for an ID that a path cannot carry, such as `..`.
+    id: Option<String>,
+    /// Only the direct children of this resource, such as `folder/7`.
+    parent: Option<String>,
+    /// The page size: 1 to 200, by default 50.
+    #[param(value_type = Option<usize>)]
+    limit: Option<String>,
+    /// `next` from the previous page.
+    cursor: Option<String>,
+}
+
+/// What a list is limited to.
+struct ResourceFilter<'f> {
+    kind: &'f str,
+    only: Option<Target>,
+    parent: Option<Target>,
+}
+
+impl ResourceReference {
+    fn new(target: &Target) -> Self {
+        Self {
+            kind: target.kind().unwrap_or_default().to_owned(),
+            id: target.id().unwrap_or_default().to_owned(),
+        }
+    }
+}
+
+impl ResourceView {
+    fn new(rows: &View, account: AccountId, target: &Target, stored: &Registered) -> Result<Self, Rejection> {
+        let ResourceReference { kind, id } = ResourceReference::new(target);
+        let attributes = resource::attributes_of(rows, account, target)?;
+        Ok(Self {
+            kind,
+            id,
+            parents: stored.parents.iter().map(ResourceReference::new).collect(),
+            attributes: serde_json::from_str(attributes.as_str()).map_err(|_| Rejection::Damaged)?,
+            created_at: time(stored.created_at),
+            updated_at: time(stored.updated_at),
+        })
+    }
+}
+
+impl ResourceRequest {
+    fn parse(self, resource: Target) -> Result<Action, Rejection> {
+        let parse_parent = |one: &ResourceReference| parse_single(&one.kind, &one.id, ["parents"; 2]);
+        let parents = self.parents.iter().map(parse_parent).collect::<Result<BTreeSet<_>, _>>()?;
+        let attributes = user_attributes::parse(self.attributes.unwrap_or_default())?;
+        Ok(Action::Resource(ResourceCommand::Set { resource, parents, attributes }))
+    }
+}
+
+impl SetResource {
+    pub(super) fn parse(self) -> Result<Action, Rejection> {
+        let Self { kind, id, parents, attributes } = self;
+        ResourceRequest { parents, attributes }.parse(parse_resource(&kind, &id)?)
+    }
+}
+
+impl ResourceFilter<'_> {
+    /// At most `limit` resources that follow `after`.
+    fn list(
+        &self,
+        rows: &View,
+        account: AccountId,
+        after: Option<&Target>,
+        limit: usize,
+    ) -> Result<Vec<(Target, Stored<Registered>)>, Rejection> {
+        let candidates = match (&self.only, &self.parent) {
+            (None, None) => return resource::list(rows, account, self.kind, after, limit),
+            (None, Some(parent)) => {
+                resource::children_of(rows, account, (parent, Some(self.kind)), after, limit)?
+            }
+            (Some(only), _) => vec![only.clone()],
+        };
+
+        let mut found = Vec::new();
+        for target in candidates.into_iter().filter(|target| after.is_none_or(|after| target > after)) {
+            if let Some(row) = resource::find(rows, account, &target)?
+                && self.parent.as_ref().is_none_or(|parent| row.value.parents.contains(parent))
+            {
+                found.push((target, row));
+            }
+        }
+        Ok(found)
+    }
+}
+
+async fn list(_: &Api, call: &Call, by: &Reader<ReadResources>) -> Answer {
+    let (rows, account) = (by.permit.rows(), by.permit.account());
+    let ResourceQuery { id, parent, limit, cursor } = call.query()?;
+    let kind = call.parameter("type");
+    parse_target(kind, "*", ["type"; 2])?;
+
+    let page = PageQuery { limit, cursor };
+    let limit = page.limit()?;
+    let after = page.after::<String>()?.map(|text| parse_cursor(kind, &text)).transpose()?;
+    let filter = ResourceFilter {
+        kind,
+        only: id.map(|id| parse_resource(kind, &id)).transpose()?,
+        parent: parent.map(|text| parse_joined(&text, "parent")).transpose()?,
+    };
+
+    // A script with an unset variable must not get all resources, and then delete them.
+    let found = if call.leaves_empty("id") || call.leaves_empty("parent") {
+        Vec::new()
+    } else {
+        filter.list(rows, account, after.as_ref(), limit + 1)?
+    };
+    let views = found.iter().map(|(target, row)| ResourceView::new(rows, account, target, &row.value));
+    let views = views.collect::<Result<Vec<_>, _>>()?;
+
+    let page = Page::new(views, limit, |view| format!("{}/{}", view.kind, view.id), |view| view);
+    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
+}
+
+async fn show(_: &Api, call: &Call, by: &Reader<ReadResources>) -> Answer {
+    let rows = by.permit.rows();
+    respond(rows, by.permit.account(), &parse_path(call)?, rows.revision())
+}
+
+async fn replace(api: &Api, call: &Call, by: &Writer<WriteResources>) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let target = parse_path(call)?;
+    let action = call.json::<ResourceRequest>()?.parse(target.clone())?;
+
+    let command = signed_command(call, caller, request, Some(Resource::Registered(target.clone())), action)?;
+    let done = api.app.execute(&command, request).await?;
+    respond(&done.view, caller.account(), &target, done.revision)
+}
+
+async fn remove(api: &Api, call: &Call, by: &Writer<WriteResources>) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let target = parse_path(call)?;
+    let action = Action::Resource(ResourceCommand::Delete { resource: target.clone() });
+
+    let command = signed_command(call, caller, request, Some(Resource::Registered(target)), action)?;
+    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+}
+
+fn respond(rows: &View, account: AccountId, target: &Target, revision: u64) -> Answer {
+    let stored = resource::find(rows, account, target)?.ok_or(Rejection::NotFound(Noun::Resource))?;
+    let view = ResourceView::new(rows, account, target, &stored.value)?;
+    Ok(reply::tagged(revision, stored.revision, StatusCode::OK, &view))
+}
+
+fn parse_path(call: &Call) -> Result<Target, Rejection> {
+    parse_resource(call.parameter("type"), call.parameter("id"))
+}
+
+fn parse_cursor(kind: &str, text: &str) -> Result<Target, Problem> {
+    let after = Target::parse(text).ok().filter(|after| after.kind() == Some(kind));
+    after.ok_or_else(|| Problem::bad_request("invalid_cursor", "The cursor does not belong to this list."))
+}
+
+/// The resource that the fields `type` and `id` name.
+pub(super) fn parse_resource(kind: &str, id: &str) -> Result<Target, Rejection> {
+    parse_single(kind, id, ["type", "id"])
+}
+
+/// The resource in a field of the form `folder/7`.
+pub(super) fn parse_joined(text: &str, field: &str) -> Result<Target, Rejection> {
+    let rule = "must name a resource by type and ID, such as `folder/7`";
+    let (kind, id) = text.split_once('/').ok_or_else(|| Rejection::invalid(field, rule))?;
+    parse_single(kind, id, [field; 2])
+}
+
+fn parse_single(kind: &str, id: &str, fields @ [_, id_field]: [&str; 2]) -> Result<Target, Rejection> {
+    let target = parse_target(kind, id, fields)?;
+    if target.is_single() {
+        return Ok(target);
+    }
+    Err(Rejection::invalid(
+        id_field,
+        "the ID `*` stands for all resources of a type, and cannot be registered",
+    ))
+}
+
+/// Like [`Target::resource`], whose errors name the fields of a check.
+fn parse_target(kind: &str, id: &str, [kind_field, id_field]: [&str; 2]) -> Result<Target, Rejection> {
+    Target::resource(kind, id).map_err(|rejection| {
+        let Rejection::Invalid { field, rule } = &rejection else { return rejection };
+        Rejection::invalid(if field == "resource.type" { kind_field } else { id_field }, rule)
+    })
+}
