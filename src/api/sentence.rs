@@ -167,6 +167,9 @@ impl Values<'_> {
                 (kind, "*") => Some(format!("every {kind}")),
                 (kind, id) => Some(format!("{kind} {id}")),
             },
+            // `subjects record/42 record:read`, `resources record/* record:read for user/…`, `actions record/42 for user/…`
+            "place" => target.split(' ').nth(1).map(str::to_owned),
+            "searched" => target.split(' ').nth(2).filter(|word| *word != "for").map(str::to_owned),
             // `record/42 in folder/7 folder/8`
             "registered" => Some(name_resource(target.split(' ').next()?)),
             "parents" => Some(

@@ -21,6 +21,10 @@ const EVENTS: &[Event] = &[
         .target("record/42 record:read for user/ID")
         .done("{actor} checked {check} for {user}: allowed")
         .failed("{actor} checked {check} for {user}: denied | {actor} checked {check} for an unknown user: denied"),
+    Event::new("check.search", "Subjects, resources or actions searched", "policy")
+        .target("subjects record/42 record:read")
+        .done("{actor} listed the resources on which {user} has {searched} | {actor} listed what {user} may do on {place} | {actor} listed who has {searched} on {place}")
+        .failed("{actor} listed the resources on which {user} has {searched}: none | {actor} listed what {user} may do on {place}: nothing | {actor} listed who has {searched} on {place}: nobody"),
     Event::new("check.user-key", "Key checked", "policy")
         .target("subject/amara/KEY")
         .done("{actor} checked a key of {user}: valid")

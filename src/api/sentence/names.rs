@@ -117,7 +117,12 @@ impl<'r> Names<'r> {
             targets = self.invited(record)?;
         }
         // The type of an application's resource may be one of ours, such as `client`.
-        for word in things(own_objects(record)).skip(usize::from(record.action == "check.resource")) {
+        let skipped = match record.action.as_str() {
+            "check.resource" => 1,
+            "check.search" => 2,
+            _ => 0,
+        };
+        for word in things(own_objects(record)).skip(skipped) {
             targets.extend(self.of_word(&word)?);
         }
         if record.action == "session.open"
