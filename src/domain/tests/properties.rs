@@ -3,13 +3,14 @@
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
 //! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`],
-//! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`], [`end_dates`], [`resources`].
+//! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`], [`end_dates`], [`resources`], [`decisions`].
 //! This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
 mod access;
 mod configuration;
 mod console;
+mod decisions;
 mod directories;
 mod effective;
 mod end_dates;
