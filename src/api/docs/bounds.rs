@@ -101,10 +101,11 @@ fn of(schema: &str, member: &str) -> Option<Value> {
             "name",
         )
         | ("NewAdmin" | "Setup", "username") => text(USER_NAME),
-        ("NewGroup" | "GroupPatch" | "NewClient" | "ClientPatch" | "Brand" | "Organization", "name") => {
-            text(TITLE)
+        ("NewGroup" | "GroupPatch" | "NewClient" | "ClientPatch" | "Brand" | "Organization", "name")
+        | ("NewFederatedCredential", "label") => text(TITLE),
+        (_, "trusted_domains") | ("NewFederatedCredential", "audience") => {
+            Some(json!({"minLength": 1, "maxLength": 200}))
         }
-        (_, "trusted_domains") => Some(json!({"minLength": 1, "maxLength": 200})),
         ("NewIdentityProvider" | "IdentityProviderSettings", _) => of_provider(member),
         ("SearchPageRequest", "limit") => between(0, 1_000),
         ("NewIdentity", "subject") => Some(json!({"minLength": 1, "maxLength": 255})),
@@ -246,7 +247,8 @@ fn count(schema: &str, member: &str) -> Option<(usize, usize)> {
         ("CheckBatch", "checks") | ("EvaluationBatch", "evaluations") => Some((0, 200)),
         ("ResourceRequest", "parents") => Some((0, resource::MAX_PARENTS)),
         ("GroupMembers", "members") => Some((0, 1_000)),
-        ("NewIdentityProvider" | "IdentityProviderSettings", "scopes") => Some((0, 20)),
+        ("NewIdentityProvider" | "IdentityProviderSettings", "scopes")
+        | ("NewClient", "federated_credentials") => Some((0, 20)),
         ("NewIdentityProvider" | "IdentityProviderSettings", "urls") => Some((1, 4)),
         ("NewIdentityProvider" | "IdentityProviderSettings", "certificates") => Some((1, 10)),
         ("PasswordQuestion", "names") => Some((0, 8)),

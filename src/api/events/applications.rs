@@ -64,6 +64,14 @@ const EVENTS: &[Event] = &[
     Event::new("consent.withdraw", "Consent revoked", "apps")
         .target("client/ID")
         .done("{actor} revoked the consent of {other} to {client} | {actor} revoked their consent to {client}"),
+    Event::new("federated-credential.create", "Federated credential created", "key")
+        .target("client/ID credential/ID")
+        .done("{actor} created a federated credential for {client}")
+        .changes(),
+    Event::new("federated-credential.delete", "Federated credential deleted", "key")
+        .target("client/ID credential/ID")
+        .done("{actor} deleted a federated credential of {client}")
+        .changes(),
     Event::new("provisioning.activate-user", "User provisioned", "apps")
         .target("user/ID in client/ID")
         .done("{user} was provisioned in {client}"),

@@ -12,7 +12,7 @@ use crate::domain::openid::client::{ClientId, ClientSetting, ClientType, NewClie
 use crate::domain::openid::imported::{ImportedClient, ImportedService};
 use crate::domain::openid::pattern;
 use crate::domain::openid::secret::{ClientSecretId, NewClientSecret};
-use crate::domain::{AccountId, Read, RoleName, ServiceId, UserName};
+use crate::domain::{AccountId, Read, Rejection, RoleName, ServiceId, UserName};
 use crate::http::json::parse;
 use crate::http::problem::Problem;
 
@@ -51,6 +51,9 @@ fn convert(
     // The API cannot create a disabled client, but a file may have one.
     let is_disabled = body.remove("enabled") == Some(Value::Bool(false));
     let request: ClientRequest = parse(Value::Object(body).to_string().as_bytes())?;
+    if request.federated_credentials.is_some() {
+        return Err(Rejection::invalid("federated_credentials", "an import creates none").into());
+    }
     let client_type = request.client_type();
     let mut settings = parse_settings(request.into(), false, names)?;
     pattern::check_settings(&settings, None)?;

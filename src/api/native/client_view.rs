@@ -19,7 +19,7 @@ pub(super) struct ClientView {
     pub(super) id: String,
     /// The name that users see when they sign in: 1 to 200 characters.
     name: String,
-    /// `confidential` (has a secret) or `public`.
+    /// `confidential` (has a secret or another credential) or `public`.
     r#type: &'static str,
     /// The redirect URIs: at most 50, compared exactly. On loopback hosts, any port matches.
     redirect_uris: Vec<String>,

@@ -7,6 +7,7 @@ use warp::http::StatusCode;
 
 use super::client_body::{ClientPatch, ClientRequest, settings_of};
 use super::client_view::ClientView;
+use super::federated_credentials::body::parse_all;
 use super::memberships::Changed;
 use super::{Answer, Api, Call, Operation, location, route};
 use crate::api::call::bad_id;
@@ -36,7 +37,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .about(
                 "Configure the application's OpenID Connect library with the issuer, client ID and secret. The \
                  secret is shown only in this response. Browser, mobile and command-line applications are \
-                 `public` and have no secret.",
+                 `public` and have no secret. Nor does a client that is created with `federated_credentials`.",
             )
             .takes::<ClientRequest>(new)
             .creates::<Created<'_>>()
@@ -158,13 +159,24 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>) -> Answer {
         None => ClientId::parse(&api.app.draw_id(request)?.simple().to_string())?,
     };
     let (client_type, chosen) = (body.client_type(), body.client_secret.take());
+    let trusts = body.federated_credentials.take().map(parse_all).transpose()?;
+    if trusts.is_some() && chosen.is_some() {
+        let rule =
+            "a client that is created with `federated_credentials` has no secret; create one afterwards";
+        return Err(Rejection::invalid("client_secret", rule).into());
+    }
+
     let patch = ClientPatch::from(body).with_saml_metadata(&api.app, caller.account()).await?;
     let rows = api.app.rows_for(request).await?;
     let settings = without_new_defaults(api, settings_of(patch, false, &rows, caller)?)?;
     pattern::check_settings(&settings, None)?;
     check_encryption(&rows, caller.account(), &id, &settings)?;
     let new = NewClient { id: id.clone(), client_type, settings, secret: None };
-    let (minted, done) = api.app.create_client_with_secret(caller, new, chosen, request).await?;
+    let (minted, done) = match trusts {
+        Some(trusts) => (None, api.app.create_workload_client(caller, new, None, trusts, request).await?),
+        None => api.app.create_client_with_secret(caller, new, chosen, request).await?,
+    };
+
     let stored = client::find(&done.view, caller.account(), &id)?.ok_or_else(bad_id)?;
     let body = Created {
         client: ClientView::new(&done.view, caller.account(), &stored.value)?,

@@ -31,6 +31,7 @@ pub(super) mod events;
 mod explain;
 pub(super) mod export;
 mod factors;
+pub(super) mod federated_credentials;
 mod groups;
 pub(super) mod identities;
 pub(super) mod imports;
@@ -261,6 +262,7 @@ fn access_sections() -> Vec<Section> {
 fn client_operations() -> Vec<Operation> {
     [
         clients::operations(),
+        federated_credentials::operations(),
         client_access::operations(),
         client_preview::operations(),
         client_saml::operations(),

@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 use super::{Object, ownership_of};
 use crate::binding::{self, BindingKey, Filter, Grantee, Target};
 use crate::group::{self, nested};
-use crate::openid::secret;
+use crate::openid::{federated, secret};
 use crate::rows::{encode, tables};
 use crate::{AccountId, Principal, Read, Rejection, Resource, directory, service, webhook};
 
@@ -63,7 +63,9 @@ impl State<'_> {
             }
             Object::Client(id) => {
                 self.add_revision(&Resource::Client(id.clone()))?;
-                self.add(&secret::list(rows, account, id)?)
+                self.add(&secret::list(rows, account, id)?)?;
+                // One by one, so that a client without any has the fingerprint of earlier releases. They never change.
+                federated::list(rows, account, id)?.iter().try_for_each(|credential| self.add(&credential.id))
             }
             Object::Provisioning(id) => self.add_revision(&Resource::Provisioning(id.clone())),
             Object::Webhook(id) => self.add(&webhook::state(rows, account, *id)?.map(|state| state.status)),

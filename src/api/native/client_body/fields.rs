@@ -16,6 +16,7 @@ use crate::api::native::client_options::{
     AccessBody, ApiAccessPatch, ClaimBody, KeycloakPatch, LauncherPatch, LdapBody, ProxyBody, SamlPatch,
     SharedGroupsBody, SubjectClaim, TokenFormat,
 };
+use crate::api::native::federated_credentials::body::CredentialBody;
 use crate::app::openid::keys::MAX_ACCESS_SECS;
 use crate::domain::openid::client::{ClientSetting, ClientType};
 use crate::domain::openid::options::ClientOption;
@@ -33,13 +34,16 @@ client_fields! {
         pub(in crate::api::native) id: Option<String>,
         /// The name that users see when they sign in: 1 to 200 characters.
         name: String,
-        /// `confidential` (the default) has a secret. `public` has none: for browser, mobile and command-line
-        /// applications.
+        /// `confidential` (the default) has a secret or another credential. `public` has none: for browser, mobile and
+        /// command-line applications.
         r#type: Option<TypeRequest>,
         /// A secret of your choice, such as the one from a previous provider: 32 to 256 printable ASCII characters. Default: a
         /// generated one. A public client accepts requests with this secret or without any.
         #[schema(value_type = Option<String>, format = Password)]
         pub(in crate::api::native) client_secret: Option<Secret<String>>,
+        /// The tokens of platforms, such as GitHub Actions or Kubernetes, that the client sends in place of a secret: at most
+        /// 20. With this field, the client gets no secret.
+        pub(in crate::api::native) federated_credentials: Option<Vec<CredentialBody>>,
         /// The grant types that the client may use. Default: `authorization_code` and `refresh_token`.
         /// `client_credentials` requires `service_account`.
         grant_types: Option<Vec<GrantRequest>>,

@@ -1,5 +1,6 @@
 //! The section `clients`.
 
+mod federated;
 mod saml;
 mod secrets;
 
@@ -16,6 +17,7 @@ use crate::api::native::config::entry::{
 use crate::api::native::config::guesses::ListedSecret;
 use crate::api::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed};
 use crate::api::native::config::schema::Schema;
+use crate::api::native::federated_credentials::body::CredentialBody;
 use crate::api::native::references::unknown;
 use crate::app::saml::check_encryption;
 use crate::domain::authority::permission;
@@ -41,7 +43,10 @@ struct ClientFields {
     /// The only valid secret, or a list of two during a rotation: 32 to 256 printable ASCII characters. If the field is absent,
     /// the stored secrets stay.
     client_secret: Option<ClientSecrets>,
-    /// Required to give a service account to an existing client that keeps its secrets, unless this configuration owns it.
+    /// All federated credentials, matched by `label`: at most 20. A changed one is replaced, which revokes its sessions.
+    federated_credentials: Option<Vec<CredentialBody>>,
+    /// Required to give a service account to an existing client that keeps its secrets or a federated credential, unless this
+    /// configuration owns it.
     #[serde(default)]
     adopt: bool,
 }
@@ -75,6 +80,7 @@ impl Kind for Clients {
             let mut fields = Value::from(view(&client, &options::of(scope.rows, scope.account, &client.id)?));
             use_names(scope, &client, &mut fields)?;
             shorten(&mut fields, &nested_defaults);
+            set(&mut fields, "federated_credentials", federated::read(scope, &client.id)?);
             let mut entry =
                 Entry::new(client.id.as_str(), Some(Object::Client(client.id.clone())), fields, &defaults);
             saml::hide_published_certificates(&mut entry.exported);
@@ -96,10 +102,12 @@ impl Kind for Clients {
     }
 
     fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {
-        let (id, ClientFields { r#type, client_secret, adopt }) =
+        let (id, ClientFields { r#type, client_secret, federated_credentials, adopt }) =
             (ClientId::parse(item.name)?, item.parse()?);
-        let (mut fields, mut steps) =
-            (without(item.fields.clone(), &["type", "client_secret", "adopt"]), Steps::default());
+        let (mut fields, mut steps) = (
+            without(item.fields.clone(), &["type", "client_secret", "federated_credentials", "adopt"]),
+            Steps::default(),
+        );
         fields.entry("name").or_insert_with(|| item.name.into());
         drop_unknown_users(scope, &mut fields, &mut steps)?;
         use_ids(scope, &mut fields);
@@ -115,6 +123,10 @@ impl Kind for Clients {
         pattern::check_settings(&settings, stored.as_ref())?;
         check_encryption(scope.rows, scope.account, &id, &settings)?;
         let hashes = client_secret.map(ClientSecrets::hashes).transpose()?;
+        let is_own =
+            stored.as_ref().and_then(|stored| stored.acts_as).map(Principal::Service) == Some(scope.caller);
+        let trusts = federated::replace(scope, &id, federated_credentials.unwrap_or_default(), is_own)?;
+        steps.warnings.extend(trusts.warnings);
         let mut new = NewClient {
             id,
             client_type: r#type.map_or(ClientType::Confidential, Into::into),
@@ -127,18 +139,19 @@ impl Kind for Clients {
             let gains_roles = acts_as.is_some() && acts_as != stored.acts_as;
             let keeps_secrets = hashes.is_none() && secrets::read(scope, &stored.id)?.is_some();
             if gains_roles
-                && keeps_secrets
+                && (keeps_secrets || trusts.keeps_any)
                 && !adopt
                 && !scope.has_adopted(&Object::Client(stored.id.clone()))?
             {
-                return Err(adoption_needed("this client exists already and has secrets"));
+                let kept = if keeps_secrets { "secrets" } else { "federated credentials" };
+                return Err(adoption_needed(&format!("this client exists already and has {kept}")));
             }
             let replacement = secrets::replace(scope, &stored.id, hashes)?;
             steps.warnings.extend(secrets::warning(&replacement));
-            [update(scope, &stored, &new)?, replacement].concat()
+            [update(scope, &stored, &new)?, replacement, trusts.commands].concat()
         } else {
-            let has_other_proof =
-                ["jwks", "jwks_uri", "saml", "proxy"].iter().any(|field| fields.contains_key(*field));
+            let has_other_proof = !trusts.commands.is_empty()
+                || ["jwks", "jwks_uri", "saml", "proxy"].iter().any(|field| fields.contains_key(*field));
             if hashes.is_none() && new.client_type == ClientType::Confidential && !has_other_proof {
                 steps
                     .warnings
@@ -147,7 +160,7 @@ impl Kind for Clients {
             let mut hashes = hashes.unwrap_or_default();
             new.secret = hashes.pop().map(secrets::new_secret).transpose()?;
             let others = secrets::replace(scope, &new.id, Some(hashes))?;
-            [vec![OpenIdCommand::CreateClient(new)], others].concat()
+            [vec![OpenIdCommand::CreateClient(new)], others, trusts.commands].concat()
         };
         // A plan without changes does not repeat it.
         let is_empty = |one: &OpenIdCommand| matches!(one, OpenIdCommand::UpdateClient { settings, .. } if settings.is_empty());

@@ -1,0 +1,192 @@
+//! Federated credentials of clients: the tokens of platforms that a client may send in place of a secret.
+
+pub(in crate::api) mod body;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use utoipa::ToSchema;
+use warp::http::StatusCode;
+
+use super::clients::client_id;
+use super::{Answer, Api, Call, Operation, route};
+use crate::api::call::bad_id;
+use crate::api::reply::{self, Page, time};
+use crate::api::signed::{Reader, WriteClients, Writer, signed_command};
+use crate::app::openid::workload::Verdict;
+use crate::app::permit::ReadClients;
+use crate::domain::openid::federated::{self, FederatedCredential, FederatedCredentialId};
+use crate::domain::openid::{OpenIdCommand, client};
+use crate::domain::{Action, Reply};
+use crate::secret::Secret;
+use body::{ClaimValues, CredentialBody};
+
+pub(super) fn operations() -> Vec<Operation> {
+    let new = json!({
+        "label": "Deploy",
+        "issuer": "https://token.actions.githubusercontent.com",
+        "claims": {"repository_id": "456789", "ref": ["refs/heads/main", "refs/tags/*"]},
+    });
+    vec![
+        route!(GET "/v1/accounts/{account}/clients/{client}/federated-credentials", Reader<ReadClients> => list, client)
+            .read("listFederatedCredentials", "Lists the federated credentials of a client")
+            .about("The oldest comes first.")
+            .lists::<CredentialView>(),
+        route!(POST "/v1/accounts/{account}/clients/{client}/federated-credentials", Writer<WriteClients> => create, client)
+            .write("createFederatedCredential", "Lets a client authenticate with the tokens of a platform")
+            .about(
+                "A CI job or a pod then sends its platform's token as `client_assertion`, in place of a secret. It \
+                 requires the same as creating a secret. A confidential client has at most 20.",
+            )
+            .takes::<CredentialBody>(new)
+            .hands_out::<CredentialView>()
+            .refuses(&[409]),
+        route!(DELETE "/v1/accounts/{account}/clients/{client}/federated-credentials/{credential}", Writer<WriteClients> => remove, client, credential)
+            .write("deleteFederatedCredential", "Deletes a federated credential")
+            .about("The client-credentials sessions that it has opened end on every node before the response."),
+        route!(POST "/v1/accounts/{account}/clients/{client}/federated-credentials/test", Reader<ReadClients> => test, client)
+            .read("testFederatedCredentials", "Shows which federated credentials accept a token, or which rule fails")
+            .about("It opens no session, and does not use up a single-use token.")
+            .takes::<TestRequest>(json!({"token": "HEADER.PAYLOAD.SIGNATURE"}))
+            .gives::<TestView>(),
+    ]
+}
+
+/// A federated credential. It cannot be changed: create another one, and delete this one.
+#[derive(Serialize, ToSchema)]
+#[schema(as = FederatedCredential)]
+struct CredentialView {
+    /// The credential's ID.
+    #[schema(format = Uuid)]
+    id: String,
+    /// A name for people, unique in the client.
+    label: String,
+    /// The exact `iss` of the tokens.
+    issuer: String,
+    /// The claims that a token must have, each with its value or its alternatives.
+    claims: BTreeMap<String, ClaimValues>,
+    /// What `aud` must contain. If missing, it is the account's issuer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    audience: Option<String>,
+    /// The URL of the issuer's keys. Without it and `jwks`, they are found by OIDC discovery.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    jwks_uri: Option<String>,
+    /// The issuer's public keys.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, value_type = Object)]
+    jwks: Option<Value>,
+    /// Whether each token is accepted only once.
+    single_use: bool,
+    /// When it was created (RFC 3339).
+    #[schema(format = DateTime)]
+    created_at: String,
+}
+
+/// A token to test.
+#[derive(Deserialize, ToSchema)]
+#[schema(as = FederatedTokenTestRequest)]
+#[serde(deny_unknown_fields)]
+struct TestRequest {
+    /// The platform's token, as a job would send it in `client_assertion`. It is neither stored nor logged.
+    #[schema(value_type = String, format = Password)]
+    token: Secret<String>,
+}
+
+/// What the federated credentials of a client say about a token.
+#[derive(Serialize, ToSchema)]
+#[schema(as = FederatedTokenTest)]
+struct TestView {
+    /// Whether one of them accepts the token.
+    accepted: bool,
+    /// One result for each credential, the oldest first.
+    results: Vec<VerdictView>,
+}
+
+/// What one federated credential says about a token.
+#[derive(Serialize, ToSchema)]
+#[schema(as = FederatedTokenResult)]
+struct VerdictView {
+    /// The credential's ID.
+    #[schema(format = Uuid)]
+    credential: String,
+    /// The credential's label.
+    label: String,
+    /// Whether it accepts the token.
+    accepted: bool,
+    /// The first rule that the token fails: `format`, `issuer`, `audience`, `expiry`, `claim`, `keys`, `signature` or
+    /// `single_use`. `null` if it is accepted.
+    #[schema(required = true)]
+    failed_rule: Option<&'static str>,
+    /// A sentence for people. Its wording may change between releases.
+    reason: String,
+}
+
+impl CredentialView {
+    fn new(credential: &FederatedCredential) -> Self {
+        let CredentialBody { label, issuer, claims, audience, jwks_uri, jwks, single_use } =
+            CredentialBody::new(&credential.trust);
+        let (id, created_at) = (credential.id.to_string(), time(credential.created_at));
+        Self { id, label, issuer, claims, audience, jwks_uri, jwks, single_use, created_at }
+    }
+}
+
+impl VerdictView {
+    fn new(verdict: &Verdict) -> Self {
+        Self {
+            credential: verdict.credential.to_string(),
+            label: verdict.label.to_string(),
+            accepted: verdict.mismatch.is_none(),
+            failed_rule: verdict.mismatch.as_ref().map(|mismatch| mismatch.rule.name()),
+            reason: verdict.reason().to_owned(),
+        }
+    }
+}
+
+async fn list(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
+    let (rows, account) = (by.permit.rows(), by.permit.account());
+    let id = client_id(client)?;
+    client::find(rows, account, &id)?.ok_or_else(bad_id)?;
+
+    let items: Vec<_> = federated::list(rows, account, &id)?.iter().map(CredentialView::new).collect();
+    Ok(reply::at(rows.revision(), StatusCode::OK, &Page { items, next: None }))
+}
+
+async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let trust = call.json::<CredentialBody>()?.parse()?;
+    let client = client_id(client)?;
+
+    let (id, done) = api.app.add_federated_credential(caller, client.clone(), trust, request).await?;
+    let stored = federated::find(&done.view, caller.account(), &client, id)?.ok_or_else(bad_id)?;
+    Ok(reply::at(done.revision, StatusCode::CREATED, &CredentialView::new(&stored)))
+}
+
+async fn remove(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str, credential: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let credential = FederatedCredentialId(credential.parse().map_err(|_| bad_id())?);
+    let action = OpenIdCommand::DeleteFederatedCredential { client: client_id(client)?, credential };
+
+    let command = signed_command(call, caller, request, None, Action::OpenId(action))?;
+    let done = api.app.execute(&command, request).await?;
+    // A mistyped ID must not look like a revocation.
+    if done.reply == Reply::Changed(false) {
+        return Err(bad_id());
+    }
+    Ok(reply::empty(done.revision))
+}
+
+async fn test(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
+    let (rows, account) = (by.permit.rows(), by.permit.account());
+    let TestRequest { token } = call.json()?;
+    let client = client_id(client)?;
+
+    let request = call.request_once();
+    let verdicts =
+        api.app.test_federated_credentials(rows, account, &client, token.expose(), &request).await?;
+    let results: Vec<_> = verdicts.iter().map(VerdictView::new).collect();
+    let accepted = results.iter().any(|result| result.accepted);
+    Ok(reply::at(rows.revision(), StatusCode::OK, &TestView { accepted, results }))
+}
