@@ -27,6 +27,7 @@ pub(crate) mod status_lists;
 mod step_up;
 mod strictness;
 mod visitors;
+mod workloads;
 
 use std::collections::BTreeMap;
 

@@ -142,7 +142,7 @@ impl Stage {
     }
 }
 
-async fn set_base(node: &Node, url: &str) {
+pub(super) async fn set_base(node: &Node, url: &str) {
     let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
     node.app().set_openid_base(Some(Base::new(Label::parse(url).unwrap())), &request).await.unwrap();
 }
