@@ -1,0 +1,28 @@
+# shellcheck shell=bash
+# tests/suites/workload runs the jobs of the recipes. Here, a mock stands in for GitHub, so that no node calls the real one.
+needs openssl
+GITHUB=http://127.0.0.1:8090
+rewrite https://token.actions.githubusercontent.com "$GITHUB"
+rewrite --github-repository-id "--issuer $GITHUB --github-repository-id"
+
+prepare() {
+  sign_in_cli
+  python3 -B "$PROJECT/tests/suites/workload/issuer.py" "$GITHUB" > "$SCRATCH/github" 2>&1 &
+  eventually grep -q idtoken "$SCRATCH/github"
+
+  curl -fsS "$GITHUB/.well-known/openid-configuration" > discovery.json
+  curl -fsS "$GITHUB/.well-known/jwks" > jwks.json
+}
+
+request_job_token() {
+  local url bearer
+  read -r url bearer < "$SCRATCH/github"
+  ISSUER=$(api GET clients/iam-github | jq -er .issuer)
+  curl -fsS "$url&audience=$ISSUER" -H "Authorization: Bearer $bearer" | jq -er .value > token.jwt
+}
+before client_assertion_type request_job_token
+
+as_job() { env -u CONCLAVE_TOKEN CONCLAVE_CLIENT_ID=iam-github CONCLAVE_CLIENT_ASSERTION_FILE=token.jwt conclave "$@"; }
+job_is_out() { ! as_job role list; }
+before 'federated-credentials delete' as_job role list
+after 'federated-credentials delete' job_is_out
