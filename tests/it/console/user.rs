@@ -187,7 +187,7 @@ async fn an_administrator_sets_a_password_and_renames_a_factor() {
     admin.post(&form, &[]).await.answers(422, "Enter a password");
     admin.post(&form, &[("new_password", "short")]).await.answers(422, "at least 15 characters");
     let new = "another horse without any battery";
-    admin.post(&form, &[("new_password", new)]).await.says("The password was set");
+    admin.post(&form, &[("new_password", new)]).await.says("inside applications may continue");
     world.get(1, account.at("/users/me")).by(&ann.token).await.is(401);
     account.sign_in(&world, 2, "ann", new).await.is(200);
     admin

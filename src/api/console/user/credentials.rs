@@ -80,7 +80,7 @@ pub(super) async fn set_password(page: &Page<'_>) -> Answer {
     let Err(failure) = result else {
         return page.done(
             &tab_of(page, form.id, "security"),
-            "The password was set. All sessions have ended.",
+            "The password was set, and the user was signed out of Conclave. Sessions inside applications may continue.",
             None,
         );
     };

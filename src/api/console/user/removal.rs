@@ -110,8 +110,8 @@ pub(super) async fn ask_about_factors(page: &Page<'_>) -> Answer {
     let about = About::to_change(page)?;
     let name = quoted(&called(&about.user));
     let text = format!(
-        "This removes all authenticator apps, passkeys and recovery codes of {name}, and ends all sessions. Until a new factor \
-         is added, the password alone is enough to sign in, so verify the identity of the person who asks."
+        "This removes all authenticator apps, passkeys and recovery codes of {name}, and signs the user out of Conclave. Until a new \
+         factor is added, the password alone is enough to sign in, so verify the identity of the person who asks."
     );
     let (user, title) = (about.user.id, "Reset MFA?");
     let frame = Frame::new(page, Section::Users, title)?;
@@ -123,7 +123,8 @@ pub(super) async fn reset_factors(page: &Page<'_>) -> Answer {
     let user = user_in(page.call)?;
     let action = Action::Factor(FactorCommand::Reset { user });
     page.execute(action).await?;
-    let text = "MFA was reset. All sessions have ended.";
+    let text =
+        "MFA was reset, and the user was signed out of Conclave. Sessions inside applications may continue.";
     page.done(&tab_of(page, user, "security"), text, None)
 }
 
