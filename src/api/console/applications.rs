@@ -6,6 +6,7 @@ mod compatibility;
 mod create;
 mod detail;
 mod edit;
+mod federated;
 mod fields;
 mod first_rule;
 mod form;
@@ -40,6 +41,7 @@ use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting};
 use crate::domain::{AccountId, Action, Resource, Stored, level};
 use crate::http::problem::Problem;
+pub(super) use secrets::needs_secret;
 
 pub(super) fn routes() -> Vec<Route> {
     let mut routes = vec![
@@ -76,6 +78,7 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/consents/withdraw", permission::WRITE_CLIENTS => users::withdraw),
     ];
     routes.extend(access::routes());
+    routes.extend(federated::routes());
     routes.extend(provisioning::routes());
     routes.extend(saml::routes());
     routes

@@ -136,6 +136,10 @@ async fn furnish(cluster: &Own, account: &Account) {
         account.send(cluster, 0, "POST", "/identity-providers", provider).await.is(201);
         account.send(cluster, 0, "POST", "/clients", json!({"id": id, "name": id})).await.is(201);
     }
+    // No token is presented, so its issuer is never asked.
+    let workload =
+        json!({"label": "Deploy", "issuer": "https://ci.stories.test", "claims": {"sub": "deploy"}});
+    account.send(cluster, 0, "POST", "/clients/active/federated-credentials", workload).await.is(201);
     let saml = json!({"name": "CRM", "saml": {}, "access": {"everyone": true}});
     account.send(cluster, 0, "POST", "/clients", saml).await.is(201);
     let wiki = json!({"name": "Wiki", "proxy": {"origins": ["https://wiki.stories.test"]}, "access": {"everyone": true}});

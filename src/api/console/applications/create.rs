@@ -8,7 +8,7 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::fields::{ALLOW_HTTP, CLIENT_SECRET, ID, NAME, ROLES, SERVICE_ACCOUNT};
+use super::fields::{ALLOW_HTTP, AUTHENTICATION, CLIENT_SECRET, FEDERATED, ID, NAME, ROLES, SERVICE_ACCOUNT};
 use super::first_rule::{self, ALLOW};
 use super::kind::Kind;
 use super::{ldap, page_of, proxy, recipes, saml, secrets};
@@ -84,6 +84,7 @@ pub(super) fn show(page: &Page<'_>, kind: Kind, rejected: Option<&Rejected>) -> 
     };
 
     let mut initial = saml::connection::blank();
+    initial.set(AUTHENTICATION.name, "secret");
     initial.set(ALLOW.name, kind.rule().default_choice());
     // The ID of an LDAP application is part of every DN, so it should be readable.
     let folded: &[Field] = if kind == Kind::Ldap { &[] } else { &RARE };
@@ -141,11 +142,25 @@ async fn create_as(page: &Page<'_>, kind: Kind) -> Answer {
     let new = NewClient { id: id.clone(), client_type: kind.client_type(), settings, secret: None };
     let chosen = Some(typed.text(CLIENT_SECRET.name).trim()).filter(|text| !text.is_empty());
     let chosen = chosen.map(|text| Secret::new(text.to_owned()));
+    let is_federated = typed.text(AUTHENTICATION.name) == FEDERATED;
     let created = match new_service {
+        service if is_federated => {
+            let created =
+                page.app.create_workload_client(page.caller, new, service, Vec::new(), &request).await;
+            created.map(|done| (None, done))
+        }
         Some(service) => page.app.create_machine_client(page.caller, new, service, &request).await,
         None => page.app.create_client_with_secret(page.caller, new, chosen, &request).await,
     };
     match created {
+        Ok(_) if is_federated => {
+            let form = format!("{}/add-federated-credential", page_of(page.account, &id));
+            page.done(
+                &form,
+                "The application was created without a secret. Now add its federated credential.",
+                None,
+            )
+        }
         Ok(_) if kind == Kind::Proxy => {
             let tab = format!("{}?tab=proxy", page_of(page.account, &id));
             page.done(&tab, "The application was created. Now configure your proxy.", None)
@@ -172,7 +187,7 @@ fn settings(
     typed: &Values,
 ) -> Result<Vec<ClientSetting>, Rejected> {
     let access = kind.rule().parse(page, rows, typed)?;
-    let others = [ROLES.name, CLIENT_SECRET.name, SERVICE_ACCOUNT.name];
+    let others = [AUTHENTICATION.name, ROLES.name, CLIENT_SECRET.name, SERVICE_ACCOUNT.name];
     let is_of_client = |field: &Field| !others.contains(&field.name) && !first_rule::is_field(field);
     let fields: Vec<Field> = kind.new_fields().into_iter().filter(is_of_client).collect();
 

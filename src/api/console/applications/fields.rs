@@ -136,6 +136,13 @@ pub(super) const CLIENT_SECRET: Field = Field::new(
     Code("Generated"),
     "Optional: keep the secret from a previous provider. It must have at least 32 characters.",
 );
+pub(super) const FEDERATED: &str = "federated";
+pub(super) const AUTHENTICATION: Field = Field::new(
+    "authentication",
+    "Authentication",
+    Choice(&[("secret", "Client secret"), (FEDERATED, "Federated credential")]),
+    "With a federated credential, it has no secret: a CI job or a pod signs in with its platform’s token.",
+);
 pub(super) const ROLES: Field =
     Field::new("roles", "Roles", Roles, "The permissions of these roles become the scopes of its tokens.");
 pub(super) const NEW_SERVICE_ACCOUNT: Field = Field::new(

@@ -4,8 +4,9 @@ use conclave_cluster::state::View;
 use serde_json::{Value, json};
 
 use super::fields::{
-    ALLOW_HTTP, BACKCHANNEL_LOGOUT_URI, CLIENT_SECRET, CONSENT, DEFAULT_RESOURCE, HOME_PAGE, ID, LOGOUT_URIS,
-    NAME, NEW_SERVICE_ACCOUNT, OPEN_SCOPES, PKCE, REDIRECT_URIS, RESOURCES, ROLES, SCOPES, SERVICE_ACCOUNT,
+    ALLOW_HTTP, AUTHENTICATION, BACKCHANNEL_LOGOUT_URI, CLIENT_SECRET, CONSENT, DEFAULT_RESOURCE, HOME_PAGE,
+    ID, LOGOUT_URIS, NAME, NEW_SERVICE_ACCOUNT, OPEN_SCOPES, PKCE, REDIRECT_URIS, RESOURCES, ROLES, SCOPES,
+    SERVICE_ACCOUNT,
 };
 use super::first_rule::{ALLOW, ALLOWED_GROUPS, Rule};
 use super::ldap::POSIX;
@@ -177,7 +178,7 @@ impl Kind {
                 ALLOW_HTTP,
             ],
             Self::Browser => vec![NAME, HOME_PAGE, REDIRECT_URIS.required(), ALLOW, ALLOWED_GROUPS, ID],
-            Self::Machine => vec![NAME, ROLES, DEFAULT_RESOURCE, NEW_SERVICE_ACCOUNT, ID],
+            Self::Machine => vec![NAME, AUTHENTICATION, ROLES, DEFAULT_RESOURCE, NEW_SERVICE_ACCOUNT, ID],
             Self::Api => vec![NAME, RESOURCES.required(), ID],
             Self::Device => vec![NAME, HOME_PAGE, ALLOW, ALLOWED_GROUPS, ID],
             Self::Saml => saml::connection::new_fields(),

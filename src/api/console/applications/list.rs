@@ -6,7 +6,7 @@ use serde::Deserialize;
 use super::access::summary;
 use super::kind::Kind;
 use super::saml;
-use super::secrets::SecretRow;
+use super::secrets::{SecretRow, needs_secret};
 use crate::api::Answer;
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::listed::{ListQuery, Listed, MAX_ROWS};
@@ -15,7 +15,7 @@ use crate::api::console::time::Moment;
 use crate::app::permit::ReadClients;
 use crate::domain::Rejection;
 use crate::domain::authority::permission;
-use crate::domain::openid::client::{self, Client, ClientId, ClientKeys};
+use crate::domain::openid::client::{self, Client, ClientId, ClientType};
 use crate::domain::openid::{access, cli_client};
 use crate::http::query::encode;
 
@@ -109,10 +109,11 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
     let list = Listed::sorted(&page.call.path(), &query, named.collect(), |(key, ..)| key.as_str());
     let mut list = list.show(|(_, kind, client)| {
         let secrets = SecretRow::list(rows, account, &client.id, now)?;
+        let needed = needs_secret(rows, account, &client).then_some(secrets.as_slice());
         Ok(ApplicationRow {
             name: client.name.to_string(),
             kind,
-            status: status(&client, &secrets, saml::Status::of(page, rows, &client)?),
+            status: status(&client, needed, saml::Status::of(page, rows, &client)?),
             host: host(&client),
             access: summary(access::of(rows, account, &client.id)?),
             created: Moment::new(client.created_at, now),
@@ -135,15 +136,23 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
     page.show(&template)
 }
 
-fn status(client: &Client, secrets: &[SecretRow], saml: saml::Status) -> (&'static str, &'static str) {
-    let needs_secret = !secrets.is_empty() && client.keys == ClientKeys::None;
+/// `secrets` is `None` if the client can do without them.
+fn status(
+    client: &Client,
+    secrets: Option<&[SecretRow]>,
+    saml: saml::Status,
+) -> (&'static str, &'static str) {
+    let are_all =
+        |test: fn(&SecretRow) -> bool| secrets.is_some_and(|all| !all.is_empty() && all.iter().all(test));
+    let is_machine = client.acts_as.is_some() && client.client_type == ClientType::Confidential;
+    let is_without_credential = is_machine && secrets.is_some_and(<[SecretRow]>::is_empty);
     if !client.is_enabled {
         ("off", "Disabled")
-    } else if needs_secret && secrets.iter().all(|secret| !secret.is_valid) {
+    } else if are_all(|secret| !secret.is_valid) {
         ("bad", "Secret expired")
-    } else if needs_secret && secrets.iter().all(|secret| secret.expires_soon) {
+    } else if are_all(|secret| secret.expires_soon) {
         ("warn", "Secret expires")
-    } else if saml == saml::Status::Incomplete {
+    } else if saml == saml::Status::Incomplete || is_without_credential {
         ("warn", "Setup incomplete")
     } else {
         ("", "Active")
@@ -161,7 +170,6 @@ fn host(client: &Client) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::openid::client::ClientType;
     use crate::domain::openid::redirect::RedirectUri;
     use crate::domain::{Label, Timestamp};
 

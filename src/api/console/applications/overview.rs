@@ -4,10 +4,11 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 
 use super::detail::Context;
+use super::federated::FederatedPanel;
 use super::form::SettingsForm;
 use super::kind::{Endpoint, Kind};
 use super::saml::Details;
-use super::secrets::SecretRow;
+use super::secrets::{SecretRow, needs_secret};
 use super::tile::TileForms;
 use crate::api::console::controls::Field;
 use crate::domain::authority::permission;
@@ -28,6 +29,9 @@ pub(super) struct SettingsTab {
     saml: Option<Details>,
     /// `None` for a public client.
     secrets: Option<Vec<SecretRow>>,
+    /// What the list of secrets says while it is empty.
+    no_secrets: &'static str,
+    federated: Option<FederatedPanel>,
     endpoints: Vec<Endpoint>,
     /// The page of its service account, and the roles of that.
     service: Option<(String, Vec<String>)>,
@@ -65,6 +69,12 @@ impl SettingsTab {
             tile: TileForms::new(context)?,
             saml,
             secrets: secrets.transpose()?,
+            no_secrets: if needs_secret(rows, page.account, client) {
+                "No secrets. It needs a secret, a key or a federated credential to get tokens."
+            } else {
+                "No secrets. It gets tokens without one."
+            },
+            federated: FederatedPanel::new(context)?,
             endpoints: kind.endpoints(page.issuer),
             service: find_service(context)?,
             risks: Risks::new(context)?,

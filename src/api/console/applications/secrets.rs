@@ -19,9 +19,9 @@ use crate::api::console::settings::rule_of;
 use crate::api::console::time::Moment;
 use crate::api::names::given;
 use crate::app::openid::clients::MintedSecret;
-use crate::domain::openid::OpenIdCommand;
-use crate::domain::openid::client::{Client, ClientId};
+use crate::domain::openid::client::{Client, ClientId, ClientKeys};
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, SecretTerms};
+use crate::domain::openid::{OpenIdCommand, federated};
 use crate::domain::{AccountId, Action, Label, Lifetime, Rejection, Timestamp};
 use crate::http::problem::Problem;
 
@@ -90,6 +90,11 @@ impl SecretRow {
         };
         Ok(secrets.into_iter().map(row).collect())
     }
+}
+
+/// Whether the client gets no tokens without a secret: it has neither keys (`private_key_jwt`) nor federated credentials.
+pub(in crate::api::console) fn needs_secret(rows: &View, account: AccountId, client: &Client) -> bool {
+    client.keys == ClientKeys::None && !federated::has_any(rows, account, &client.id)
 }
 
 /// The response to the form contains the secret. It can be seen again only by sending the same form again.

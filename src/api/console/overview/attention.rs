@@ -3,6 +3,7 @@
 use conclave_cluster::state::View;
 
 use super::{counted, lifecycle};
+use crate::api::console::applications::needs_secret;
 use crate::api::console::calendar::Date;
 use crate::api::console::cluster::degradation;
 use crate::api::console::directories::Expiry;
@@ -187,8 +188,7 @@ fn at_least(count: usize, read: usize, one: &str, many: &str) -> String {
 fn secrets(view: &View, account: AccountId, now: Timestamp) -> Result<Vec<Issue>, Rejection> {
     let mut expiring = Vec::new();
     for client in client::list(view, account, None, usize::MAX)?.into_iter().map(|row| row.value) {
-        // With keys (`private_key_jwt`), an application gets tokens without a secret.
-        if client.keys != client::ClientKeys::None {
+        if !needs_secret(view, account, &client) {
             continue;
         }
         let secrets = secret::list(view, account, &client.id)?;

@@ -1,9 +1,9 @@
-//! The fields of the form for a new application. Those that few need are folded away.
+//! The fields of the form for a new application or credential. Those that few need are folded away.
 
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::api::console::applications::fields::{ALLOW_HTTP, CLIENT_SECRET, ID};
+use crate::api::console::applications::fields::{ALLOW_HTTP, AUTHENTICATION, CLIENT_SECRET, ID};
 use crate::api::console::applications::{first_rule, proxy};
 use crate::api::console::controls::{Controls, Field, Rejected, Values};
 use crate::api::console::members::all_assignable_roles;
@@ -39,7 +39,11 @@ impl NewControls {
         rejected: Option<&Rejected>,
     ) -> Result<Self, Problem> {
         let has_rules = level::of(page.view)? >= level::CLIENT_OPTIONS;
-        let offered = fields.iter().filter(|field| has_rules || !first_rule::is_field(field));
+        let has_workloads = level::of(page.view)? >= level::WORKLOADS;
+        let offered = fields
+            .iter()
+            .filter(|field| has_rules || !first_rule::is_field(field))
+            .filter(|field| has_workloads || field.name != AUTHENTICATION.name);
         let (more, main): (Vec<Field>, Vec<Field>) =
             offered.partition(|field| folded.iter().any(|one| one.name == field.name));
 
