@@ -24,7 +24,10 @@ from cluster import EMAIL, HERE, Cluster, Failed, expect, run
 READER = "reader"
 # Sees everything, and changes nothing.
 AUDITOR = "auditor"
-SEEN = ("audit", "checks", "clients", "groups", "roles", "service-accounts", "sessions", "settings", "users", "webhooks")
+SEEN = (
+    "audit", "checks", "clients", "groups", "resources", "roles", "service-accounts", "sessions", "settings", "users",
+    "webhooks",
+)  # fmt: skip
 PASSWORD = "Kettle.On.Shelf.9"
 # Of another password. Users who never sign in are made at once with it.
 HASH = "$argon2id$v=19$m=65536,t=3,p=4$c2FsdCBvZiAxNiBieXRlcw$aN1Hx7+fmZrpbhh7ZK0Y0t8R5Le6IVFm9nXfaTKwWdI"
@@ -194,6 +197,8 @@ def fill_lists(cluster: Cluster) -> None:
     cluster.ask("POST", f"{account}/groups", {"name": "Support"})
     cluster.ask("POST", f"{account}/service-accounts", {"name": "builder"})
     cluster.ask("POST", f"{account}/webhooks", {"url": receiver()})
+    record = {"parents": [{"type": "folder", "id": "7"}], "attributes": {"title": "Annual report"}}
+    cluster.ask("PUT", f"{account}/resources/record/42", record)
     cluster.client(name="Invoices", redirect_uris=["https://invoices.example.com/callback"])
     cluster.ask("POST", f"{account}/roles", {"name": AUDITOR, "permissions": [f"iam:{what}:read" for what in SEEN]})
     cluster.user(AUDITOR, PASSWORD, roles=[AUDITOR])

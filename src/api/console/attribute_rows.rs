@@ -1,4 +1,4 @@
-//! The attributes of a user as rows of a form: a name, a type and a value.
+//! The attributes of a user or a resource as rows of a form: a name, a type and a value.
 //!
 //! Saving a form unchanged keeps every attribute as it is. What a browser would alter, such as a carriage return, is shown as JSON.
 
@@ -17,6 +17,7 @@ use crate::http::query;
 pub(super) struct AttributeRows {
     rows: Vec<Row>,
     error: Option<String>,
+    is_of_resource: bool,
 }
 
 impl HtmlSafe for AttributeRows {}
@@ -53,14 +54,19 @@ impl AttributeRows {
             return match serde_json::from_str(json) {
                 Ok(object) => Self::of_object(&object),
                 Err(error) => {
-                    Self { rows: Vec::new(), error: Some(format!("This is not a JSON object: {error}.")) }
+                    Self { error: Some(format!("This is not a JSON object: {error}.")), ..Self::default() }
                 }
             };
         }
 
         let rows = forms::rows(form, FIELD, ["name", "type", "value"]).into_iter();
         let rows = rows.map(|[name, kind, value]| Row { name, kind: Kind::named(&kind), value });
-        Self { rows: rows.filter(|row| !row.is_blank()).collect(), error: None }
+        Self { rows: rows.filter(|row| !row.is_blank()).collect(), ..Self::default() }
+    }
+
+    /// The same rows with the hint for a resource.
+    pub(super) fn for_resource(self) -> Self {
+        Self { is_of_resource: true, ..self }
     }
 
     /// The attributes. If a row is invalid, keeps the error and returns `None`.
@@ -77,7 +83,7 @@ impl AttributeRows {
     }
 
     fn of_object(object: &Map<String, Value>) -> Self {
-        Self { rows: object.iter().map(|(name, value)| Row::new(name, value)).collect(), error: None }
+        Self { rows: object.iter().map(|(name, value)| Row::new(name, value)).collect(), ..Self::default() }
     }
 
     fn parse(&self) -> Result<Attributes, String> {
@@ -165,6 +171,13 @@ impl Kind {
     fn named(name: &str) -> Self {
         Self::ALL.into_iter().find(|(_, known)| *known == name).map(|(kind, _)| kind).unwrap_or_default()
     }
+}
+
+/// Names and values, to read. A value that is not a string is shown as JSON.
+pub(super) fn list_of(attributes: &Attributes) -> Vec<(String, String)> {
+    let members: Map<String, Value> = serde_json::from_str(attributes.as_str()).unwrap_or_default();
+    let shown = |value: Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    members.into_iter().map(|(name, value)| (name, shown(value))).collect()
 }
 
 /// Whether a text comes back from a form as it was shown.

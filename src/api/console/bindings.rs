@@ -7,6 +7,7 @@ use super::end_field;
 use super::groups::{GroupLink, links};
 use super::members::{Names, Somebody};
 use super::page::{Page, page};
+use super::resources::{is_inherited, link_to};
 use super::time::Moment;
 use crate::api::Route;
 use crate::domain::authority::permission;
@@ -55,6 +56,10 @@ pub(super) struct Assignment {
 /// Where and how long a binding applies.
 pub(super) struct Scope {
     pub(super) on: Target,
+    /// The page of that resource, if the user may open it.
+    pub(super) page: Option<String>,
+    /// Whether it is an ancestor, or an ancestor's type, of the resource that the list is about.
+    pub(super) is_inherited: bool,
     pub(super) expires: Option<Moment>,
     pub(super) has_expired: bool,
 }
@@ -107,12 +112,19 @@ impl Assignments {
             list.push(Assignment {
                 role: key.role.clone(),
                 summary: summary(page, &key.role)?,
-                scope: Scope::new(page, &binding),
+                scope: Scope::new(page, &binding)?,
                 through: links(page, through)?,
                 remove,
             });
         }
         Ok(Self { list, is_cut })
+    }
+
+    /// Marks the inherited ones among bindings that all reach the resource.
+    pub(super) fn mark_inherited(&mut self, resource: &Target) {
+        for Assignment { scope, .. } in &mut self.list {
+            scope.is_inherited = is_inherited(&scope.on, resource);
+        }
     }
 }
 
@@ -126,19 +138,28 @@ impl Holder {
 }
 
 impl Scope {
-    fn new(page: &Page<'_>, binding: &Binding) -> Self {
+    fn new(page: &Page<'_>, binding: &Binding) -> Result<Self, Problem> {
         let now = page.now();
-        Self {
+        Ok(Self {
             on: binding.key.on.clone(),
+            page: link_to(page, &binding.key.on)?,
+            is_inherited: false,
             expires: binding.validity.expires_at.map(|time| end_field::show(page, time)),
             has_expired: binding.validity.has_expired(now),
-        }
+        })
     }
 }
 
 impl Grantees {
     pub(super) fn new(page: &Page<'_>, bindings: &[Binding]) -> Result<Self, Problem> {
         Self::list(page, bindings, false)
+    }
+
+    /// Marks the inherited ones among bindings that all reach the resource.
+    pub(super) fn mark_inherited(&mut self, resource: &Target) {
+        for Bound { scope, .. } in &mut self.list {
+            scope.is_inherited = is_inherited(&scope.on, resource);
+        }
     }
 
     /// For the page of a role, where they can be removed.
@@ -156,7 +177,7 @@ impl Grantees {
             let key = &binding.key;
             let may_remove = has_buttons && page.may(page.view, &key.clone().delete())?;
             let remove = may_remove.then(|| role_form::key_of(&key.grantee));
-            list.push(Bound { holder, role: key.role.clone(), scope: Scope::new(page, binding), remove });
+            list.push(Bound { holder, role: key.role.clone(), scope: Scope::new(page, binding)?, remove });
         }
         list.sort_by_cached_key(|bound| match &bound.holder {
             Holder::Group(group) => (false, group.name.to_lowercase()),
@@ -182,6 +203,16 @@ pub(super) fn grants_of_group(page: &Page<'_>, group: GroupId) -> Result<Vec<Gra
 /// The first bindings of a role to groups and on resources. Its direct members are not among them.
 pub(super) fn of_role(page: &Page<'_>, role: &RoleName) -> Result<Vec<Binding>, Problem> {
     Ok(binding::bound(page.view, page.account, &Filter::of_role(role.clone()), None, MAX_GRANTEES + 1)?)
+}
+
+/// The first `limit` bindings on these targets, in their order.
+pub(super) fn list_on(page: &Page<'_>, targets: &[Target], limit: usize) -> Result<Vec<Binding>, Problem> {
+    let mut found = Vec::new();
+    for target in targets {
+        let filter = Filter { on: Some(target.clone()), ..Filter::default() };
+        found.extend(binding::bound(page.view, page.account, &filter, None, limit - found.len())?);
+    }
+    Ok(found)
 }
 
 fn summary(page: &Page<'_>, name: &RoleName) -> Result<String, Problem> {

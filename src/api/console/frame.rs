@@ -97,6 +97,12 @@ impl Frame {
         })
     }
 
+    /// The URL of an AuthZEN endpoint, such as `evaluation`.
+    pub(super) fn authzen_url(&self, endpoint: &str) -> String {
+        let base = self.api.rsplit_once("/v1/accounts/").map_or("", |(base, _)| base);
+        format!("{base}/access/v1/{endpoint}")
+    }
+
     /// Whether the user may open a section, so that links to its pages work.
     pub(super) fn leads_to(&self, section: Section) -> bool {
         self.navigation.has(section)
@@ -206,8 +212,8 @@ fn page_about(path: &str) -> String {
             "",
             "console",
             account,
-            list
-            @ ("branding" | "consents" | "invitations" | "mail" | "password-source" | "settings" | "sms"),
+            list @ ("branding" | "consents" | "invitations" | "mail" | "password-source" | "resources"
+            | "settings" | "sms"),
             ..,
         ] => {
             format!("/console/{account}/{list}")
@@ -250,6 +256,7 @@ mod tests {
             ("/console/1/signing-keys/replace", "/console/1/settings"),
             ("/console/1/mail/texts/invitation/en", "/console/1/mail"),
             ("/console/1/audit", "/console/1/audit"),
+            ("/console/1/resources/edit", "/console/1/resources"),
             ("/console/cluster/members/2/remove", "/console/cluster"),
             ("//evil.example/me", "/"),
         ] {

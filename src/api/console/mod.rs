@@ -41,6 +41,7 @@ mod page;
 mod picker;
 mod preview;
 mod providers;
+mod resources;
 mod roles;
 mod saml_keys;
 mod search;
@@ -91,6 +92,7 @@ pub fn routes() -> Vec<Route> {
         providers::routes(),
         directories::routes(),
         imports::routes(),
+        resources::routes(),
         check::routes(),
         audit::routes(),
         webhooks::routes(),

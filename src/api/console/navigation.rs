@@ -25,6 +25,7 @@ pub(super) enum Section {
     Directories,
     Imports,
     Applications,
+    Resources,
     Check,
     Audit,
     Statistics,
@@ -98,6 +99,7 @@ const GROUPS: [(&str, &[Link]); 5] = [
         "Access",
         &[
             link(Section::Applications, "/applications", "Applications", "apps", permission::READ_CLIENTS),
+            link(Section::Resources, "/resources", "Resources", "cube", permission::READ_RESOURCES),
             link(Section::Check, "/check", "Check access", "policy", permission::CHECK),
         ],
     ),

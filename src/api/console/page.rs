@@ -20,6 +20,7 @@ use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
 use crate::app::permit::Reading;
 use crate::app::{App, Caller, Done, Failure, Permit, Request};
+use crate::domain::decision::Facts;
 use crate::domain::{
     AccountId, Action, Expectation, Principal, Rejection, Resource, Timestamp, authority, factor,
 };
@@ -108,6 +109,11 @@ impl<'r> Page<'r> {
 
     pub(super) fn now(&self) -> Timestamp {
         self.app.now(self.view)
+    }
+
+    /// What decides about access at the time of this request.
+    pub(super) fn facts(&self) -> Facts<'r> {
+        Facts { rows: self.view, account: self.account, now: self.now() }
     }
 
     /// The fields of the submitted form.

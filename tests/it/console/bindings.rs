@@ -86,7 +86,7 @@ async fn a_role_on_a_resource_counts_only_there_and_undo_keeps_its_expiry() {
     ada.get("/check?who=ann&permission=iam:users:read&resource=record/42").await.says("never grants");
     ada.get("/check?who=ann&resource=record/42").await.says("<code>record:write</code>");
     ada.get("/check?permission=write&resource=record/42").await.says("<bdi>ann</bdi>");
-    ada.get("/check?who=ann&permission=write&resource=record").await.answers(422, "a type and an ID");
+    ada.get("/check?who=ann&permission=write&resource=42").await.answers(422, "a type and an ID");
 
     let removed =
         ada.post_and_confirm(&unbind, &[("role", "writer"), ("on", "record/42")]).await.says("No roles yet");

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use tokio::sync::mpsc;
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
-use super::{filters_on, read, read_resource};
+use super::input::{read, read_resource};
 use crate::api::Answer;
 use crate::api::console::csv;
 use crate::api::console::members::{FieldInput, called, email_or_login};
@@ -16,6 +16,7 @@ use crate::app::permit::Check;
 use crate::app::{App, Caller, Permit};
 use crate::domain::authority::permission;
 use crate::domain::binding::{self, BindingKey, Filter, Grantee, Target};
+use crate::domain::decision::{Facts, Reach};
 use crate::domain::group::{self, nested};
 use crate::domain::{GroupId, Permission, Principal, Rejection, Timestamp, role, service, user};
 use crate::http::problem::Problem;
@@ -50,7 +51,7 @@ const PART_BYTES: usize = 64 * 1024;
 pub(super) async fn export(page: &Page<'_>) -> Answer {
     let Question { permission: text, resource } = page.call.query()?;
     let invalid = |input: FieldInput| Problem::bad_request("invalid_value", input.sentence());
-    let on = resource.as_deref().map(read_resource).transpose().map_err(invalid)?;
+    let on = resource.as_deref().map(|text| read_resource(page, text)).transpose().map_err(invalid)?;
     let requested = read(&text, on.as_ref(), &[]).map_err(invalid)?;
 
     let reading = page.begin_long_read()?;
@@ -120,17 +121,18 @@ impl Table {
             role: Some(role.clone()),
             on: Some(Target::all()),
         });
-        // A role on a resource never grants an administrative permission.
-        let resource = on.filter(|_| !permission::is_administrative(requested.as_str()));
+        let reach = Reach::of(Facts { rows, account, now: self.now }, on).map_err(io::Error::other)?;
+        let targets = reach.targets_for(requested).iter();
+        let within_reach = targets.map(|target| Filter { on: Some(target.clone()), ..Filter::default() });
 
         let mut output = Output { text: format!("{}{}", csv::BEGINNING, csv::line(COLUMNS)), to };
-        for filter in everywhere.chain(resource.into_iter().flat_map(filters_on)) {
+        for filter in everywhere.chain(within_reach) {
             let mut after: Option<BindingKey> = None;
             loop {
                 let found =
                     binding::list(rows, account, &filter, after.as_ref(), PAGE).map_err(io::Error::other)?;
                 for one in &found {
-                    if roles.contains(&one.key.role) && !one.validity.has_expired(self.now) {
+                    if roles.contains(&one.key.role) && reach.applies(one, requested, self.now) {
                         self.write_binding(&one.key, &mut output)?;
                     }
                 }

@@ -2,11 +2,10 @@
 
 use askama::Template;
 use serde::Deserialize;
-use serde_json::{Map, Value};
 
 use super::About;
 use crate::api::Answer;
-use crate::api::console::attribute_rows::AttributeRows;
+use crate::api::console::attribute_rows::{AttributeRows, list_of};
 use crate::api::console::forms::{Change, undo_of};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::called;
@@ -61,12 +60,6 @@ impl AttributesForm {
             theirs: None,
         })
     }
-}
-
-fn list_of(attributes: &Attributes) -> Vec<(String, String)> {
-    let members: Map<String, Value> = serde_json::from_str(attributes.as_str()).unwrap_or_default();
-    let shown = |value: Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    members.into_iter().map(|(name, value)| (name, shown(value))).collect()
 }
 
 fn set(about: &About<'_>, attributes: Attributes) -> Action {

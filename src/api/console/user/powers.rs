@@ -1,11 +1,11 @@
 //! The permissions of a user, and the roles that grant them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{About, permit_for};
 use crate::app::Permit;
-use crate::app::checks::{self, Verdict};
 use crate::app::permit::Check;
+use crate::domain::decision::{Decision, Question};
 use crate::domain::{Permission, RoleName, effective, role};
 use crate::http::problem::Problem;
 
@@ -54,15 +54,22 @@ fn answer(about: &About<'_>, permit: &Permit<Check>, input: String) -> Result<Ch
         Ok(permission) => permission,
         Err(rejection) => return Ok(CheckResult { input, is_yes: false, why: format!("{rejection}.") }),
     };
-    let verdict = checks::verdict(permit, &about.principal(), &permission)?;
-    let is_yes = verdict.is_allowed();
-    let target = format!("{permission} for {}", about.principal());
-    about.page.audit("check.permission", target, is_yes);
-    let why = match verdict {
-        Verdict::Root => "The root user has all permissions".to_owned(),
-        Verdict::Roles(roles) if roles.is_empty() => "No role grants it".to_owned(),
-        Verdict::Roles(roles) => format!("Granted by {}", joined(&roles)),
-        Verdict::Disabled => "The user is disabled".to_owned(),
+    let principal = about.principal();
+    let question = Question { principal: &principal, permission: &permission, resource: None };
+    let explanation = about.page.app.explain(permit, about.page.view, question)?.explanation;
+    let is_yes = explanation.decision.is_allowed();
+    about.page.audit("check.permission", format!("{permission} for {principal}"), is_yes);
+
+    let why = match explanation.decision {
+        Decision::Root => "The root user has all permissions".to_owned(),
+        Decision::Granted => {
+            let roles: BTreeSet<_> =
+                explanation.allowed_by.into_iter().map(|grant| grant.binding.key.role).collect();
+            let others = if explanation.is_truncated { " and others" } else { "" };
+            format!("Granted by {}{others}", joined(&roles.into_iter().collect::<Vec<_>>()))
+        }
+        Decision::NoRole | Decision::TooManyAncestors => "No role grants it on all resources".to_owned(),
+        Decision::Inactive => "The user is disabled".to_owned(),
     };
     Ok(CheckResult { input, is_yes, why })
 }

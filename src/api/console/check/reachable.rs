@@ -1,0 +1,66 @@
+//! The resources of a type on which a principal has a permission.
+
+use super::{CheckQuery, CheckResult, verdict};
+use crate::api::console::members::{Names, quoted};
+use crate::api::console::page::Page;
+use crate::api::console::resources::{PAGE, ResourceLink, url_with};
+use crate::app::Permit;
+use crate::app::permit::Check;
+use crate::domain::binding::Target;
+use crate::domain::decision::search::Paging;
+use crate::domain::{Permission, Principal};
+use crate::http::problem::Problem;
+
+/// A page of the search.
+pub(super) struct Reachable {
+    /// Each resource, and the URL of the question about it alone.
+    pub(super) list: Vec<(ResourceLink, String)>,
+    pub(super) next: Option<String>,
+}
+
+/// `all` is a whole type, such as `record/*`.
+pub(super) async fn list(
+    page: &Page<'_>,
+    permit: &Permit<Check>,
+    (who, requested): (Principal, &Permission),
+    all: &Target,
+    after: Option<String>,
+) -> Result<CheckResult, Problem> {
+    let on_all = verdict::explain(page, permit, &who, requested, Some(all))?;
+    let is_first = after.is_none();
+    let kind = all.kind().unwrap_or_default();
+    let paging = Paging::new(after.unwrap_or_default(), PAGE);
+    let search = (who, requested.clone());
+    let found = page.app.search_resources((permit, page.view), search, kind.to_owned(), paging).await?;
+    let target = format!("resources {} {requested} for {who}", all.escaped());
+    page.audit("check.search", target, !found.results.is_empty());
+
+    let name = quoted(&Names::new(page)?.of(&who)?.name);
+    let has_none = is_first && found.results.is_empty() && found.next.is_none();
+    let result = if on_all.is_allowed() || has_none {
+        on_all
+    } else if found.results.is_empty() {
+        let sentence = format!("This page has no resource on which {name} has {requested}.");
+        CheckResult { state: "off", sentence, ..CheckResult::default() }
+    } else {
+        let sentence = format!("{name} has {requested} on these resources of the type {kind}.");
+        CheckResult { sentence, ..CheckResult::default() }
+    };
+
+    let typed = page.call.query::<CheckQuery>()?.who.unwrap_or_default();
+    let ask = |on: &Target, after: &str| {
+        let pairs = [
+            ("who", typed.as_str()),
+            ("permission", requested.as_str()),
+            ("resource", on.as_str()),
+            ("after", after),
+        ];
+        url_with(page, "check", &pairs)
+    };
+    let mut list = Vec::new();
+    for resource in &found.results {
+        list.push((ResourceLink::new(page, resource)?, ask(resource, "")));
+    }
+    let next = found.next.map(|position| ask(all, &position));
+    Ok(CheckResult { reachable: Some(Reachable { list, next }), ..result })
+}

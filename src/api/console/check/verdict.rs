@@ -1,0 +1,71 @@
+//! Whether a principal has a permission, with the bindings that grant it or nearly do.
+
+use super::CheckResult;
+use crate::api::console::bindings::Assignments;
+use crate::api::console::page::Page;
+use crate::app::Permit;
+use crate::app::permit::Check;
+use crate::domain::authority::permission;
+use crate::domain::binding::Target;
+use crate::domain::decision::{MAX_NEAR_MISSES, NearMiss, Question};
+use crate::domain::{Permission, Principal};
+use crate::http::problem::Problem;
+
+/// Answers the question, and writes it into the audit log.
+pub(super) fn check(
+    page: &Page<'_>,
+    permit: &Permit<Check>,
+    who: &Principal,
+    requested: &Permission,
+    on: Option<&Target>,
+) -> Result<CheckResult, Problem> {
+    let result = explain(page, permit, who, requested, on)?;
+    let (event, target) = match on {
+        Some(on) => ("check.resource", format!("{} {requested} for {who}", on.escaped())),
+        None => ("check.permission", format!("{requested} for {who}")),
+    };
+    page.audit(event, target, result.is_allowed());
+    Ok(result)
+}
+
+pub(super) fn explain(
+    page: &Page<'_>,
+    permit: &Permit<Check>,
+    who: &Principal,
+    requested: &Permission,
+    on: Option<&Target>,
+) -> Result<CheckResult, Problem> {
+    let question = Question { principal: who, permission: requested, resource: on };
+    let explained = page.app.explain(permit, page.view, question)?;
+    let is_allowed = explained.explanation.decision.is_allowed();
+
+    // The second sentence names roles and groups, so it requires what `explain` of the API requires.
+    let reads_roles = page.holds(permission::READ_ROLES)?;
+    let reason = if reads_roles { explained.reason() } else { explained.summary };
+    let (state, word) = if is_allowed { ("", "Allowed") } else { ("bad", "Denied") };
+    let mut result = CheckResult { state, sentence: format!("{word}. {reason}"), ..CheckResult::default() };
+
+    let explanation = explained.explanation;
+    if !explanation.allowed_by.is_empty() {
+        let mut reasons = Assignments::new(page, explanation.allowed_by, None)?;
+        reasons.is_cut |= explanation.is_truncated;
+        if let Some(on) = on {
+            reasons.mark_inherited(on);
+        }
+        result.explanation = Some(("Granted by", reasons));
+    }
+
+    let misses: Vec<_> = explanation.closest.iter().filter_map(NearMiss::grant).cloned().collect();
+    if !misses.is_empty() && (reads_roles || page.holds(permission::READ_USERS)?) {
+        let title = "These roles have the permission, but do not apply";
+        result.explanation = Some((title, Assignments::new(page, misses, None)?));
+    }
+    if reads_roles {
+        let unassigned = explanation.closest.iter().filter(|miss| miss.grant().is_none());
+        result.other_roles = unassigned.map(NearMiss::role).cloned().collect();
+        if explanation.closest.len() == MAX_NEAR_MISSES {
+            result.note = format!("Only the {MAX_NEAR_MISSES} closest roles are shown.");
+        }
+    }
+    Ok(result)
+}
