@@ -10,6 +10,7 @@ mod connections;
 mod employees;
 mod lifecycle;
 mod provider;
+mod services;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -45,6 +46,8 @@ async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) ->
     let staff = Staff::hire(node.app()).await?;
     administrator.restrict_access().await?;
     administrator.connect_aws().await?;
+    administrator.register_records().await?;
+    administrator.connect_pipeline().await?;
     let mut changes = CHANGES.iter().peekable();
     let mut ago = DAYS * DAY_MINUTES;
     while ago > 0 {
