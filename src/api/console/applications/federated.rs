@@ -30,8 +30,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/applications/{client}/add-federated-credential/{kind}", permission::WRITE_CLIENTS => form::add, kind),
         page!(GET "/console/{account}/applications/{client}/federated-credentials/{credential}", permission::WRITE_CLIENTS => ask_to_delete),
         page!(POST "/console/{account}/applications/{client}/federated-credentials/{credential}", by_apply => delete),
-        page!(GET "/console/{account}/applications/{client}/test-token", permission::WRITE_CLIENTS => token_test::open),
-        page!(POST "/console/{account}/applications/{client}/test-token", permission::WRITE_CLIENTS => token_test::run),
+        page!(GET "/console/{account}/applications/{client}/test-token", permission::READ_CLIENTS => token_test::open),
+        page!(POST "/console/{account}/applications/{client}/test-token", permission::READ_CLIENTS => token_test::run),
     ]
 }
 
