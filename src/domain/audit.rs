@@ -548,6 +548,8 @@ fn detail_of(action: &Action) -> String {
         new.proof.second()
     } else if let Action::Saml(SamlCommand::SignIn(sign_in)) = action {
         return format!("SAML to {}", sign_in.acs_url);
+    } else if let Action::OpenId(OpenIdCommand::OpenWorkload { workload, .. }) = action {
+        return workload.describe();
     } else if let Action::OpenId(OpenIdCommand::RedeemCode(code)) = action {
         code.redirect_uri.as_ref().map(RedirectUri::as_str).unwrap_or_default()
     } else {

@@ -1,13 +1,15 @@
-//! The credentials of users: everything that signs somebody in as a user.
+//! The credentials of users: everything that signs somebody in as a user. Those of clients follow the same pattern.
 //!
 //! | question | answered by |
 //! |---|---|
 //! | which event revokes which kind | [`table`] |
+//! | the same for the credentials of clients | [`clients`] |
 //! | whether a credential still holds, in any protocol | [`Basis`] |
 //! | who may know a credential, apart from its user | [`origin`] |
 //! | what new rights revoke | `promotion` |
 
 mod basis;
+pub mod clients;
 mod command;
 pub mod origin;
 pub(crate) mod promotion;

@@ -215,6 +215,7 @@ pub fn renew(
             dropped.api_keys += clear(rows, account, tables::SUBJECT_KEY.tag());
             dropped.api_keys += clear(rows, account, tables::APP_PASSWORD.tag());
             dropped.api_keys += clear(rows, account, tables::CLIENT_SECRET.tag());
+            dropped.api_keys += clear(rows, account, tables::FEDERATED_CREDENTIAL.tag());
             clear(rows, account, tables::API_KEY_HASH.tag());
             clear(rows, account, tables::SUBJECT_KEY_HASH.tag());
             tidy(rows, account)?;

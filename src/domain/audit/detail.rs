@@ -7,7 +7,7 @@ use super::changes;
 use super::facts::{Facts, Value};
 use crate::directory;
 use crate::federation::{self, provider};
-use crate::openid::{self, OpenIdCommand, client, options};
+use crate::openid::{self, OpenIdCommand, client, federated, options};
 use crate::rows::tables;
 use crate::rule::{Audited, Effect, NamedObject};
 use crate::session::Proof;
@@ -96,6 +96,9 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         Audited::Client(id) => {
             let options = options::of(rows, account, id)?;
             client::find(rows, account, id)?.map(|row| Facts::of_client(&row.value, &options))
+        }
+        Audited::FederatedCredential(client, id) => {
+            federated::find(rows, account, client, id)?.map(|found| Facts::of_trust(&found.trust))
         }
         Audited::Provider(id) => {
             let Some(row) = provider::find(rows, account, id)? else { return Ok(None) };

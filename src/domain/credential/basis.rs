@@ -10,6 +10,7 @@ use crate::ldap::app_password::{self, AppPassword};
 use crate::openid::access::{self, Denial};
 use crate::openid::assurance::Assurance;
 use crate::openid::client::ClientId;
+use crate::openid::federated::{self, CredentialRef};
 use crate::openid::logout::{TargetKey, Terms};
 use crate::openid::session::{self as client_session, ClientSession};
 use crate::session::{Method, Session};
@@ -21,6 +22,8 @@ pub struct Basis<'a> {
     principal: Principal,
     form: Form,
     via: Option<Via>,
+    /// With which the client has opened a session for itself.
+    federated: Option<CredentialRef>,
     /// Read only if there is a client.
     assurance: Assurance,
     /// With the resources that its tokens are for.
@@ -57,7 +60,9 @@ impl<'a> Basis<'a> {
     /// A session that belongs to no application.
     pub(crate) const fn of_session(session: &Session) -> Self {
         let (principal, via) = (session.principal, session.method.via());
-        Self { principal, form: Form::Session, via, assurance: Assurance::Password, client: None }
+        let federated =
+            if let Method::Workload(credential) = session.method { Some(credential) } else { None };
+        Self { principal, form: Form::Session, via, federated, assurance: Assurance::Password, client: None }
     }
 
     /// A browser's session, for a new sign-in to an application.
@@ -87,6 +92,7 @@ impl<'a> Basis<'a> {
             principal: Principal::User(key.user),
             form: Form::Session,
             via: terms.via,
+            federated: None,
             assurance: Assurance::of(&factors),
             client: Some((&key.client, &terms.resources)),
         })
@@ -104,6 +110,7 @@ impl<'a> Basis<'a> {
             principal: Principal::User(user),
             form: Form::AppPassword,
             via: password.via,
+            federated: None,
             assurance: password.current_assurance(rows, account, user)?,
             client: Some((&password.client, &[])),
         })
@@ -114,6 +121,7 @@ impl<'a> Basis<'a> {
             principal: Principal::User(user),
             form: Form::BoundPassword,
             via: None,
+            federated: None,
             assurance: Assurance::Password,
             client: Some((client, &[])),
         }
@@ -142,6 +150,12 @@ impl<'a> Basis<'a> {
             if !provider_sessions::is_admitted(rows, account, user, via)? {
                 return Ok(Some(Lapse::TenantRemoved));
             }
+        }
+
+        if let Some(credential) = self.federated
+            && !self.client.is_some_and(|(client, _)| federated::is_valid(rows, account, client, credential))
+        {
+            return Ok(Some(Lapse::Ended));
         }
 
         if let Some(client) = self.client

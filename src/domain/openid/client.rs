@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 
 pub use super::grant::GrantType;
 use super::key::{self, Algorithm};
-use super::logout::{self, Scope};
 use super::options::{self, ClientOption, Options};
 use super::redirect::RedirectUri;
 use super::secret::{self, NewClientSecret, SecretTerms};
 use super::{cutoff, legacy_id, plain_http, resource, settings};
 use crate::configuration::{self, Object};
+use crate::credential::clients::{self, Cause};
 use crate::rows::{self, tables};
 use crate::{
     AccountId, Context, Label, Lifetime, Noun, Permission, Read, Rejection, Reply, ServiceId, Stored,
@@ -346,7 +346,7 @@ pub(super) fn update(
     if client.is_enabled && !before.is_enabled {
         cutoff::set(context, id)?;
     } else if before.is_enabled && !client.is_enabled {
-        logout::notify(context, Scope::Client(id.clone()))?;
+        clients::revoke(context, id, Cause::ClientDisabled, None)?;
     }
     Ok(Reply::Changed(true))
 }
@@ -434,13 +434,10 @@ impl Client {
     }
 }
 
-/// Deletes the client with its secrets. Its sessions become invalid, because each use of a token looks up the client.
+/// Deletes the client with its credentials. Its sessions become invalid, because each use of a token looks up the client.
 pub(super) fn delete(context: &mut Context<'_>, id: &ClientId) -> Result<Reply, Rejection> {
     let client = existing(context, id)?;
     resource::release(context, id, &client.resources)?;
-    for one in secret::list(context.rows, context.account, id)? {
-        secret::forget(context, id, one.id);
-    }
     options::save(context, id, &Options::default())?;
     provisioning::forget_client(context, id, "the client was deleted")?;
     configuration::forget(context, &Object::Client(id.clone()))?;
@@ -449,8 +446,8 @@ pub(super) fn delete(context: &mut Context<'_>, id: &ClientId) -> Result<Reply, 
     if id.is_self_made() && !client.is_enabled {
         cutoff::set(context, id)?;
     }
-    // This only deletes the targets, so that a new client with the same id does not inherit them.
-    logout::notify(context, Scope::Client(id.clone()))?;
+    // A new client with the same id must inherit no credentials and no logout targets.
+    clients::revoke(context, id, Cause::ClientDeleted, None)?;
     Ok(Reply::Done)
 }
 

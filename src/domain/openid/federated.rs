@@ -15,6 +15,7 @@ pub use trust::{IssuerKeys, MAX_CLAIMS, MAX_VALUES, Trust, is_of_cluster, matche
 
 use super::client::{self, ClientId, ClientType};
 use super::session::{self, Program};
+use crate::credential::clients::{self, Cause};
 use crate::rows::tables;
 use crate::session::Method;
 use crate::{AccountId, Context, Label, Read, Rejection, Reply, Stored, Timestamp};
@@ -147,7 +148,7 @@ pub(super) fn delete(
 ) -> Result<Reply, Rejection> {
     client::existing(context, client)?;
     let was_there = tables::FEDERATED_CREDENTIAL.has(context.rows, context.account, &key(client, id));
-    forget(context, client, id);
+    clients::revoke(context, client, Cause::FederatedCredentialDeleted, Some(id.0))?;
     Ok(Reply::Changed(was_there))
 }
 

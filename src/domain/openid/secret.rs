@@ -6,6 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::client::{ClientId, ClientType, existing};
+use crate::credential::clients::{self, Cause};
 use crate::rows::{self, tables};
 use crate::{AccountId, Context, Label, Lifetime, Read, Rejection, Reply, SecretHash, Timestamp};
 
@@ -104,11 +105,11 @@ pub(super) fn revoke(
 ) -> Result<Reply, Rejection> {
     existing(context, id)?;
     let was_there = tables::CLIENT_SECRET.has(context.rows, context.account, &key(id, secret));
-    forget(context, id, secret);
+    clients::revoke(context, id, Cause::SecretRevoked, Some(secret.0))?;
     Ok(Reply::Changed(was_there))
 }
 
-pub(super) fn forget(context: &mut Context<'_>, id: &ClientId, secret: ClientSecretId) {
+pub(crate) fn forget(context: &mut Context<'_>, id: &ClientId, secret: ClientSecretId) {
     tables::CLIENT_SECRET.delete(context.rows, context.account, &key(id, secret));
 }
 

@@ -25,6 +25,7 @@ use crate::holder::KeyHolder;
 use crate::ldap::app_password::AppPassword;
 use crate::level::{self, GUARDS, HISTORY};
 use crate::openid::client::Client;
+use crate::openid::federated::FederatedCredential;
 use crate::openid::secret::ClientSecret;
 use crate::rows::{Kind, RestoreRule, encode, from_bytes, tables, void};
 use crate::saml::application::Saml;
@@ -104,7 +105,7 @@ tags! {
     ACCOUNT, HOLDER, SETTINGS, USER, ATTEMPTS, FACTOR, FAILED_CODES, SUBJECT, SUBJECT_KEY, SUBJECT_KEY_HASH, SERVICE, API_KEY,
     API_KEY_HASH, APP_PASSWORD, SESSION, PRINCIPAL_SESSION, REFRESH, SESSION_EXPIRY, SESSION_REFRESH, SESSION_PROOF, DELETION,
     OPENID_CLIENT, CLIENT_SECRET, CLIENT_SAML, MAIL, PROVIDER_STATE, IDENTITY, IDENTITY_OWNER, MANAGED_GROUP, HASH_KEY,
-    LDAP_PASSWORD_VERSION, GRANTED, EXPIRY, END_DATE, END_DATE_DUE, PRINCIPAL_END_DATE
+    LDAP_PASSWORD_VERSION, GRANTED, EXPIRY, END_DATE, END_DATE_DUE, PRINCIPAL_END_DATE, FEDERATED_CREDENTIAL
 }
 
 /// The position of a table in the merge. Nodes of two releases must agree on it.
@@ -378,6 +379,9 @@ impl Merge<'_> {
             CLIENT_SECRET => {
                 current_if(row.both::<ClientSecret>()?.is_some_and(|(known, saved)| known.hash == saved.hash))
             }
+            FEDERATED_CREDENTIAL => current_if(
+                row.both::<FederatedCredential>()?.is_some_and(|(known, saved)| known.trust == saved.trust),
+            ),
             API_KEY_HASH | SUBJECT_KEY_HASH => current_if(self.is_of_kept_key(table.tag, rest, row)?),
             // A disabled client stays disabled, and keeps its current keys.
             OPENID_CLIENT if saved.is_some() => row.combined(|known: Client, saved| Client {

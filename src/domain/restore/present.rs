@@ -28,6 +28,7 @@ use crate::offboarding::uses::{RemoteUser, Use};
 use crate::openid::assertion::UsedAssertion;
 use crate::openid::client::Client;
 use crate::openid::consent::Consent;
+use crate::openid::federated::FederatedCredential;
 use crate::openid::key::Key;
 use crate::openid::secret::ClientSecret;
 use crate::password_source::PasswordSource;
@@ -242,6 +243,7 @@ has_times! {
     UsedAssertion { expires_at } but {};
     Consent { given_at } but { client_name, scopes, resources, together };
     ClientSecret { created_at, expires_at } but { id, hash, label };
+    FederatedCredential { created_at } but { id, trust };
     SigningKey { created_at, state } but { id, algorithm, public, private };
     Webhook { old_secrets, created_at, updated_at } but { id, url, types, secret, by };
     OldSecret { until } but { secret };

@@ -152,7 +152,7 @@ fn list_cluster_data(account: AccountId, is_foreign: bool, left_out: &mut Items)
     let mut add = |kind, name: &str, detail| left_out.add(Item::new(kind, &account, name).with(detail));
     add(
         "credentials",
-        "sessions, API keys, client secrets, app passwords and recovery codes",
+        "sessions, API keys, client secrets, federated credentials, app passwords and recovery codes",
         "create new ones",
     );
     add(

@@ -39,7 +39,7 @@ use crate::level::{
     IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML,
     SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
-use crate::level::{END_DATES, GUARDS, PURGES, RESOURCES};
+use crate::level::{END_DATES, GUARDS, PURGES, RESOURCES, WORKLOADS};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::first_password::DailyCount;
@@ -59,6 +59,7 @@ use crate::openid::client::Client;
 use crate::openid::consent::Consent;
 use crate::openid::cutoff::Cutoff;
 use crate::openid::device::DeviceRequest;
+use crate::openid::federated::FederatedCredential;
 use crate::openid::imported::ImportMark;
 use crate::openid::key::Key;
 use crate::openid::keycloak::KeycloakFormat;
@@ -297,6 +298,8 @@ tables! {
     OWNERSHIP: Ownership = 0x58, since CONFIGURATION, restore FromBackup, times none;
     /// By principal: the oldest first.
     WRONG_GUESSES: Vec<WrongGuess> = 0x59, since GUARDS, restore OnlyCurrent, times dropped;
+    /// By client and credential.
+    FEDERATED_CREDENTIAL: FederatedCredential = 0x5a, since WORKLOADS, restore Merge, times shift;
     /// By key id.
     SIGNING_KEY: SigningKey = 0x60, since FIRST, restore KeepCurrent, times shift;
     STATUS_ENABLED: bool = 0x61, since STATUS_LISTS, restore FromBackup, times none;

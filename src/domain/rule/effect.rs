@@ -10,6 +10,7 @@ use crate::mail::ItemId;
 use crate::mail::link::Purpose;
 use crate::mail::text::TextKind;
 use crate::openid::client::ClientId;
+use crate::openid::federated::FederatedCredentialId;
 use crate::user::NewUser;
 use crate::{Email, GroupId, Label, Principal, RoleName, ServiceId, UserId, UserName, WebhookId};
 
@@ -74,6 +75,7 @@ pub enum Audited<'a> {
     DeletedLogins,
     Directory(ServiceId),
     EmailTemplate(TextKind, &'a Label),
+    FederatedCredential(&'a ClientId, FederatedCredentialId),
     Group(GroupId),
     MailServer,
     MemberEndDate(GroupId, &'a Principal),

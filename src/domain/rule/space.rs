@@ -387,6 +387,7 @@ impl OpenIdCommand {
         match self {
             Self::DeleteClient { .. }
             | Self::RevokeSecret { .. }
+            | Self::DeleteFederatedCredential { .. }
             | Self::Disconnect { .. }
             | Self::VoidTokens { .. }
             | Self::ForgetNotices { .. }
@@ -412,6 +413,8 @@ impl OpenIdCommand {
             | Self::UseAssertion { .. }
             | Self::RefreshWithKey { .. }
             | Self::KeepAlive { .. }
+            | Self::AddFederatedCredential { .. }
+            | Self::OpenWorkload { .. }
             | Self::ConfirmProgram(_) => false,
             Self::UpdateClient { settings, .. } => settings.contains(&ClientSetting::IsEnabled(false)),
         }

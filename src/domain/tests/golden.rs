@@ -38,6 +38,7 @@ mod stored;
 mod table_rules;
 mod variants;
 mod webhooks;
+mod workloads;
 
 use std::fmt::Write as _;
 use std::sync::LazyLock;
@@ -318,6 +319,7 @@ fn lines() -> String {
     provisioning::lines(&mut text);
     imports::lines(&mut text);
     offboarding::lines(&mut text);
+    variants_of("IssuerKeys", &workloads::keys(), &mut text);
     variants_of("ResourceCommand", &resources::commands(), &mut text);
     rows(&mut text);
     text
@@ -609,6 +611,7 @@ fn rows(text: &mut String) {
         USER_LOGOUT_DUE(b"path") = ();
         FAILED_SIGN_INS(b"id") = mails::failed_sign_ins();
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
+        FEDERATED_CREDENTIAL(b"path") = workloads::stored();
         REGISTERED(b"record/42") = resources::registered();
         REGISTERED_ATTRIBUTES(b"record/42") = access::attributes();
         RESOURCE_CHILD(b"folder/7\0record/42") = ();

@@ -3,8 +3,8 @@
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
 //! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`],
-//! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`], [`end_dates`], [`resources`], [`decisions`].
-//! This file tests that replicas agree.
+//! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`], [`end_dates`], [`resources`], [`decisions`],
+//! [`workloads`]. This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
 mod access;
@@ -41,6 +41,7 @@ mod step_up;
 mod stepped_restores;
 mod steps;
 mod trail;
+mod workloads;
 mod world;
 
 use proptest::prelude::*;

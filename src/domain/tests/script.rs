@@ -16,7 +16,8 @@
 //! [`group_verbs`] for groups, [`factor_verbs`] for second factors, [`mail_verbs`] for mails, [`webhook_verbs`]
 //! for webhooks, [`binding_verbs`] for role bindings, [`delegation_verbs`] for managers,
 //! [`directory_verbs`] for SCIM directories, [`federation_verbs`] for identity providers,
-//! [`end_date_verbs`] for end dates, [`resource_verbs`] for resources, and [`console_verbs`] for the rest of the console.
+//! [`end_date_verbs`] for end dates, [`resource_verbs`] for resources, [`workload_verbs`] for federated credentials,
+//! and [`console_verbs`] for the rest of the console.
 
 mod binding_verbs;
 mod console_verbs;
@@ -35,6 +36,7 @@ mod runner;
 mod sms_verbs;
 mod webhook_verbs;
 mod words;
+mod workload_verbs;
 
 use runner::Runner;
 
@@ -122,5 +124,6 @@ scripts!(
     subjects,
     transactions,
     users,
-    webhooks
+    webhooks,
+    workloads
 );

@@ -10,7 +10,7 @@ use hyper::Uri;
 use hyper::header::ACCEPT;
 use serde_json::Value;
 use tokio::sync::Semaphore;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::Fault;
 use super::cache::{Cached, Freshness};
@@ -42,8 +42,8 @@ struct Remote {
 /// The most requests that wait for one source, so that they cannot use up those of the account.
 const SLOTS: usize = 64;
 const MAX_REMEMBERED: usize = 1_000;
-/// Discovery and keys together fit into a request, so that the cache learns of a timeout.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+/// For discovery and keys together. It is shorter than a request, so that the cache learns of a timeout and serves its old keys.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(3);
 /// Kubernetes serves its keys only with the second type.
 const MEDIA_TYPES: &str = "application/json, application/jwk-set+json";
 const MAX_URL_BYTES: usize = 1_024;
@@ -93,9 +93,12 @@ impl App {
             )));
         };
 
-        let loading = remote.keys.get(freshness, Box::pin(self.fetch_issuer_keys(source)));
-        let loaded = timeout_at(deadline, loading).await;
-        loaded.unwrap_or_else(|_| Err(Fault::new("The issuer did not respond in time.")))
+        let too_slow = || Fault::new("The issuer did not respond in time.");
+        let fetch = async {
+            let fetched = timeout(FETCH_TIMEOUT, Box::pin(self.fetch_issuer_keys(source))).await;
+            fetched.unwrap_or_else(|_| Err(too_slow()))
+        };
+        timeout_at(deadline, remote.keys.get(freshness, fetch)).await.unwrap_or_else(|_| Err(too_slow()))
     }
 
     /// Repeats the discovery each time, because keys may move.
@@ -118,7 +121,6 @@ impl App {
         let request = OutboundRequest {
             named_by,
             headers: vec![(ACCEPT, MEDIA_TYPES.to_owned())],
-            timeout: REQUEST_TIMEOUT,
             ..OutboundRequest::get(source.account, url)
         };
         let fetched = self.outbound.request(request).await.map_err(|error| match error {

@@ -229,6 +229,7 @@ impl App {
         let date = self.ahead(view).date(self.now(view));
         Ok(openid::base(view)?.map(|base| Expected {
             audience: IssuerUrls::of(&base, account).issuer,
+            native_issuer: self.settings().issuer.clone(),
             base,
             date,
         }))

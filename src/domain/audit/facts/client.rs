@@ -4,6 +4,7 @@ use super::{Facts, Value};
 use crate::openid::access::Access;
 use crate::openid::api_access::ApiAccess;
 use crate::openid::client::{Client, ClientKeys, GroupsClaim};
+use crate::openid::federated::{IssuerKeys, Trust};
 use crate::openid::key::Algorithm;
 use crate::openid::keycloak::KeycloakFormat;
 use crate::openid::launcher::Launcher;
@@ -36,6 +37,27 @@ impl Facts {
             .with("profile", profile.name())
             .with("state", state.name())
             .with_list("groups", groups.iter().copied().map(name_group))
+    }
+
+    pub(in crate::audit) fn of_trust(trust: &Trust) -> Self {
+        let Trust { label, issuer, claims, audience, keys, is_single_use } = trust;
+        let mut facts = Self::default()
+            .with("label", label)
+            .with_value("issuer", Some(Value::public_url(issuer.as_str())))
+            .with_optional("audience", audience.as_ref())
+            .with_flag("single_use", *is_single_use);
+
+        // A value may be an email address.
+        for (name, values) in claims {
+            let field = format!("claims.{}", Value::key(name));
+            facts = facts.with_list(&field, values.iter().map(String::as_str).map(Value::key));
+        }
+
+        match keys {
+            IssuerKeys::Discovery => facts,
+            IssuerKeys::At(url) => facts.with_value("jwks_uri", Some(Value::private_url(url.as_str()))),
+            IssuerKeys::Inline(jwks) => facts.with_value("jwks", Some(Value::fingerprint(jwks.as_bytes()))),
+        }
     }
 
     pub(in crate::audit) fn of_client(client: &Client, options: &Options) -> Self {

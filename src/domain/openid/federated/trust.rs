@@ -152,3 +152,111 @@ fn split_origin(url: &str) -> (String, u16) {
     let (host, port) = explicit.unwrap_or((authority, default_port));
     (host.trim_end_matches('.').to_ascii_lowercase(), port)
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn url(text: &str) -> ProviderUrl {
+        ProviderUrl::parse("issuer", text).unwrap()
+    }
+
+    fn trust(issuer: &str, claims: &Value) -> Trust {
+        Trust {
+            label: Label::parse("Deploy").unwrap(),
+            issuer: url(issuer),
+            claims: serde_json::from_str(&claims.to_string()).unwrap(),
+            audience: None,
+            keys: IssuerKeys::Discovery,
+            is_single_use: false,
+        }
+    }
+
+    #[test]
+    fn one_claim_about_the_workload_is_exact() {
+        for (claims, is_valid) in [
+            (json!({"sub": ["a", "b"], "ref": ["main", "v*"]}), true),
+            (json!({"/kubernetes.io/namespace": ["ci"]}), true),
+            (json!({"/a~1b/~0": ["ci"]}), true),
+            (json!({}), false),
+            (json!({"sub": []}), false),
+            (json!({"sub": [""]}), false),
+            (json!({"sub": ["a*"]}), false),
+            (json!({"sub": ["a", "*"]}), false),
+            (json!({"sub": ["a"], "ref": ["refs/*/main"]}), false),
+            (json!({"sub": ["a"], "ref": ["v**"]}), false),
+            (json!({"sub": ["a\n"]}), false),
+            (json!({"sub": ["a"], "": ["a"]}), false),
+            (json!({"/a~b": ["a"]}), false),
+            (
+                json!({"iss": ["a"], "aud": ["a"], "exp": ["1"], "iat": ["1"], "nbf": ["1"], "jti": ["1"]}),
+                false,
+            ),
+            (json!({"/iss": ["a"], "/aud/0": ["a"], "sub": ["*"]}), false),
+        ] {
+            assert_eq!(trust("https://ci.example", &claims).check().is_ok(), is_valid, "{claims}");
+        }
+    }
+
+    #[test]
+    fn claims_and_keys_are_limited() {
+        let is_valid = |claims: Value| trust("https://ci.example", &claims).check().is_ok();
+        for (more, expected) in [(0, true), (1, false)] {
+            let names = (0..MAX_CLAIMS + more).map(|n| (format!("claim{n}"), json!(["a"])));
+            assert_eq!(is_valid(names.collect()), expected);
+            assert_eq!(is_valid(json!({"sub": vec!["a"; MAX_VALUES + more]})), expected);
+            assert_eq!(is_valid(json!({"sub": ["a".repeat(MAX_CLAIM_BYTES - 3 + more)]})), expected);
+
+            let keys = IssuerKeys::Inline(" ".repeat(MAX_JWKS_BYTES + more));
+            assert_eq!(
+                Trust { keys, ..trust("https://ci.example", &json!({"sub": ["a"]})) }.check().is_ok(),
+                expected
+            );
+        }
+    }
+
+    #[test]
+    fn a_shared_issuer_requires_an_id_in_every_spelling() {
+        let github = ["repository_id", "repository_owner_id"];
+        let gitlab = ["project_id", "namespace_id"];
+        for (issuer, ids, others) in [
+            ("https://token.actions.githubusercontent.com", github, gitlab),
+            ("https://TOKEN.actions.githubusercontent.com.:0443/", github, gitlab),
+            ("https://token.actions.githubusercontent.com/acme", github, gitlab),
+            ("https://gitlab.com", gitlab, github),
+            ("https://GitLab.com:443/", gitlab, github),
+        ] {
+            let is_valid = |name: &str, values: &[&str]| {
+                trust(issuer, &json!({"sub": ["repo:acme/shop"], name: values})).check().is_ok()
+            };
+            for id in ids {
+                assert!(is_valid(id, &["1", "2"]) && is_valid(&format!("/{id}"), &["1"]), "{issuer} {id}");
+                assert!(!is_valid(id, &["1", "2*"]) && !is_valid(id, &[""]), "{issuer} {id}");
+            }
+            for name in others.into_iter().chain(["repository", "project_path", "job_project_id"]) {
+                assert!(!is_valid(name, &["1"]), "{issuer} {name}");
+            }
+        }
+
+        assert_eq!(
+            trust("https://gitlab.example.com", &json!({"project_path": ["acme/shop"]})).check(),
+            Ok(())
+        );
+    }
+
+    #[test]
+    fn another_port_or_host_is_not_the_cluster() {
+        for (cluster, issuer, expected) in [
+            ("https://id.example.com", "https://id.example.com.:443/oidc/1", true),
+            ("https://id.example.com", "https://id.example.com:6443", false),
+            ("https://id.example.com", "https://id.example.com.example.net", false),
+            ("http://[::1]", "http://[::1]:80/", true),
+            ("http://127.0.0.1:8080", "http://127.0.0.1:8081", false),
+        ] {
+            let base = Base::new(Label::parse(cluster).unwrap());
+            assert_eq!(is_of_cluster(&url(issuer), &base), expected, "{issuer}");
+        }
+    }
+}

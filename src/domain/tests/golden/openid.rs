@@ -68,6 +68,10 @@ pub(super) fn keys() -> Vec<ClientKeys> {
 }
 
 pub(super) fn commands() -> Vec<OpenIdCommand> {
+    [first_commands(), super::workloads::commands()].concat()
+}
+
+fn first_commands() -> Vec<OpenIdCommand> {
     let client = client_id();
     vec![
         OpenIdCommand::SetBase { base: Some(base()) },

@@ -1,10 +1,10 @@
-//! Generates the manual's table of what each event revokes.
+//! Generates the manual's tables of what each event revokes.
 
 use std::fmt::Write as _;
 
 use super::variants;
-use crate::credential::Cause;
 use crate::credential::table::{Kind, Share};
+use crate::credential::{Cause, clients};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/revocation.md");
 
@@ -22,15 +22,47 @@ fn the_manual_shows_what_each_event_revokes() {
         }
         writeln!(table, " {} |", if cause.outlasts_restore() { "yes" } else { "" }).unwrap();
     }
+    table.push('\n');
+    table.push_str(&write_table_of_clients());
 
     let page = std::fs::read_to_string(PAGE).unwrap();
     let (before, rest) = page.split_at(page.find("| Event |").unwrap());
-    let (shown, after) = rest.split_at(rest.find("\n\n").unwrap() + 1);
+    let tables: Vec<_> = rest.split("\n\n").take_while(|block| block.starts_with('|')).collect();
+    let (shown, after) = rest.split_at(tables.join("\n\n").len() + 1);
     if std::env::var_os("CONCLAVE_GOLDEN").is_some() {
         std::fs::write(PAGE, [before, &table, after].concat()).unwrap();
     } else {
         assert_eq!(shown, table, "CONCLAVE_GOLDEN=write cargo test -p conclave-domain golden");
     }
+}
+
+fn write_table_of_clients() -> String {
+    let mut table = String::from("| Event for an application |");
+    for kind in clients::Kind::ALL {
+        table.push_str(match kind {
+            clients::Kind::Secrets => " Client secrets |",
+            clients::Kind::FederatedCredentials => " Federated credentials |",
+            clients::Kind::Sessions => " Sessions and tokens |",
+        });
+    }
+    writeln!(table, "\n|{}", "---|".repeat(clients::Kind::ALL.len() + 1)).unwrap();
+
+    for cause in clients::Cause::ALL {
+        let event = match cause {
+            clients::Cause::SecretRevoked => "A client secret is revoked",
+            clients::Cause::FederatedCredentialDeleted => "A federated credential is deleted",
+            clients::Cause::ClientDisabled => "The application is disabled",
+            clients::Cause::ClientDeleted => "The application is deleted",
+        };
+        let cells = cause.shares().map(|share| match share {
+            clients::Share::Keep => "",
+            clients::Share::All => "all",
+            clients::Share::Named => "that one",
+            clients::Share::Via => "from client credentials grants with it",
+        });
+        writeln!(table, "| {event} | {} |", cells.join(" | ")).unwrap();
+    }
+    table
 }
 
 const fn heading(kind: Kind) -> &'static str {

@@ -77,6 +77,7 @@ pub(super) fn methods() -> Vec<Method> {
         Method::Passkey,
         Method::MailCode,
         Method::Provider(super::federation::via()),
+        Method::Workload(super::workloads::reference()),
     ]
 }
 

@@ -87,7 +87,8 @@ fn taken_client(action: &Action) -> Option<&ClientId> {
         return (settings[..] != [ClientSetting::IsEnabled(false)]).then_some(client);
     }
     if let OpenIdCommand::CreateClient(NewClient { id: client, .. })
-    | OpenIdCommand::AddSecret { client, .. } = command
+    | OpenIdCommand::AddSecret { client, .. }
+    | OpenIdCommand::AddFederatedCredential { client, .. } = command
     {
         return Some(client);
     }

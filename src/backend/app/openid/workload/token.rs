@@ -25,6 +25,8 @@ pub(super) struct WorkloadToken<'t> {
 /// What a token is compared with, apart from the credential.
 pub(super) struct Expected {
     pub(super) base: Base,
+    /// The setting `issuer`. The tokens of `/v1` have it in `iss`, before their account.
+    pub(super) native_issuer: String,
     /// The account's issuer.
     pub(super) audience: String,
     /// By the clocks, not by the log.
@@ -77,7 +79,10 @@ impl<'t> WorkloadToken<'t> {
             return Err(Mismatch::new(Rule::Issuer, reason));
         }
         // The cluster's URL may have changed since the credential was created.
-        if is_of_cluster(&trust.issuer, &expected.base) {
+        let is_native = issuer.rsplit_once(':').is_some_and(|(prefix, account)| {
+            prefix == expected.native_issuer && AccountId::parse(account).is_ok()
+        });
+        if is_native || is_of_cluster(&trust.issuer, &expected.base) {
             return Err(Mismatch::new(Rule::Issuer, "The issuer is this cluster."));
         }
 
@@ -190,7 +195,12 @@ mod tests {
     /// The rule that the token breaks at second 1,000.
     fn find_broken(trust: &Trust, changes: &Value) -> Option<Rule> {
         let base = Base::new(Label::parse(CLUSTER).unwrap());
-        let expected = Expected { base, audience: CLUSTER.to_owned(), date: Timestamp(1_000_000) };
+        let expected = Expected {
+            base,
+            native_issuer: "https://api.example.com/iam".to_owned(),
+            audience: CLUSTER.to_owned(),
+            date: Timestamp(1_000_000),
+        };
         let text = encode("RS256", changes);
         WorkloadToken::parse(&text).unwrap().compare(trust, &expected).err().map(|mismatch| mismatch.rule)
     }
@@ -221,8 +231,10 @@ mod tests {
         assert_eq!(find_broken(&custom, &json!({"aud": "deploy"})), None);
         assert_eq!(find_broken(&custom, &json!({})), Some(Rule::Audience));
 
-        let own = Trust { issuer: ProviderUrl::parse("issuer", CLUSTER).unwrap(), ..trust };
-        assert_eq!(find_broken(&own, &json!({"iss": CLUSTER})), Some(Rule::Issuer));
+        for issuer in [CLUSTER, "https://api.example.com/iam:123456789012"] {
+            let own = Trust { issuer: ProviderUrl::parse("issuer", issuer).unwrap(), ..trust.clone() };
+            assert_eq!(find_broken(&own, &json!({"iss": issuer})), Some(Rule::Issuer), "{issuer}");
+        }
     }
 
     #[test]

@@ -9,7 +9,7 @@ use super::super::pools::{
     ROLES, SERVICES, USERS, any_group, any_permission, any_principal, any_role, any_service, secret, user,
 };
 use super::super::steps::{self, role_action, service_action, user_action};
-use super::super::{access, directories, links, providers};
+use super::super::{access, directories, links, providers, workloads};
 use crate::authority::permission;
 use crate::delegation::Manages;
 use crate::mail::invitation::profile::Profile;
@@ -176,6 +176,9 @@ fn client_action() -> BoxedStrategy<Action> {
         Action::OpenId(match kind {
             0 | 1 => return new_client(n, settings),
             2 | 3 => OpenIdCommand::UpdateClient { client, settings },
+            4 if settings.len() == 1 => {
+                OpenIdCommand::AddFederatedCredential { client, credential: workloads::new_credential(n) }
+            }
             4 => OpenIdCommand::AddSecret { client, secret: NewClientSecret { id, hash: secret(n) } },
             5 => return provision(n),
             _ => OpenIdCommand::DeleteClient { client },

@@ -3,8 +3,8 @@
 use uuid::Uuid;
 
 use super::super::pools::{self, session};
-use super::super::resources;
 use super::super::steps::{AS_IT_IS, By, Step};
+use super::super::{resources, workloads};
 use super::company::{App, Company, Idp, MONTH, Team, acme, find_provider, hash_of, label, signed_in};
 use super::moves::Staff;
 use super::writers;
@@ -22,6 +22,7 @@ use crate::mail::outbox::{self, MailCommand, Outcome};
 use crate::mail::text::{MailText, TextKind};
 use crate::openid::OpenIdCommand;
 use crate::openid::client::ClientId;
+use crate::openid::federated::CredentialRef;
 use crate::openid::redirect::RedirectUri;
 use crate::openid::secret::{ClientSecretId, NewClientSecret, SecretTerms};
 use crate::password_source::{PasswordSource, SourceKind};
@@ -88,7 +89,10 @@ impl Company {
         let ids = [self.draw_id(), self.draw_id()];
         let actions = match chore {
             Chore::ServiceAccount => use_service_account(ids),
-            Chore::ClientSecrets => rotate_client_secrets(ids),
+            Chore::ClientSecrets => {
+                self.run_workload(ids);
+                rotate_client_secrets(ids)
+            }
             Chore::Connections => self.maintain_connections(ids),
             Chore::Provisioning => self.provision_portal(seat, ProvisioningId::new(ids[0])),
             Chore::Jobs => return self.run_jobs(),
@@ -111,6 +115,33 @@ impl Company {
     pub(super) fn run_as_anybody(&mut self, action: Action) {
         if self.run_as(Staff::Administrator, action.clone()).is_err() {
             drop(self.run(&Actor::System, action));
+        }
+    }
+
+    fn run_workload(&mut self, [first, second]: [Uuid; 2]) {
+        let (client, service) = (ClientId::parse("pipeline").unwrap(), ServiceId::new(first));
+        let credential = workloads::new_credential(0);
+        let id = credential.id;
+        self.run_as_anybody(create_robot(first));
+        self.run_as_anybody(Action::OpenId(workloads::create_client(client.clone(), service)));
+        self.run_as_anybody(Action::OpenId(OpenIdCommand::AddFederatedCredential {
+            client: client.clone(),
+            credential,
+        }));
+
+        let reference = CredentialRef { id, revision: self.world.rows.revision };
+        let grant = workloads::open_workload(client.clone(), SessionId::new(second), reference);
+        drop(self.run(&Actor::System, Action::OpenId(grant)));
+
+        for action in [
+            Action::OpenId(OpenIdCommand::DeleteFederatedCredential {
+                client: client.clone(),
+                credential: id,
+            }),
+            Action::OpenId(OpenIdCommand::DeleteClient { client }),
+            Action::DeleteServiceAccount { service },
+        ] {
+            self.run_as_anybody(action);
         }
     }
 
@@ -301,19 +332,25 @@ impl Company {
     }
 }
 
-fn use_service_account([first, second]: [Uuid; 2]) -> Vec<Action> {
-    let service = ServiceId::new(first);
-    let key = |id| NewApiKey { id: ApiKeyId::new(id), hash: hash_of(&id), label: None, lifetime: MONTH };
-    let new = NewServiceAccount {
-        id: service,
+fn new_api_key(id: Uuid) -> NewApiKey {
+    NewApiKey { id: ApiKeyId::new(id), hash: hash_of(&id), label: None, lifetime: MONTH }
+}
+
+fn create_robot(id: Uuid) -> Action {
+    Action::CreateServiceAccount(NewServiceAccount {
+        id: ServiceId::new(id),
         name: UserName::parse("robot").unwrap(),
         roles: Vec::new(),
-        key: key(first),
+        key: new_api_key(id),
         client: None,
-    };
+    })
+}
+
+fn use_service_account([first, second]: [Uuid; 2]) -> Vec<Action> {
+    let service = ServiceId::new(first);
     vec![
-        Action::CreateServiceAccount(new),
-        Action::AddApiKey { service, key: key(second) },
+        create_robot(first),
+        Action::AddApiKey { service, key: new_api_key(second) },
         Action::RevokeApiKey { service, key: ApiKeyId::new(first) },
         Action::SetClient {
             service,
