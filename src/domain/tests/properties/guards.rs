@@ -41,7 +41,7 @@ enum Exception {
 }
 
 /// How each row of the manual begins. A row without an [`Exception`] is about something that the histories do not do.
-const EXCEPTIONS: [(&str, Option<Exception>); 9] = [
+const EXCEPTIONS: [(&str, Option<Exception>); 10] = [
     ("A paused app password works again", Some(Exception::PausedAppPassword)),
     ("An invitation or an administrator's link works again", Some(Exception::PausedLink)),
     ("A session from before MFA was required continues", Some(Exception::SessionOlderThanRequirement)),
@@ -53,6 +53,8 @@ const EXCEPTIONS: [(&str, Option<Exception>); 9] = [
     ("A member stays in a group that is no longer mapped", None),
     // The intruder changes only the user.
     ("A recovery does not revoke what the intruder has done as an administrator", None),
+    // The node checks the token and its key, not `apply`.
+    ("A workload's token works until it expires", None),
     ("A restore brings back what its backup has", Some(Exception::Restore)),
 ];
 

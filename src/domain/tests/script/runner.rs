@@ -358,21 +358,27 @@ impl Runner {
                 let Principal::User(id) = self.labels.principal(first) else { panic!("not a user") };
                 yes_no(lockout::find(rows, account, id).unwrap().locked_until(at).is_some())
             }
-            _ => group_verbs::answer(words, &mut self.labels, rows, account)
-                .or_else(|| delegation_verbs::answer(words, &self.labels, rows, account))
-                .or_else(|| directory_verbs::answer(words, &mut self.labels, rows, account, at))
-                .or_else(|| federation_verbs::answer(words, &mut self.labels, rows, account, at))
-                .or_else(|| binding_verbs::answer(words, &mut self.labels, rows, account))
-                .or_else(|| resource_verbs::answer(words, &mut self.labels, Facts { rows, account, now: at }))
-                .or_else(|| end_date_verbs::answer(words, &mut self.labels, rows, account, at))
-                .or_else(|| factor_verbs::answer(words, &mut self.labels, rows, account, at))
-                .or_else(|| mail_verbs::answer(words, &mut self.labels, rows, account, at))
-                .or_else(|| hosted_verbs::answer(words, &mut self.labels, rows, account))
-                .or_else(|| console_verbs::answer(words, &mut self.labels, rows, account))
-                .or_else(|| workload_verbs::answer(words, rows, account))
-                .or_else(|| webhook_verbs::answer(words, &mut self.labels, rows, account))
-                .unwrap_or_else(|| self.answer_of_subjects(words)),
+            _ => self.answer_of_modules(words),
         }
+    }
+
+    /// Answers the queries that other modules define.
+    fn answer_of_modules(&mut self, words: &Words<'_>) -> String {
+        let (rows, account, at) = (&self.rows, self.account, self.at);
+        group_verbs::answer(words, &mut self.labels, rows, account)
+            .or_else(|| delegation_verbs::answer(words, &self.labels, rows, account))
+            .or_else(|| directory_verbs::answer(words, &mut self.labels, rows, account, at))
+            .or_else(|| federation_verbs::answer(words, &mut self.labels, rows, account, at))
+            .or_else(|| binding_verbs::answer(words, &mut self.labels, rows, account))
+            .or_else(|| resource_verbs::answer(words, &mut self.labels, Facts { rows, account, now: at }))
+            .or_else(|| end_date_verbs::answer(words, &mut self.labels, rows, account, at))
+            .or_else(|| factor_verbs::answer(words, &mut self.labels, rows, account, at))
+            .or_else(|| mail_verbs::answer(words, &mut self.labels, rows, account, at))
+            .or_else(|| hosted_verbs::answer(words, &mut self.labels, rows, account))
+            .or_else(|| console_verbs::answer(words, &mut self.labels, rows, account))
+            .or_else(|| workload_verbs::answer(words, rows, account))
+            .or_else(|| webhook_verbs::answer(words, &mut self.labels, rows, account))
+            .unwrap_or_else(|| self.answer_of_subjects(words))
     }
 
     /// Answers queries about subjects and the keys of accounts.
