@@ -8,6 +8,7 @@ mod provisioning;
 mod rights;
 mod round_trip;
 mod secrets;
+mod workloads;
 
 use serde_json::{Value, json};
 

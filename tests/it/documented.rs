@@ -14,6 +14,7 @@ mod offboarding;
 mod password_source;
 mod providers;
 mod provisioning;
+mod resources;
 mod sign_in;
 mod sms;
 mod token_service;
@@ -154,6 +155,7 @@ async fn a_node_answers_as_the_document_says() {
     people(&mut asker).await;
     programs(&mut asker).await;
     groups::ask_all(&mut asker).await;
+    resources::ask_all(&mut asker).await;
     app_passwords::ask_all(&mut asker).await;
     offboarding::ask_all(&mut asker).await;
     providers::ask_all(&mut asker).await;

@@ -74,6 +74,10 @@ pub(crate) struct Things {
     pub(crate) webhook: String,
     /// The id of an application, and of a secret of it.
     pub(crate) application: (String, String),
+    /// The id of a federated credential of the application. It exists only for the routes that need one.
+    credential: String,
+    /// The id of a registered resource of the type `record`.
+    resource: String,
     /// The id of an application or a provider with SAML, and of a key that is not active. Keys take a while, so only [`Things::renew`] makes them.
     saml: (String, String),
     /// Of an account of its own, which belongs to a client key.
@@ -95,6 +99,7 @@ impl Things {
         let factor = new_factor(client, account, &user).await;
         let application = new_application(client, account).await;
         let webhook = new_webhook(client, account).await;
+        let resource = new_resource(client, account).await;
         let directory = new_directory(client, account).await;
         let provider = new_provider(client, account, &user).await;
         let keystone = Desk::make(client, account).await;
@@ -115,6 +120,8 @@ impl Things {
             webhook,
             saml: application.clone(),
             application,
+            credential: "00000000-0000-4000-8000-000000000000".to_owned(),
+            resource,
             holder,
             keystone,
         }
@@ -135,6 +142,14 @@ impl Things {
             return;
         }
         if route.method == "GET" {
+            return;
+        }
+        if route.pattern.contains("/federated-credentials") {
+            self.renew_federated_credential(client).await;
+            return;
+        }
+        if route.pattern.contains("/resources/") {
+            self.resource = new_resource(client, &self.account).await;
             return;
         }
         if of_client_key(route) {
@@ -230,6 +245,15 @@ impl Things {
         }
     }
 
+    async fn renew_federated_credential(&mut self, client: &Client) {
+        // The default audience is made from it.
+        set_address(client, &self.account).await;
+        self.application = new_application(client, &self.account).await;
+        let path = format!("/clients/{}/federated-credentials", self.application.0);
+        self.credential =
+            self.account.send(client, 0, "POST", &path, federated_credential()).await.is(201).text("id");
+    }
+
     /// The request for a route, about these things.
     pub(crate) fn sample(&self, route: &Route) -> Sample {
         if of_client_key(route) {
@@ -262,7 +286,10 @@ impl Things {
             .replace("{group}", &self.group)
             .replace("{member}", &self.inner_group)
             .replace("{binding}", &self.binding)
+            .replace("{type}", "record")
+            .replace("{id}", &self.resource)
             .replace("{client}", application)
+            .replace("{credential}", &self.credential)
             .replace("{directory}", &self.directory.0)
             .replace("{provider}", if is_saml { &self.saml.0 } else { &self.provider.0 })
             .replace("{identity}", &self.provider.1)
@@ -322,6 +349,14 @@ impl Things {
             ("POST", "users/{user}/app-passwords") => json!({"client": "mail", "label": "Phone"}),
             ("PUT", "clients/{client}/provisioning") => provisioning_settings(),
             ("PATCH", "clients/{client}/provisioning") => json!({"state": "removals_only"}),
+            ("POST", "clients/{client}/federated-credentials") => federated_credential(),
+            ("POST", "clients/{client}/federated-credentials/test") => json!({"token": "none"}),
+            ("PUT", "resources/{type}/{id}") => json!({"parents": [{"type": "folder", "id": "7"}]}),
+            ("POST", "explain") => json!({
+                "subject": {"type": "user", "id": self.user.id},
+                "action": {"name": "read"},
+                "resource": {"type": "record", "id": "1"},
+            }),
             ("POST", "invitations") => json!({"emails": [email]}),
             ("POST", "invitations/accept") => json!({"token": "none", "password": PASSWORD}),
             _ => return None,
@@ -503,6 +538,17 @@ async fn new_binding(client: &Client, account: &Account, role: &str) -> String {
     let principal = format!("groups/{}", new_group(client, account).await);
     let body = json!({"principal": principal, "role": role, "on": "record/*"});
     account.send(client, 0, "POST", "/bindings", body).await.is(201).text("id")
+}
+
+/// The id of a record without parents.
+async fn new_resource(client: &Client, account: &Account) -> String {
+    let path = format!("/resources/record/record-{}", unique());
+    account.send(client, 0, "PUT", &path, json!({})).await.is(200).text("id")
+}
+
+/// No sample has a token of this issuer, so its keys are never fetched.
+fn federated_credential() -> Value {
+    json!({"label": format!("job-{}", unique()), "issuer": "https://ci.stories.test", "claims": {"sub": "deploy"}})
 }
 
 /// The id of an authenticator app that the user has yet to confirm.

@@ -33,11 +33,13 @@ async fn records(node: usize, account: &str, trail: Trail, after: u64) -> Vec<Au
 }
 
 /// Routes that ask and change nothing, though they are no GET.
-const QUESTIONS: [&str; 17] = [
+const QUESTIONS: [&str; 19] = [
     "/access/preview",
     "/config/plan",
     "/check",
     "/check/batch",
+    "/explain",
+    "/federated-credentials/test",
     "/clients/{client}/preview",
     "/provisioning/preview",
     "/identity-providers/{provider}/test",

@@ -8,7 +8,7 @@ use crate::harness::World;
 use crate::requests::{Sample, Things};
 
 /// Members that may be left out of the sample requests.
-const OPTIONAL: [&str; 19] = [
+const OPTIONAL: [&str; 20] = [
     "expires_at",
     "create",
     "passwords",
@@ -28,10 +28,12 @@ const OPTIONAL: [&str; 19] = [
     "types",
     "slug",
     "state",
+    "parents",
 ];
 
 /// Routes that answer any text with a 200 that says no, or with what they say to everybody.
-const ANSWERED: [&str; 5] = ["/validate", "/introspect", "/revoke", "/check", "/password-reset"];
+const ANSWERED: [&str; 6] =
+    ["/validate", "/introspect", "/revoke", "/check", "/password-reset", "/federated-credentials/test"];
 
 /// The sample's body, spoiled in every way that no route accepts.
 fn spoiled(sample: &Sample, body: &Value) -> Vec<(String, Vec<u8>)> {
@@ -79,8 +81,9 @@ fn spoiled(sample: &Sample, body: &Value) -> Vec<(String, Vec<u8>)> {
     };
     let forbidden =
         ["nonsense", "is_root", "isRoot", "account", "id", "uuid", "epoch", "hash", "status", "krn"];
-    // Clients of the token service may say more than it reads.
-    for forbidden in forbidden.into_iter().filter(|_| !sample.path.starts_with("/api/v1/")) {
+    // Clients of the token service may say more than it reads, and so may an AuthZEN evaluation.
+    let takes_more = sample.path.starts_with("/api/v1/") || sample.name.ends_with("/explain");
+    for forbidden in forbidden.into_iter().filter(|_| !takes_more) {
         changed(format!("with {forbidden}"), &|members| {
             drop(members.insert(forbidden.to_owned(), json!(true)));
         });

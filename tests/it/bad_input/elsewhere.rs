@@ -109,7 +109,8 @@ async fn anothers_ids_in_ones_own_account_are_none() {
             }
             assert!(matches!(foreign.status, 404 | 200), "{}: {}", route.name, foreign.json);
             // Only a check is answered: that it is not allowed.
-            assert!(foreign.status == 404 || route.pattern.contains("/check"), "{}", route.name);
+            let is_check = route.pattern.contains("/check") || route.pattern.ends_with("/explain");
+            assert!(foreign.status == 404 || is_check, "{}", route.name);
             assert_eq!(seen(&foreign), seen(&random), "{}", route.name);
             compared += 1;
         }

@@ -44,9 +44,10 @@ const OTHERS: &[(&str, &[&str])] = &[
             "rotate-keys",
         ],
     ),
-    ("stores nothing", &["check", "workflows", "password-strength", "preview", "test", "replay"]),
+    ("stores nothing", &["check", "explain", "workflows", "password-strength", "preview", "test", "replay"]),
     ("starts work", &["sync"]),
-    ("another way to the same objects", &["bindings", "transactions", "config"]),
+    ("another way to the same objects", &["bindings", "federated-credentials", "transactions", "config"]),
+    ("the data of applications, which register it as it changes", &["resources"]),
     ("the address must be confirmed by a link", &["support"]),
 ];
 

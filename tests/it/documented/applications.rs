@@ -17,7 +17,14 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     assert!(made["issuer"].as_str().unwrap().starts_with("https://id.example.com/oidc/"), "{made}");
     let client = ("client", made["id"].as_str().unwrap());
     let secret = asker.example_of(&at("POST ../clients/{client}/secrets"), &[client], 201).await;
-    let names = &[client, ("key", secret["secret_id"].as_str().unwrap()), ("user", "me")];
+    let credential =
+        asker.example_of(&at("POST ../clients/{client}/federated-credentials"), &[client], 201).await;
+    let names = &[
+        client,
+        ("key", secret["secret_id"].as_str().unwrap()),
+        ("credential", credential["id"].as_str().unwrap()),
+        ("user", "me"),
+    ];
     for (route, status) in [
         ("GET ../clients", 200),
         ("GET ../clients/{client}", 200),
@@ -25,6 +32,10 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
         ("POST ../clients/{client}/preview", 200),
         ("GET ../clients/{client}/secrets", 200),
         ("DELETE ../clients/{client}/secrets/{key}", 200),
+        ("POST ../clients/{client}/federated-credentials", 409),
+        ("GET ../clients/{client}/federated-credentials", 200),
+        ("POST ../clients/{client}/federated-credentials/test", 200),
+        ("DELETE ../clients/{client}/federated-credentials/{credential}", 204),
         ("GET ../users/{user}/consents", 200),
         ("GET ../users/{user}/applications", 200),
         ("GET ../clients/{client}/access", 200),
