@@ -1,4 +1,4 @@
-"""The `/v1` part of openapi.json, reduced to what an SDK needs. It knows no target language.
+"""The `/v1` and AuthZEN parts of openapi.json, reduced to what an SDK needs. It knows no target language.
 
 Every object with fields has a name here: an inline one is named after its place, and `allOf` is merged. An emitter thus
 handles only the cases of `Type`. A schema that does not fit is an error, so that no type silently becomes "any".
@@ -107,6 +107,7 @@ class Operation:
     request: Body | None
     response: Body | None
     page_item: Type | None  # For a list with `cursor`, `items` and `next`: the type of an item.
+    search_result: Type | None  # For an AuthZEN search, with `page` and `results`: the type of a result.
 
 
 @dataclass(frozen=True)
@@ -117,6 +118,7 @@ class Api:
 
 
 ACCOUNT_PATH = "/v1/accounts/{account}"
+AUTHZEN_PATH = "/access/v1/"
 
 
 def load(specification: Json) -> Api:
@@ -124,7 +126,7 @@ def load(specification: Json) -> Api:
     operations = [
         _operation(schemas, method.upper(), path, variant)
         for path, item in specification["paths"].items()
-        if path.startswith("/v1/")
+        if path.startswith(("/v1/", AUTHZEN_PATH))
         for method, operation in item.items()
         for variant in _split_csv(operation)
     ]
@@ -270,6 +272,8 @@ def _operation(schemas: _Schemas, method: str, path: str, operation: Json) -> Op
     in_account, query = path.startswith(ACCOUNT_PATH), parameters("query")
     # Nodes ignore the idempotency key of an upload. Below an account, an operation without a key changes nothing.
     is_upload = request is not None and request.format == "bytes"
+    is_paged = any(one.name == "cursor" for one in query)
+    is_authzen = path.startswith(AUTHZEN_PATH)
     return Operation(
         id=operation["operationId"],
         method=method,
@@ -282,10 +286,11 @@ def _operation(schemas: _Schemas, method: str, path: str, operation: Json) -> Op
         path_parameters=parameters("path")[1 if in_account else 0 :],
         query=query,
         headers=headers,
-        repeatable=not is_upload and (method == "GET" or in_account or bool(headers)),
+        repeatable=not is_upload and (method == "GET" or in_account or is_authzen or bool(headers)),
         request=request,
         response=response,
-        page_item=_page_item(schemas, response) if any(one.name == "cursor" for one in query) else None,
+        page_item=_page_item(schemas, response, "items", "next") if is_paged else None,
+        search_result=_page_item(schemas, response, "results", "page") if is_authzen else None,
     )
 
 
@@ -300,11 +305,11 @@ def _body(schemas: _Schemas, message: Json, name: str) -> Body | None:
     return Body("bytes" if media_type == "application/octet-stream" else "text", ANY)
 
 
-def _page_item(schemas: _Schemas, response: Body | None) -> Type | None:
+def _page_item(schemas: _Schemas, response: Body | None, items_field: str, next_field: str) -> Type | None:
     page = schemas.definitions[response.type.name] if response and isinstance(response.type, Ref) else None
     fields = {field.name: field.type for field in page.fields} if isinstance(page, Object) else {}
-    items = fields.get("items")
-    return items.items if isinstance(items, Array) and "next" in fields else None
+    items = fields.get(items_field)
+    return items.items if isinstance(items, Array) and next_field in fields else None
 
 
 def _choices(schema: Json) -> list[Json]:

@@ -66,7 +66,7 @@ def client_module(api: model.Api, *, is_async: bool) -> str:
     methods = "".join(
         method(operation, is_async=is_async, is_pager=is_pager)
         for operation in api.operations
-        for is_pager in ([False, True] if operation.page_item else [False])
+        for is_pager in ([False, True] if operation.page_item or operation.search_result else [False])
     )
     typing = ", ".join(name for name in ("Any", "Literal", "cast") if re.search(rf"\b{name}[][(:]", methods))
     return f'''{NOTICE}from __future__ import annotations
@@ -83,7 +83,7 @@ from ._events import Event
 
 
 class {prefix}Client({prefix}BaseClient):
-    """A client of one account, with a method for each operation of `/v1`. {users} can share it."""
+    """A client of one account, with a method for each operation of `/v1` and AuthZEN. {users} can share it."""
 {methods}'''
 
 
@@ -98,6 +98,11 @@ def method(operation: model.Operation, *, is_async: bool, is_pager: bool) -> str
             name = "iter_" + re.sub("^(list|get)_", "", name)
             result = f"{'Async' if is_async else ''}Iterator[{annotation(operation.page_item, 'types.')}]"
             define, statement = "def", "return self._items(call)"
+        case _ if is_pager and operation.search_result:
+            about = [f"Yields the results of all pages of `{name}`. `page.limit` is the page size."]
+            name = f"iter_{name}"
+            result = f"{'Async' if is_async else ''}Iterator[{annotation(operation.search_result, 'types.')}]"
+            define, statement = "def", "return self._results(call)"
         case None:
             result, statement = "None", "await self._send(call)" if is_async else send
         case model.Body(format="events"):

@@ -3,6 +3,7 @@
 import unittest
 
 import python
+import typescript
 from model import ANY, NULL, Array, Map, Primitive, Ref, Union, load
 
 TEXT = {"type": "string"}
@@ -66,6 +67,20 @@ class Operations(unittest.TestCase):
             [(one.id, one.response.format, [field.name for field in one.query]) for one in operations],
             [("exportThings", "bytes", ["format", "search"]), ("listThings", "json", ["search", "limit", "cursor"])],
         )
+
+    def test_a_search_gets_an_iterator_in_each_language(self):
+        def content(schema):
+            return {"content": {"application/json": {"schema": schema}}}
+
+        found = record(results={"type": "array", "items": TEXT}, page=record(next_token=TEXT))
+        post = {"operationId": "searchActions", "tags": [""], "summary": "", "parameters": [], "security": []}
+        post |= {"requestBody": content(record(subject=TEXT)), "responses": {"200": content(found)}}
+        paths = {"/access/v1/search/action": {"post": post}}
+        loaded = load({"info": {"version": "1"}, "paths": paths, "components": {"schemas": {}}})
+
+        self.assertTrue(loaded.operations[0].repeatable)
+        self.assertRegex(python.client_module(loaded, is_async=True), r"def iter_search_actions\([^)]*\) -> AsyncIterator\[str\]")
+        self.assertRegex("".join(typescript.emit(loaded).values()), r"iterSearchActions\(.*AsyncGenerator<string,")
 
 
 if __name__ == "__main__":

@@ -19,6 +19,7 @@ export abstract class Operations {
   abstract readonly account: string;
   protected abstract call<T>(operation: c.Operation, options?: c.CallOptions): c.Call<T>;
   protected abstract items<T>(operation: c.Operation, options?: c.CallOptions): AsyncGenerator<T, void, undefined>;
+  protected abstract results<T>(operation: c.Operation, options?: c.CallOptions): AsyncGenerator<T, void, undefined>;
   protected abstract follow(operation: c.Operation, options?: EventOptions): EventStream;
 """
 # The first header that an operation has selects the type of its options.
@@ -100,6 +101,10 @@ def _methods(operation: model.Operation) -> Iterable[str]:
         name = "iter" + model.pascal_case(re.sub("^(list|get)", "", operation.id))
         comment = _comment(f"Yields the items of all pages of `{operation.id}`. `limit` is the page size.")
         yield comment + method(name, "items", f"AsyncGenerator<{_type(operation.page_item, 't.')}, void, undefined>")
+    if operation.search_result:
+        comment = _comment(f"Yields the results of all pages of `{operation.id}`. `page.limit` is the page size.")
+        results = f"AsyncGenerator<{_type(operation.search_result, 't.')}, void, undefined>"
+        yield comment + method(f"iter{model.pascal_case(operation.id)}", "results", results)
 
 
 def _parameters(operation: model.Operation) -> Iterable[str]:

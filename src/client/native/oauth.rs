@@ -8,7 +8,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::header::{CONTENT_TYPE, HeaderValue};
 use reqwest::{Method, StatusCode};
 use serde::Deserialize;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout_at};
 use zeroize::Zeroizing;
 
 use super::sign_in::seconds;
@@ -143,8 +143,8 @@ impl Account {
         client_id: &str,
         assertion: &ClientAssertion,
     ) -> Result<ApplicationToken, Error> {
-        let mut token = assertion.read().await?;
         let until = Instant::now() + self.client.deadline();
+        let mut token = read_in_time(assertion, until).await?;
         let mut pause = FIRST_PAUSE;
         let mut earlier = None::<Error>;
         let mut may_be_spent = false;
@@ -167,7 +167,7 @@ impl Account {
             earlier = Some(error);
 
             // A pipe can be read only once. Both tokens are our own, so the time of the comparison reveals nothing.
-            let fresh = assertion.read().await.ok().filter(|fresh| fresh.expose() != token.expose());
+            let fresh = read_in_time(assertion, until).await.ok().filter(|fresh| fresh.expose() != token.expose());
             may_be_spent = fresh.is_none();
             token = fresh.unwrap_or(token);
         }
@@ -242,6 +242,11 @@ impl Account {
 struct Retries {
     repeat: Repeat,
     until: Instant,
+}
+
+async fn read_in_time(assertion: &ClientAssertion, until: Instant) -> Result<Secret<String>, Error> {
+    let late = |_| Error::Invalid("the client assertion was not read in time".to_owned());
+    Ok(timeout_at(until, assertion.read()).await.map_err(late)??)
 }
 
 fn mention_spent_token(mut error: Error) -> Error {

@@ -46,7 +46,8 @@ class AsyncBaseClient(Configured):
     def from_env(cls, **settings: Unpack[Settings]) -> Self:
         """Reads `CONCLAVE_URL`, `CONCLAVE_ACCOUNT` and the credentials.
 
-        These are `CONCLAVE_TOKEN`, `CONCLAVE_API_KEY`, or `CONCLAVE_CLIENT_ID` with `CONCLAVE_CLIENT_SECRET`.
+        These are `CONCLAVE_TOKEN`, `CONCLAVE_API_KEY`, or `CONCLAVE_CLIENT_ID` with `CONCLAVE_CLIENT_SECRET` or
+        `CONCLAVE_CLIENT_ASSERTION_FILE`.
         """
         return cls(**with_environment(settings))
 
@@ -86,6 +87,14 @@ class AsyncBaseClient(Configured):
                 return
             call.turn_page(page["next"])
 
+    async def _results(self, call: Call) -> AsyncIterator[Any]:
+        while True:
+            page = await self._json(call)
+            for result in read_field(page, "results", list):
+                yield result
+            if not call.turn_search_page(page):
+                return
+
     async def _events(self, call: Call) -> AsyncGenerator[Event, None]:
         stream = EventStream(call)
         while True:
@@ -123,6 +132,8 @@ class AsyncBaseClient(Configured):
         for pause in attempts.pauses():
             if pause:
                 await anyio.sleep(pause)
+            if assertion := call.assertion_to_read():
+                await assertion.read_async()
             try:
                 response = await self._http.get().send(attempts.request(), stream=call.is_stream)
                 if not response.is_success:
@@ -147,7 +158,8 @@ class AsyncBaseClient(Configured):
             raise call.unavailable("The access token was not refreshed in time.")
         try:
             if session.is_due:
-                session.refreshed(await self._fail_over(session.refresh_call(), session.refresh_deadline(deadline)))
+                refresh = session.refresh_call()
+                session.refreshed(await self._fail_over(refresh, session.refresh_deadline(deadline)), refresh)
         except ConclaveError as error:
             session.failed(self._explain(error, call), call)
         finally:

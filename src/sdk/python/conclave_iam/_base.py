@@ -44,7 +44,8 @@ class BaseClient(Configured):
     def from_env(cls, **settings: Unpack[Settings]) -> Self:
         """Reads `CONCLAVE_URL`, `CONCLAVE_ACCOUNT` and the credentials.
 
-        These are `CONCLAVE_TOKEN`, `CONCLAVE_API_KEY`, or `CONCLAVE_CLIENT_ID` with `CONCLAVE_CLIENT_SECRET`.
+        These are `CONCLAVE_TOKEN`, `CONCLAVE_API_KEY`, or `CONCLAVE_CLIENT_ID` with `CONCLAVE_CLIENT_SECRET` or
+        `CONCLAVE_CLIENT_ASSERTION_FILE`.
         """
         return cls(**with_environment(settings))
 
@@ -83,6 +84,13 @@ class BaseClient(Configured):
                 return
             call.turn_page(page["next"])
 
+    def _results(self, call: Call) -> Iterator[Any]:
+        while True:
+            page = self._json(call)
+            yield from read_field(page, "results", list)
+            if not call.turn_search_page(page):
+                return
+
     def _events(self, call: Call) -> Generator[Event, None, None]:
         stream = EventStream(call)
         while True:
@@ -115,6 +123,8 @@ class BaseClient(Configured):
         for pause in attempts.pauses():
             if pause:
                 time.sleep(pause)
+            if assertion := call.assertion_to_read():
+                assertion.read()
             try:
                 response = self._http.get().send(attempts.request(), stream=call.is_stream)
                 if not response.is_success:
@@ -136,7 +146,8 @@ class BaseClient(Configured):
             raise call.unavailable("The access token was not refreshed in time.")
         try:
             if session.is_due:
-                session.refreshed(self._fail_over(session.refresh_call(), session.refresh_deadline(deadline)))
+                refresh = session.refresh_call()
+                session.refreshed(self._fail_over(refresh, session.refresh_deadline(deadline)), refresh)
         except ConclaveError as error:
             session.failed(self._explain(error, call), call)
         finally:

@@ -5,12 +5,13 @@ import uuid
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeAlias, TypeVar, cast
 from urllib.parse import quote
 
 import httpx
 from typing_extensions import TypedDict
 
+from ._assertion import Assertion
 from ._errors import ConclaveError, UnavailableError
 from ._version import __version__
 
@@ -66,6 +67,8 @@ class Call:
     headers: dict[str, str] = field(default_factory=dict)
     json: object = None
     form: Mapping[str, str] | None = None
+    assertion: Assertion | None = None
+    """Its token joins `form`."""
     upload: Upload | None = None
     authenticated: bool = True
     repeatable: bool = True
@@ -104,7 +107,7 @@ class Call:
             params={name: _parameter(value) for name, value in self.query.items() if value is not None} or None,
             headers=headers,
             json=self.json,
-            data=self.form,
+            data={**(self.form or {}), "client_assertion": self.assertion.token} if self.assertion else self.form,
             content=self.upload if isinstance(self.upload, bytes) else None,
             files=None if isinstance(self.upload, bytes) else self.upload,
             extensions={"timeout": timeout.as_dict()},
@@ -117,6 +120,21 @@ class Call:
     def turn_page(self, cursor: str) -> None:
         # The audit log's `after` only selects the first page.
         self.query |= {"cursor": cursor, "after": None}
+
+    def turn_search_page(self, response: Mapping[str, Any]) -> bool:
+        """Returns whether a search has a next page. Even an empty page can have one."""
+        token = (response.get("page") or {}).get("next_token")
+        # A copy, because the body is the caller's.
+        body = dict(cast("Mapping[str, Any]", self.json))
+        page = body.get("page") or {}
+        if token and page.get("limit") == 0:
+            raise ValueError("page.limit must be above 0, or the pages never end")
+        self.json = {**body, "page": {**page, "token": token}}
+        return bool(token)
+
+    def assertion_to_read(self) -> Assertion | None:
+        """The assertion, if it has no token yet or an attempt may have used that up."""
+        return self.assertion if self.assertion and (self.outcome_unknown or not self.assertion.token) else None
 
     def may_have_acted(self) -> None:
         self.outcome_unknown = self.method != "GET"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import re
 from typing import Any
 
 import httpx
@@ -35,13 +36,16 @@ class ApiError(ConclaveError):
         text = f"{self.status} {self.code}: {self.detail}"
         return f"{text} ({self._hint})" if self._hint else text
 
+    def _add_hint(self, hint: str) -> None:
+        self._hint = f"{self._hint}. {hint}" if self._hint else hint
+
     @classmethod
     def from_response(cls, response: httpx.Response) -> ApiError:
-        """Also accepts OAuth errors, and the pages of proxies."""
+        """Also accepts OAuth and AuthZEN errors, and the pages of proxies."""
         try:
             body = response.json()
         except ValueError:
-            body = None
+            body = _read_plain_text(response)
         wait = response.headers.get("retry-after", "")
         error = cls(
             response.status_code, body if isinstance(body, dict) else {}, int(wait) if wait.isdecimal() else None
@@ -53,6 +57,19 @@ class ApiError(ConclaveError):
         elif error.status == 404 and error.code in ("unknown", "route_not_found"):
             error._hint = "Check that the URL is the cluster's, such as https://id.example.com"
         return error
+
+
+def _read_plain_text(response: httpx.Response) -> dict[str, str] | None:
+    """An error of the AuthZEN API is one line of text. A node's response has a request ID."""
+    headers, text = response.headers, response.text.strip()
+    is_of_node = headers.get("content-type", "").startswith("text/plain") and "x-request-id" in headers
+    if not (is_of_node and len(text) <= 1000 and text.isprintable()):
+        return None
+
+    body = {"detail": text, "request_id": headers["x-request-id"]}
+    if challenge := re.search(r'error="(\w+)"', headers.get("www-authenticate", "")):
+        body["error"] = challenge[1]
+    return body
 
 
 class UnavailableError(ConclaveError):

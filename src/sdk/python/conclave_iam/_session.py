@@ -11,6 +11,7 @@ from typing import Any
 
 import httpx
 
+from ._assertion import Assertion
 from ._call import Call, read_field, read_json
 from ._errors import ApiError, ConclaveError, UnavailableError, log
 from ._settings import Settings
@@ -21,7 +22,10 @@ class Session:
         # Secrets from files often end with a newline.
         self._api_key = (settings.get("api_key") or "").strip()
         self.client_credentials: dict[str, str] = {}
-        if client_id := settings.get("client_id"):
+        self._assertion_source = settings.get("client_assertion") or settings.get("client_assertion_file")
+        if self._assertion_source:
+            self.client_credentials = {"client_id": settings["client_id"], "client_assertion_type": _JWT_BEARER}
+        elif client_id := settings.get("client_id"):
             self.client_credentials = {"client_id": client_id, "client_secret": settings["client_secret"].strip("\r\n")}
         self._on_refresh = settings.get("on_refresh")
         self.token: str | None = None
@@ -45,7 +49,8 @@ class Session:
     def refresh_call(self) -> Call:
         if self.client_credentials:
             form = {"grant_type": "client_credentials", "scope": "conclave", **self.client_credentials}
-            return Call("POST", "/oidc/{account}/token", form=form)
+            assertion = Assertion(self._assertion_source) if self._assertion_source else None
+            return Call("POST", "/oidc/{account}/token", form=form, assertion=assertion)
         if self._api_key:
             path, body, key = "service-accounts/sign-in", {"api_key": self._api_key}, str(uuid.uuid4())
         else:
@@ -59,12 +64,16 @@ class Session:
         now = time.monotonic()
         return now + min(_EARLY_REFRESH, (deadline - now) / 2) if self.is_valid else deadline
 
-    def refreshed(self, response: httpx.Response) -> None:
+    def refreshed(self, response: httpx.Response, call: Call) -> None:
         if not response.is_success:
             error = ApiError.from_response(response)
             # The cluster would repeat its rejection for the same key. A proxy's says nothing about an earlier attempt.
             if error.status in (401, 403) and "code" in error.body:
                 self._idempotency_key = str(uuid.uuid4())
+            if call.assertion and error.code == "invalid_client":
+                if call.assertion.may_be_spent:
+                    error._add_hint(_SPENT_HINT)
+                error._add_hint(_TEST_HINT)
             raise error
         tokens = read_json(response)
         token, lifetime = read_field(tokens, "access_token", str), read_field(tokens, "expires_in", int)
@@ -96,3 +105,6 @@ class Session:
 
 
 _EARLY_REFRESH = 2.0
+_JWT_BEARER = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
+_SPENT_HINT = "An earlier attempt failed, and may have used up the token if it is single-use"
+_TEST_HINT = "An administrator can see which rule fails with `conclave app federated-credentials test`"

@@ -56,6 +56,20 @@ export class Client extends Operations {
     }
   }
 
+  protected async *results<T>(operation: Operation, options?: ReadOptions): AsyncGenerator<T, void, undefined> {
+    const search = operation.json as { page?: { limit?: number | null } | null };
+    if (search?.page?.limit === 0) throw new TypeError("`page.limit` must be above 0, or the pages never end.");
+
+    for (let json: object = search; ; ) {
+      const found = await this.call<{ results: T[]; page?: { next_token?: string } }>({ ...operation, json }, options);
+      if (!Array.isArray(found?.results)) throw missingField("results");
+      yield* found.results;
+      // Even an empty page can have a next one.
+      if (!found.page?.next_token) return;
+      json = { ...search, page: { ...search.page, token: found.page.next_token } };
+    }
+  }
+
   protected follow(operation: Operation, { signal }: EventOptions = {}): EventStream {
     const WebSocket = this.WebSocket ?? globalThis.WebSocket;
     if (!WebSocket)

@@ -1,5 +1,6 @@
 // Gets and refreshes access tokens. Secrets live in closures, so that logging a client shows none.
 
+import { type AssertionSource, assertionFileOfEnvironment, readAssertion } from "./assertion.js";
 import { form, path } from "./encoding.js";
 import { ApiError, missingField } from "./errors.js";
 import { Flight } from "./flight.js";
@@ -13,9 +14,16 @@ export interface Credentials {
   token?: string | TokenSource | undefined;
   /** The API key of a service account. */
   apiKey?: string | undefined;
-  /** An application with `api_access.service`. Requires `clientSecret`. */
+  /** An application with `api_access.service`. Requires one of the next three. */
   clientId?: string | undefined;
   clientSecret?: string | undefined;
+  /**
+   * The file with the token of a CI job or a pod, for a federated credential. It is read at each sign-in. The default
+   * is `CONCLAVE_CLIENT_ASSERTION_FILE`.
+   */
+  clientAssertionFile?: string | undefined;
+  /** Returns such a token, at each sign-in. */
+  clientAssertion?: AssertionSource | undefined;
   /** The response of a sign-in, or only its `refresh_token`. That works once, so give it to only one client. */
   session?: Partial<Tokens> | undefined;
   /** Gets the new tokens of `session`, to store them. If it throws, so does the client's next call. */
@@ -32,7 +40,7 @@ export function tokenSource(transport: Transport, account: string, credentials: 
   if ([token, apiKey, clientId, session].filter(Boolean).length > 1) {
     throw new TypeError("Pass only one of `token`, `apiKey`, `clientId` and `session`.");
   }
-  if (!clientId !== !clientSecret) throw new TypeError("Pass `clientId` and `clientSecret` together.");
+  const assertion = selectAssertion(credentials);
   const mistake = typeof token === "string" && NOT_TOKENS[token.trim().slice(0, 4)];
   if (mistake) throw new TypeError(`\`token\` must be an access token, but is ${mistake}.`);
 
@@ -49,13 +57,54 @@ export function tokenSource(transport: Transport, account: string, credentials: 
   // Secrets from files often end with a newline.
   if (apiKey)
     return refreshing(() => post("service-accounts/sign-in", { api_key: apiKey.trim() }, newIdempotencyKey()));
+  if (clientId && assertion) return refreshing(() => signInWorkload(transport, account, clientId, assertion));
   if (clientId) {
-    const headers = { "content-type": "application/x-www-form-urlencoded" };
-    const grant = { grant_type: "client_credentials", scope: "conclave" };
-    const body = form({ ...grant, client_id: clientId, client_secret: clientSecret?.replace(/[\r\n]+$/, "") });
-    return refreshing(() => transport.sendToOidc<Tokens>(account, "token", { method: "POST", headers, body }));
+    const body = form({ ...GRANT, client_id: clientId, client_secret: clientSecret?.replace(/[\r\n]+$/, "") });
+    return refreshing(() => transport.sendToOidc<Tokens>(account, "token", { ...FORM_POST, body }));
   }
   return session && sessionSource(session, (body, key) => post("tokens/refresh", body, key), onRefresh);
+}
+
+/** Checks that a client has exactly one proof. Returns that, unless it is a secret. */
+function selectAssertion(credentials: Credentials): AssertionSource | string | undefined {
+  const { clientId, clientSecret, clientAssertion, clientAssertionFile } = credentials;
+  if (clientAssertion && typeof clientAssertion !== "function") {
+    throw new TypeError("`clientAssertion` must be a function that returns the current token.");
+  }
+
+  const proofs = [clientSecret, clientAssertion, clientAssertionFile].filter(Boolean).length;
+  const fallback = clientId && proofs === 0 ? assertionFileOfEnvironment() : undefined;
+  if (!fallback && proofs !== (clientId ? 1 : 0)) {
+    throw new TypeError("Pass `clientId` and one of `clientSecret`, `clientAssertionFile`, `clientAssertion` together.");
+  }
+  return clientAssertion || clientAssertionFile || fallback;
+}
+
+/** An attempt with an unknown outcome may use up a single-use token, so the next one reads the source again. */
+async function signInWorkload(
+  transport: Transport,
+  account: string,
+  clientId: string,
+  source: AssertionSource | string,
+): Promise<Tokens> {
+  let token = "";
+  let mayBeSpent = false;
+  async function renewBody(): Promise<string> {
+    const fresh = await readAssertion(source, transport.timeoutMs);
+    mayBeSpent = fresh === token;
+    token = fresh;
+    return form({ ...GRANT, client_id: clientId, client_assertion_type: JWT_BEARER, client_assertion: token });
+  }
+
+  const body = await renewBody();
+  try {
+    return await transport.sendToOidc<Tokens>(account, "token", { ...FORM_POST, body, renewBody });
+  } catch (error) {
+    if (error instanceof ApiError && error.code === "invalid_client") {
+      error.message += ` (${mayBeSpent ? SPENT_HINT : ""}${TEST_HINT})`;
+    }
+    throw error;
+  }
 }
 
 function sessionSource(
@@ -135,3 +184,8 @@ const NOT_TOKENS: Record<string, string> = {
   crt_: "a refresh token: pass it as `session: { refresh_token }`",
 };
 const RETRY_PAUSE_MS = 2000;
+const FORM_POST = { method: "POST", headers: { "content-type": "application/x-www-form-urlencoded" } };
+const GRANT = { grant_type: "client_credentials", scope: "conclave" };
+const JWT_BEARER = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
+const SPENT_HINT = "An earlier attempt failed, and may have used up the token if it is single-use. ";
+const TEST_HINT = "An administrator can see which rule fails with `conclave app federated-credentials test`";

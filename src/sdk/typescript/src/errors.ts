@@ -25,7 +25,7 @@ export class ApiError extends ConclaveError {
     body: string,
   ) {
     super();
-    const problem = parseProblem(body);
+    const problem = parseProblem(body) ?? readPlainText(headers, body);
     Object.defineProperty(this, "body", { value: problem });
     // The second names are OAuth's.
     this.code = asString(problem.code ?? problem.error) ?? "unknown";
@@ -85,12 +85,20 @@ function urlHint(status: number, code: string, location: string | null): string 
   return isUnrouted ? " (Check that `url` is the cluster's, such as https://id.example.com)" : "";
 }
 
-function parseProblem(body: string): Record<string, unknown> {
+function parseProblem(body: string): Record<string, unknown> | undefined {
   try {
     return Object(JSON.parse(body));
   } catch {
-    return {};
+    return undefined;
   }
+}
+
+/** An error of the AuthZEN API is one line of text. A node's response has a request ID. */
+function readPlainText(headers: { get(name: string): string | null }, body: string): Record<string, unknown> {
+  const isOfNode = headers.get("content-type")?.startsWith("text/plain") && headers.get("x-request-id");
+  const detail = body.trim();
+  if (!isOfNode || !/^.{1,1000}$/.test(detail)) return {};
+  return { detail, error: /error="(\w+)"/.exec(headers.get("www-authenticate") ?? "")?.[1] };
 }
 
 function asString(value: unknown): string | undefined {

@@ -2,6 +2,7 @@
 
 import type * as types from "./generated/types.js";
 
+export type { AssertionSource } from "./assertion.js";
 export type {
   ApiResponse,
   Call,

@@ -23,6 +23,8 @@ export interface Request<T> {
   target: string;
   headers?: Record<string, string>;
   body?: BodyInit | undefined;
+  /** Replaces the body after an attempt that may have been applied. */
+  renewBody?(): Promise<BodyInit>;
   /** An `ApiError` from it ends the call, unless it is temporary. After other errors, the next node is tried. */
   read(response: FetchResponse): Promise<T>;
   /** False if a second attempt could take effect twice. */
@@ -82,6 +84,7 @@ export class Transport {
     const { signal, repeatable = true, deadline = Date.now() + this.timeoutMs } = request;
     const notBefore = new Map<Node, number>();
     const outcome = request.outcome ?? { unknown: false };
+    let { body } = request;
     let cause: unknown;
     for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
       // `fetch` does not say whether a failed request was sent. So find a live node before an attempt that may be the
@@ -91,7 +94,7 @@ export class Transport {
       }
       const node = this.current();
       try {
-        return await this.attempt(node, request, deadline);
+        return await this.attempt(node, { ...request, body }, deadline);
       } catch (error) {
         throwIfAborted(signal);
         const response = error instanceof ApiError ? error : undefined;
@@ -112,6 +115,7 @@ export class Transport {
           throw new UnavailableError(cause, outcome.unknown, key);
         }
         await sleep(wait, signal);
+        if (outcome.unknown && request.renewBody) body = await request.renewBody();
       }
     }
   }
