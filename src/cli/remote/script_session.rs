@@ -92,8 +92,18 @@ impl ScriptSession {
             BadInput(text).into()
         } else if error.code() == Some("invalid_client") {
             format!("{text}\nAn administrator can see which rule fails with {test}.").into()
+        } else if is_issuer_unavailable(error) {
+            format!(
+                "{text}\nThe cluster is up, but cannot get the keys of the token's issuer: {test} shows why."
+            )
+            .into()
         } else {
             text.into()
         }
     }
+}
+
+/// OAuth has one code for every temporary failure, so only the description tells.
+fn is_issuer_unavailable(error: &Error) -> bool {
+    error.refusal().is_some_and(|refusal| refusal.status == 503 && refusal.detail.contains("issuer"))
 }

@@ -20,6 +20,7 @@ mod providers;
 mod provisioning;
 mod relay;
 mod released;
+mod resources;
 mod rodmena;
 mod rodmena_cluster;
 mod saml;
@@ -28,6 +29,7 @@ mod status_lists;
 mod tokens;
 mod trouble;
 mod webhooks;
+mod workloads;
 
 use conclave_client::native::Account;
 use conclave_client::{Client, Session};

@@ -75,6 +75,8 @@ async fn every_operation_has_a_method_that_works() {
     super::onboarding::users(&root.account()).await;
     super::end_dates::set_and_remove(&root.account()).await;
     super::provisioning::call_all(&root.account()).await;
+    super::resources::call_all(&root.account()).await;
+    super::workloads::call_all(&root.account()).await;
     super::webhooks::all(&root).await;
 
     let records = account.audit().list(0, Some(3)).await.unwrap().value.items;

@@ -5,8 +5,12 @@ import json
 import subprocess
 import time
 import unittest
+from urllib.parse import parse_qs
 
 from rig import PASSWORD, TIMEOUT, URLS, Proxy, ScimApplication, Shell, Terminal
+
+# Its header is {"alg":"RS256"}, and its claims are {"sub":"job"}.
+JWT = "eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJqb2IifQ.c2ln"
 
 
 class Commands(unittest.TestCase):
@@ -244,6 +248,68 @@ class Commands(unittest.TestCase):
         self.says("whoami", "no cluster URL", code=2, **client)
         self.says("whoami", "service account\trobot\n", **client, **self.location())
         self.says("whoami --context work", shell.root, **client, **self.location())
+
+    def test_federated_credentials(self):
+        shell, command = self.shell, "app federated-credentials"
+        shell.run("""api post service-accounts --data '{"name": "robot"}'""")
+        line = "app create job --type machine --service-account robot --github-repository-id 456789 --branch main"
+        self.assertNotIn("client_secret", shell.run(line))
+        self.says(f"{command} list job", "ref=refs/heads/main; repository_id=456789\n")
+        self.says(f"{command} add job --gitlab-project-id 20", "Added the federated credential GitLab CI to job")
+        shell.run(f"{command} delete job 'GitHub Actions' --yes")
+        self.assertEqual([one["label"] for one in shell.json(f"{command} list job")], ["GitLab CI"])
+        self.says(f"{command} delete job other --yes", "has no federated credential other", code=1)
+
+        self.says(f"{command} test job", "no federated credential accepts", JWT, code=1)
+        self.says(f"{command} test job", "standard input is empty", code=2)
+        self.assertNotIn(JWT, shell.run(f"{command} test job --token-file {JWT}", code=2))
+
+    def test_sign_in_with_the_token_of_a_platform(self):
+        shell, proxy = self.shell, Proxy(self)
+        job = self.location() | {"CONCLAVE_URL": proxy.url, "CONCLAVE_CLIENT_ASSERTION_FILE": "token"}
+        self.says("role list", "set both CONCLAVE_CLIENT_ID", code=2, **job)
+        job["CONCLAVE_CLIENT_ID"] = "job"
+        self.says("role list", "cannot read the token file token", code=2, **job)
+
+        (shell.home / "token").write_text(json.dumps({"value": JWT}) + "\r\n", "utf-16")
+        rejection = shell.run("role list", code=1, **job)
+        self.assertIn("federated-credentials test job", rejection)
+        self.assertNotIn(JWT, rejection)
+        self.says("role list", "with CONCLAVE_CLIENT_SECRET", code=1, CONCLAVE_CLIENT_SECRET="wrong", **job)
+
+        # The first access token is rejected, as after a revocation.
+        tokens = ("not.a.token", shell.run("whoami --token").strip())
+        first, second = ((200, {"access_token": token, "expires_in": 900}) for token in tokens)
+        proxy.requests, proxy.canned = [], [first, (401, {"code": "invalid_token"}), second]
+        shell.run("role list", **job)
+        forms = [parse_qs(body.decode()) for endpoint, body in proxy.requests if endpoint == "token"]
+        self.assertEqual([form["client_assertion"] for form in forms], [[JWT], [JWT]])
+
+    def test_resources_and_decisions(self):
+        shell = self.shell
+        shell.run("user create maya --passwordless --email maya@example.com")
+        shell.run("role create reader --permission file:read")
+        shell.run("""api POST bindings -d '{"principal": "users/maya", "role": "reader", "on": "folder/7"}'""")
+        for name in ("file/..", "file//etc/hosts", "file/a/b c"):
+            shell.run(f"resource set '{name}' --parent folder/7 --set attributes.size=5")
+            self.says(f"resource get '{name}'", "attributes.size\t5\nparents\tfolder/7\n")
+        self.assertEqual(len(shell.json("resource list file --parent folder/7")), 3)
+
+        self.says("access explain --user maya read file/..", "allowed_by\trole reader on folder/7\n")
+        self.says("access explain --user maya write file/..", "decision\tdenied\n")
+        self.says("access subjects read file/..", "maya\n")
+        self.assertEqual(shell.run("access actions --user maya file/.."), "read\n")
+        self.assertEqual(shell.run("access resources --user maya read file -L 2"), "file/..\nfile//etc/hosts\n")
+
+        shell.run("resource delete file/.. --yes")
+        self.says("resource show file/..", "is not registered", code=1)
+        self.says("resource show file", "TYPE/ID", code=2)
+
+        proxy = Proxy(self)
+        pages = [([{"name": "read"}], "1"), ([], "2"), ([{"name": "write"}], "")]
+        proxy.canned = [(200, {"results": results, "page": {"next_token": token}}) for results, token in pages]
+        found = shell.run("access actions --user maya file/1", CONCLAVE_URL=proxy.url, CONCLAVE_TOKEN="token")
+        self.assertEqual((found, json.loads(proxy.requests[-1][1])["page"]["token"]), ("read\nwrite\n", "2"))
 
     def test_provisioning_and_offboarding(self):
         shell, wiki = self.shell, ScimApplication(self)

@@ -15,8 +15,8 @@ def check_active(verifier: Verifier, token: str, claims: Claims) -> None:
     elif verifier._profile == "keystone":
         call = Call("POST", "/api/v1/auth/introspect", json={"token": token}, headers={"X-Account-Id": claims["acct"]})
         is_active = _ask(verifier, call, "active", token)
-    elif credentials := client._session.client_credentials:
-        call = Call("POST", "/oidc/{account}/introspect", form={"token": token, **credentials})
+    elif client._session.client_credentials:
+        call = client._session.client_call("introspect", {"token": token})
         is_active = _ask(verifier, call, "active")
     else:
         raise InvalidTokenError(NO_STATUS)

@@ -46,11 +46,16 @@ class Session:
     def is_valid(self) -> bool:
         return time.monotonic() < self._expires_at
 
+    def client_call(self, endpoint: str, form: Mapping[str, str]) -> Call:
+        """A call of an OAuth endpoint, with the client's credentials."""
+        assertion = Assertion(self._assertion_source) if self._assertion_source else None
+        return Call(
+            "POST", "/oidc/{account}/" + endpoint, form={**form, **self.client_credentials}, assertion=assertion
+        )
+
     def refresh_call(self) -> Call:
         if self.client_credentials:
-            form = {"grant_type": "client_credentials", "scope": "conclave", **self.client_credentials}
-            assertion = Assertion(self._assertion_source) if self._assertion_source else None
-            return Call("POST", "/oidc/{account}/token", form=form, assertion=assertion)
+            return self.client_call("token", {"grant_type": "client_credentials", "scope": "conclave"})
         if self._api_key:
             path, body, key = "service-accounts/sign-in", {"api_key": self._api_key}, str(uuid.uuid4())
         else:

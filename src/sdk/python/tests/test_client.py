@@ -320,3 +320,25 @@ def test_the_types_can_be_inspected_at_run_time():
     dictionaries = [one for one in vars(types).values() if hasattr(one, "__total__")]
     assert types.User in dictionaries
     assert all(map(typing.get_type_hints, dictionaries))
+
+
+def test_a_search_follows_empty_pages_and_leaves_the_body_alone(new_client):
+    def page(token, *names):
+        return {"results": [{"name": name} for name in names], "page": {"next_token": token}}
+
+    nodes = Script(page("1", "read"), LOST, page("2"), page("", "write"))
+    client = new_client(NODES, token="t", transport=nodes)
+    search = {"subject": {"type": "user", "id": "a"}, "resource": {"type": "record", "id": "1"}, "page": {"limit": 1}}
+    assert [action["name"] for action in client.iter_search_actions(search)] == ["read", "write"]
+    assert json.loads(nodes.requests[-1].content) == search | {"page": {"limit": 1, "token": "2"}}
+    assert search["page"] == {"limit": 1}
+
+
+def test_a_plain_text_error_has_its_detail_and_refreshes_the_token(new_client):
+    node = {"x-request-id": "7"}
+    expired = httpx.Response(401, text="Expired.", headers=node | {"www-authenticate": 'Bearer error="invalid_token"'})
+    nodes = Script(expired, tokens(2), httpx.Response(400, text="No subject.", headers=node))
+    with pytest.raises(ApiError) as raised:
+        new_client(NODES, session=tokens(1), transport=nodes).evaluate({})
+    assert (raised.value.detail, raised.value.request_id) == ("No subject.", "7")
+    assert nodes.headers("authorization")[-1] == "Bearer access-2"

@@ -75,7 +75,9 @@ function selectAssertion(credentials: Credentials): AssertionSource | string | u
   const proofs = [clientSecret, clientAssertion, clientAssertionFile].filter(Boolean).length;
   const fallback = clientId && proofs === 0 ? assertionFileOfEnvironment() : undefined;
   if (!fallback && proofs !== (clientId ? 1 : 0)) {
-    throw new TypeError("Pass `clientId` and one of `clientSecret`, `clientAssertionFile`, `clientAssertion` together.");
+    throw new TypeError(
+      "Pass `clientId` and one of `clientSecret`, `clientAssertionFile`, `clientAssertion` together.",
+    );
   }
   return clientAssertion || clientAssertionFile || fallback;
 }

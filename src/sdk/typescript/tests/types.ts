@@ -10,6 +10,8 @@ export async function typed(conclave = new Client({ url: "", fetch, WebSocket })
   const config = await conclave.exportConfig();
   const { digest } = await conclave.planConfig({ config });
   for (const { name } of (await conclave.applyConfig({ config, digest })).changes) names.push(name);
+  const search = { subject: { type: "user", id: "ben" }, action: { name: "read" }, resource: { type: "record" } };
+  for await (const { id } of conclave.iterSearchResources(search)) names.push(id);
   // @ts-expect-error: a required field is missing.
   await conclave.createRole({});
   // @ts-expect-error: a field is misspelled.
