@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
@@ -116,6 +117,8 @@ const RESULT_COLUMNS: Columns = &[
 ];
 
 const COLLECTION: &str = "federated-credentials";
+/// The node may wait for the keys of each credential.
+const TEST_TIME_LIMIT: Duration = Duration::from_mins(1);
 
 pub(super) async fn run(api: &mut Connection, command: FederatedCredentialCommand) -> Result<(), Failure> {
     match command {
@@ -178,7 +181,8 @@ async fn read_token(file: &Path) -> Result<Secret<String>, BadInput> {
 }
 
 async fn test_token(api: &mut Connection, app: &str, token: &Secret<String>) -> Result<(), Failure> {
-    let request = Request::new(Method::POST, &["clients", app, COLLECTION, "test"]);
+    let request =
+        Request::new(Method::POST, &["clients", app, COLLECTION, "test"]).time_limit(TEST_TIME_LIMIT);
     let outcome = api.send(request.json(json!({"token": token.expose()})).read_only()).await?;
 
     let results = list(&outcome, "results");

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use reqwest::Method;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -193,7 +193,9 @@ impl Applications {
         id: impl Display,
         token: impl Into<Secret<String>>,
     ) -> Call<Answer<TokenTest>, Read> {
-        self.0.query(self.credentials_path(id).word("test")).json(&TestBody { token: token.into() })
+        let call = self.0.query(self.credentials_path(id).word("test"));
+        // The node may wait for the keys of each credential.
+        call.json(&TestBody { token: token.into() }).slow(Duration::from_mins(1))
     }
 
     fn credentials_path(&self, id: impl Display) -> Target {
