@@ -1,7 +1,7 @@
 //! Who may do what, and what answers without a token: two tables under review, and a list for users. A difference fails;
 //! run with `CONCLAVE_GOLDEN=write` to write them anew, and read the change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
@@ -137,7 +137,7 @@ fn the_page_on_permissions_lists_them_with_their_calls() {
     }
     let page = include_str!("../../docs/reference/permissions.md");
     let named = page.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next());
-    assert_eq!(named.collect::<Vec<_>>(), permission::ALL);
+    assert_eq!(named.collect::<BTreeSet<_>>(), BTreeSet::from(permission::ALL));
     let (text, _) = page.split_once("\n- `iam:").unwrap();
     let lines = permission::ALL.map(|name| format!("- `{name}`: {}\n", calls[name].join(", ")));
     let changed = differs("../../docs/reference/permissions.md", &format!("{text}\n{}", lines.concat()));

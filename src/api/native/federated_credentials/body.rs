@@ -1,4 +1,4 @@
-//! A federated credential in requests, in configurations, and behind the console's form.
+//! A federated credential in requests and in configurations.
 
 use std::collections::BTreeMap;
 
