@@ -64,7 +64,14 @@ impl From<Failure> for Problem {
                 format!("An operator has disabled this ({setting}). Nothing was changed."),
             ),
             // Clients of these surfaces get the same error for every failed sign-in.
-            Failure::Locked { .. } | Failure::Disabled => Rejection::BadCredentials.into(),
+            Failure::Locked { .. } | Failure::Disabled | Failure::WorkloadRejected(_) => {
+                Rejection::BadCredentials.into()
+            }
+            Failure::IssuerUnavailable(_) => Self::unavailable(
+                "issuer_unavailable",
+                "The keys of the token's issuer cannot be read. Try again later.",
+                5,
+            ),
             Failure::NothingGranted => {
                 Self::bad_request("invalid_scope", "None of the requested scopes can be granted.")
             }

@@ -82,7 +82,7 @@ async fn no_route_accepts_an_unmarked_token_or_lets_a_limited_one_do_more() {
             );
         }
         let status = ask(&limited).await.status;
-        if !path.starts_with("/v1/accounts/{account}") {
+        if !path.starts_with("/v1/accounts/{account}") && !path.starts_with("/access/") {
             assert_eq!(status, ask(&unmarked).await.status, "{method} {path}");
             elsewhere += 1;
         } else if proof["bearer"][0].is_string() {
