@@ -38,7 +38,8 @@ pub(super) struct SessionView {
     /// The session's ID.
     #[schema(format = Uuid)]
     id: String,
-    /// How it was authenticated: `password`, `passkey`, `mail_code`, `identity_provider`, `api_key` or `client_secret`.
+    /// How it was authenticated: `password`, `passkey`, `mail_code`, `identity_provider`, `api_key`, `client_secret` or
+    /// `federated_credential`.
     method: &'static str,
     /// The kind of its refresh token: `none`, `fixed` or `rotating`.
     refresh: &'static str,
@@ -64,6 +65,7 @@ impl SessionView {
             Method::Provider(_) => "identity_provider",
             Method::ApiKey(_) => "api_key",
             Method::ClientSecret => "client_secret",
+            Method::Workload(_) => "federated_credential",
         };
         let refresh = match session.refresh {
             Refresh::None => "none",
