@@ -70,7 +70,7 @@ impl Administrator {
         let credential = json!({
             "label": "Deploy from main",
             "issuer": "https://gitlab.example.com",
-            "claims": {"project_id": "1042", "ref_path": ["refs/heads/main", "refs/tags/*"]},
+            "claims": {"project_id": "1042", "ref_path": ["refs/heads/main", "refs/tags/*"], "pipeline_source": "push"},
             "jwks": {"keys": [key]},
         });
         let client = json!({

@@ -26,7 +26,7 @@ pub(super) fn operations() -> Vec<Operation> {
     let new = json!({
         "label": "Deploy",
         "issuer": "https://token.actions.githubusercontent.com",
-        "claims": {"repository_id": "456789", "ref": ["refs/heads/main", "refs/tags/*"]},
+        "claims": {"repository_id": "456789", "ref": ["refs/heads/main", "refs/tags/*"], "event_name": "push"},
     });
     vec![
         route!(GET "/v1/accounts/{account}/clients/{client}/federated-credentials", Reader<ReadClients> => list, client)

@@ -66,12 +66,16 @@ pub(crate) struct CredentialArgs {
     /// Trust the pods of this Kubernetes service account.
     #[arg(long, value_name = "NAMESPACE/NAME", requires = "issuer")]
     kubernetes_service_account: Option<String>,
-    /// With GitHub or GitLab: only jobs of this branch. A final * is a wildcard. Can be repeated.
+    /// With GitHub or GitLab: accept jobs of this branch. A final * is a wildcard. Can be repeated.
     #[arg(long = "branch", value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     branches: Vec<String>,
-    /// With GitHub or GitLab: only jobs of this tag, or of a --branch. A final * is a wildcard. Can be repeated.
+    /// With GitHub or GitLab: accept jobs of this tag. A final * is a wildcard. Can be repeated.
     #[arg(long = "tag", value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     tags: Vec<String>,
+    /// With GitHub or GitLab: accept jobs that this event_name or pipeline_source has started. Can be repeated
+    /// [default: pushes, manual runs and schedules].
+    #[arg(long = "trigger", value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    triggers: Vec<String>,
     /// Claim that a token must have. A final * is a wildcard. Can be repeated; values of one name are alternatives.
     #[arg(long = "claim", value_name = "NAME=VALUE")]
     claims: Vec<String>,
@@ -97,7 +101,7 @@ pub(crate) struct CredentialArgs {
 
 pub(super) const EXAMPLES: &str = "Examples:
   conclave app federated-credentials add pipeline --github-repository-id 456789 --branch main
-  conclave app federated-credentials add pipeline --gitlab-project-id 20 --claim environment=production
+  conclave app federated-credentials add pipeline --gitlab-project-id 20 --tag 'v*' --claim ref_protected=true
   conclave app federated-credentials add pipeline --kubernetes-service-account ci/deployer \\
     --issuer https://kubernetes.default.svc --jwks-file jwks.json
   conclave app federated-credentials test pipeline --token-file token.jwt";
@@ -247,20 +251,19 @@ impl CredentialArgs {
         let branches = self.branches.iter().map(|name| qualify_ref("refs/heads/", name));
         let refs: Vec<String> =
             branches.chain(self.tags.iter().map(|name| qualify_ref("refs/tags/", name))).collect();
-        let restrict = |credential: NewFederatedCredential, claim: &str| {
-            refs.iter().fold(credential, |credential, name| credential.claim(claim, name))
-        };
 
         if let Some(id) = self.github_repository_id {
-            return Ok(restrict(NewFederatedCredential::github("GitHub Actions", id), "ref"));
+            let preset = NewFederatedCredential::github("GitHub Actions", id, &refs);
+            return self.complete_pipeline(preset, "event_name");
         }
         if let Some(id) = self.gitlab_project_id {
-            // GitLab's `ref` is the same for a branch and a tag of one name.
-            return Ok(restrict(NewFederatedCredential::gitlab("GitLab CI", id), "ref_path"));
+            let preset = NewFederatedCredential::gitlab("GitLab CI", id, &refs);
+            return self.complete_pipeline(preset, "pipeline_source");
         }
-        if !refs.is_empty() {
+        if !refs.is_empty() || !self.triggers.is_empty() {
             return Err(BadInput(
-                "--branch and --tag require --github-repository-id or --gitlab-project-id".to_owned(),
+                "--branch, --tag and --trigger require --github-repository-id or --gitlab-project-id"
+                    .to_owned(),
             ));
         }
 
@@ -273,6 +276,20 @@ impl CredentialArgs {
         let (namespace, name) =
             parts.ok_or_else(|| BadInput("--kubernetes-service-account takes NAMESPACE/NAME".to_owned()))?;
         Ok(NewFederatedCredential::kubernetes("Kubernetes", issuer, namespace, name))
+    }
+
+    fn complete_pipeline(
+        &self,
+        mut preset: NewFederatedCredential,
+        trigger_claim: &str,
+    ) -> Result<NewFederatedCredential, BadInput> {
+        if self.branches.is_empty() && self.tags.is_empty() {
+            return Err(BadInput("name a --branch or --tag: whoever can push there can sign in".to_owned()));
+        }
+        if !self.triggers.is_empty() {
+            preset.claims.insert(trigger_claim.to_owned(), self.triggers.clone());
+        }
+        Ok(preset)
     }
 
     fn collect_claims(&self) -> Result<BTreeMap<String, Vec<String>>, BadInput> {
@@ -289,9 +306,9 @@ impl CredentialArgs {
 const NO_PLATFORM: &str =
     "a federated credential requires --github-repository-id, --gitlab-project-id or --issuer";
 
-/// People also pass the whole ref.
+/// People also pass the whole ref, such as `refs/pull/*`.
 fn qualify_ref(prefix: &str, name: &str) -> String {
-    format!("{prefix}{}", name.strip_prefix(prefix).unwrap_or(name))
+    if name.starts_with("refs/") { name.to_owned() } else { format!("{prefix}{name}") }
 }
 
 fn read_jwks(file: &Path) -> Result<Value, BadInput> {
@@ -321,14 +338,28 @@ mod tests {
     fn the_flags_of_a_platform_become_its_claims() {
         let github =
             build("--github-repository-id 7 --branch refs/heads/main --tag v* --claim a=1 --claim a=b=c");
-        let claims =
-            json!({"repository_id": "7", "ref": ["refs/heads/main", "refs/tags/v*"], "a": ["1", "b=c"]});
+        let claims = json!({
+            "repository_id": "7",
+            "ref": ["refs/heads/main", "refs/tags/v*"],
+            "event_name": ["push", "workflow_dispatch", "schedule"],
+            "a": ["1", "b=c"],
+        });
         let issuer = "https://token.actions.githubusercontent.com";
         assert_eq!(github.unwrap(), json!({"label": "GitHub Actions", "issuer": issuer, "claims": claims}));
 
         let gitlab = build("--gitlab-project-id 20 --branch main --issuer https://git.example.com").unwrap();
         assert_eq!(gitlab["issuer"], "https://git.example.com");
-        assert_eq!(gitlab["claims"], json!({"project_id": "20", "ref_path": "refs/heads/main"}));
+        let sources = ["push", "web", "schedule"];
+        assert_eq!(
+            gitlab["claims"],
+            json!({"project_id": "20", "ref_path": "refs/heads/main", "pipeline_source": sources})
+        );
+
+        let reviews = build("--github-repository-id 7 --branch refs/pull/* --trigger pull_request").unwrap();
+        assert_eq!(
+            reviews["claims"],
+            json!({"repository_id": "7", "ref": "refs/pull/*", "event_name": "pull_request"})
+        );
 
         let pods =
             build("--kubernetes-service-account ci/deployer --issuer https://k8s.example.com").unwrap();
@@ -340,9 +371,12 @@ mod tests {
         for (flags, problem) in [
             ("--label Deploy", "requires --github-repository-id"),
             ("--github-repository-id acme/shop", "invalid value"),
-            ("--github-repository-id 7 --claim repository_id=8", "another flag"),
-            ("--github-repository-id 7 --claim ref", "NAME=VALUE"),
-            ("--issuer https://ci.example.com --branch main", "--branch and --tag require"),
+            ("--github-repository-id 7", "name a --branch or --tag"),
+            ("--gitlab-project-id 7 --claim environment=production", "name a --branch or --tag"),
+            ("--github-repository-id 7 --branch main --claim repository_id=8", "another flag"),
+            ("--github-repository-id 7 --branch main --claim ref", "NAME=VALUE"),
+            ("--issuer https://ci.example.com --branch main", "require --github-repository-id"),
+            ("--issuer https://ci.example.com --trigger push", "require --github-repository-id"),
             ("--issuer https://k8s.example.com --kubernetes-service-account deployer", "NAMESPACE/NAME"),
         ] {
             assert!(build(flags).unwrap_err().contains(problem), "{flags}");

@@ -125,14 +125,23 @@ impl NewFederatedCredential {
         }
     }
 
-    /// For all jobs of GitHub Actions in a repository. The claim `ref` restricts them to branches or tags.
-    pub fn github(label: impl Into<String>, repository_id: u64) -> Self {
-        Self::new(label, "https://token.actions.githubusercontent.com").claim("repository_id", repository_id)
+    /// For the jobs of GitHub Actions on these refs of a repository, such as `refs/heads/main`. The claim `event_name` admits
+    /// pushes, manual runs and schedules: workflows that a stranger's pull request or comment starts can have the same `ref`.
+    pub fn github(label: impl Into<String>, repository_id: u64, refs: &[impl Display]) -> Self {
+        Self::new(label, "https://token.actions.githubusercontent.com")
+            .claim("repository_id", repository_id)
+            .claim_any("ref", refs)
+            .claim_any("event_name", &["push", "workflow_dispatch", "schedule"])
     }
 
-    /// For all jobs of a project on `gitlab.com`. The claim `ref_path` restricts them to branches or tags.
-    pub fn gitlab(label: impl Into<String>, project_id: u64) -> Self {
-        Self::new(label, "https://gitlab.com").claim("project_id", project_id)
+    /// For the jobs on these refs of a project on `gitlab.com`, such as `refs/heads/main`. The claim `pipeline_source` admits
+    /// pushes, manual runs and schedules: the pipeline of a merge request has the ref of its source branch.
+    pub fn gitlab(label: impl Into<String>, project_id: u64, refs: &[impl Display]) -> Self {
+        Self::new(label, "https://gitlab.com")
+            .claim("project_id", project_id)
+            // GitLab's `ref` is the same for a branch and a tag of one name.
+            .claim_any("ref_path", refs)
+            .claim_any("pipeline_source", &["push", "web", "schedule"])
     }
 
     /// For the pods of a Kubernetes service account.
@@ -149,6 +158,12 @@ impl NewFederatedCredential {
     #[must_use]
     pub fn claim(mut self, name: impl Into<String>, value: impl Display) -> Self {
         self.claims.entry(name.into()).or_default().push(value.to_string());
+        self
+    }
+
+    /// An empty list stays in the claims, so the cluster rejects it, instead of accepting any value.
+    fn claim_any(mut self, name: &str, values: &[impl Display]) -> Self {
+        self.claims.insert(name.to_owned(), values.iter().map(ToString::to_string).collect());
         self
     }
 }

@@ -255,7 +255,7 @@ class Commands(unittest.TestCase):
         line = "app create job --type machine --service-account robot --github-repository-id 456789 --branch main"
         self.assertNotIn("client_secret", shell.run(line))
         self.says(f"{command} list job", "ref=refs/heads/main; repository_id=456789\n")
-        self.says(f"{command} add job --gitlab-project-id 20", "Added the federated credential GitLab CI to job")
+        self.says(f"{command} add job --gitlab-project-id 20 --tag v1", "Added the federated credential GitLab CI to job")
         shell.run(f"{command} delete job 'GitHub Actions' --yes")
         self.assertEqual([one["label"] for one in shell.json(f"{command} list job")], ["GitLab CI"])
         self.says(f"{command} delete job other --yes", "has no federated credential other", code=1)

@@ -161,7 +161,8 @@ class GitLabCi(Recipe):
 
         self.assert_applies(run_job)
         tag_named_main = {"ref_type": "tag", "ref_path": "refs/tags/main"}
-        for claims in [{"project_id": "21"}, {"ref_protected": "false"}, tag_named_main]:
+        merge_request = {"pipeline_source": "merge_request_event"}
+        for claims in [{"project_id": "21"}, merge_request, tag_named_main]:
             gitlab.job = GITLAB_JOB | claims
             self.assert_rejected(run_job)
             self.assertEqual(self.find_failed_rule(gitlab.issued[-1]), "claim")

@@ -78,6 +78,20 @@ const REFS: Field = Field::new(
     "One per line, such as refs/heads/main or refs/tags/*. Whoever can push there can sign in.",
 )
 .required();
+const EVENTS: Field = Field::new(
+    "event_name",
+    "Events",
+    Lines("push"),
+    "One per line. Strangers can start others on your default branch, such as pull_request_target and issue_comment.",
+)
+.required();
+const PIPELINE_SOURCES: Field = Field::new(
+    "pipeline_source",
+    "Pipeline sources",
+    Lines("push"),
+    "One per line. With merge_request_event, the code may come from a fork.",
+)
+.required();
 const ENVIRONMENT: Field = Field::new(
     "environment",
     "Environment",
@@ -156,8 +170,10 @@ impl Platform {
 
     pub(super) const fn fields(self) -> &'static [Field] {
         match self {
-            Self::GitHub => &[LABEL, REPOSITORY_ID, REFS, ENVIRONMENT, AUDIENCE, SINGLE_USE],
-            Self::GitLab => &[LABEL, GITLAB_URL, PROJECT_ID, REFS, ENVIRONMENT, AUDIENCE, SINGLE_USE],
+            Self::GitHub => &[LABEL, REPOSITORY_ID, REFS, EVENTS, ENVIRONMENT, AUDIENCE, SINGLE_USE],
+            Self::GitLab => {
+                &[LABEL, GITLAB_URL, PROJECT_ID, REFS, PIPELINE_SOURCES, ENVIRONMENT, AUDIENCE, SINGLE_USE]
+            }
             Self::Kubernetes => &[LABEL, CLUSTER_ISSUER, NAMESPACE, SERVICE_ACCOUNT, CLUSTER_KEYS, AUDIENCE],
             Self::Other => &[LABEL, ISSUER, CLAIMS, AUDIENCE, JWKS_URI, JWKS, SINGLE_USE],
         }
@@ -174,6 +190,8 @@ impl Platform {
     pub(super) fn initial_values(self) -> Values {
         let mut values = Values::default();
         values.set(REFS.name, "refs/heads/main");
+        values.set(EVENTS.name, "push\nworkflow_dispatch\nschedule");
+        values.set(PIPELINE_SOURCES.name, "push\nweb\nschedule");
         if self == Self::GitLab {
             values.set(ISSUER.name, "https://gitlab.com");
         }
@@ -208,8 +226,8 @@ impl Platform {
 
     fn parse_claims(self, typed: &Values) -> Result<Claims, Rejected> {
         match self {
-            Self::GitHub => parse_pipeline(typed, &REPOSITORY_ID, "ref"),
-            Self::GitLab => parse_pipeline(typed, &PROJECT_ID, "ref_path"),
+            Self::GitHub => parse_pipeline(typed, &REPOSITORY_ID, "ref", &EVENTS),
+            Self::GitLab => parse_pipeline(typed, &PROJECT_ID, "ref_path", &PIPELINE_SOURCES),
             Self::Kubernetes => {
                 let namespace = typed.text(NAMESPACE.name).trim();
                 let name = typed.text(SERVICE_ACCOUNT.name).trim();
@@ -223,8 +241,8 @@ impl Platform {
     }
 }
 
-/// The field `id` has the name of its claim.
-fn parse_pipeline(typed: &Values, id: &Field, ref_claim: &str) -> Result<Claims, Rejected> {
+/// The fields `id` and `triggers` have the names of their claims.
+fn parse_pipeline(typed: &Values, id: &Field, ref_claim: &str, triggers: &Field) -> Result<Claims, Rejected> {
     let number = typed.text(id.name).trim();
     if !number.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err(typed.invalid(id.name, "Enter the numeric ID, not the name."));
@@ -236,8 +254,11 @@ fn parse_pipeline(typed: &Values, id: &Field, ref_claim: &str) -> Result<Claims,
         return Err(typed.invalid(REFS.name, error));
     }
 
-    let mut claims =
-        Claims::from([(id.name.to_owned(), vec![number.to_owned()]), (ref_claim.to_owned(), refs)]);
+    let mut claims = Claims::from([
+        (id.name.to_owned(), vec![number.to_owned()]),
+        (ref_claim.to_owned(), refs),
+        (triggers.name.to_owned(), entries(typed.text(triggers.name)).map(str::to_owned).collect()),
+    ]);
     let environment = typed.text(ENVIRONMENT.name).trim();
     if !environment.is_empty() {
         claims.insert(ENVIRONMENT.name.to_owned(), vec![environment.to_owned()]);
@@ -258,6 +279,7 @@ fn parse_lines(typed: &Values) -> Result<Claims, Rejected> {
 
 #[cfg(test)]
 mod tests {
+    use conclave_client::native::NewFederatedCredential;
     use serde_json::json;
 
     use super::*;
@@ -267,15 +289,15 @@ mod tests {
         for (platform, form, issuer, claims) in [
             (
                 Platform::GitHub,
-                "repository_id=7&refs=refs/heads/main%0D%0Arefs/tags/*&environment=production",
+                "repository_id=7&refs=refs/heads/main%0D%0Arefs/tags/*&event_name=push&environment=production",
                 GITHUB_ISSUER,
-                json!({"repository_id": ["7"], "ref": ["refs/heads/main", "refs/tags/*"], "environment": ["production"]}),
+                json!({"repository_id": ["7"], "ref": ["refs/heads/main", "refs/tags/*"], "event_name": ["push"], "environment": ["production"]}),
             ),
             (
                 Platform::GitLab,
-                "issuer=https://gitlab.example.com/&project_id=7&refs=refs/heads/main",
+                "issuer=https://gitlab.example.com/&project_id=7&refs=refs/heads/main&pipeline_source=push%0D%0Aapi",
                 "https://gitlab.example.com",
-                json!({"project_id": ["7"], "ref_path": ["refs/heads/main"]}),
+                json!({"project_id": ["7"], "ref_path": ["refs/heads/main"], "pipeline_source": ["push", "api"]}),
             ),
             (
                 Platform::Kubernetes,
@@ -295,6 +317,23 @@ mod tests {
 
             assert_eq!((trust.issuer.as_str(), json!(trust.claims)), (issuer, claims));
             assert_eq!(trust.check(), Ok(()));
+        }
+    }
+
+    /// The server does not link the client library, whose presets the CLI uses.
+    #[test]
+    fn the_presets_agree_with_those_of_the_client_library() {
+        let refs = ["refs/heads/main"];
+        for (platform, id, expected) in [
+            (Platform::GitHub, REPOSITORY_ID, NewFederatedCredential::github("Deploy", 7, &refs)),
+            (Platform::GitLab, PROJECT_ID, NewFederatedCredential::gitlab("Deploy", 7, &refs)),
+        ] {
+            let mut typed = platform.initial_values();
+            typed.set(LABEL.name, "Deploy");
+            typed.set(id.name, "7");
+            let trust = platform.parse(&typed).unwrap();
+
+            assert_eq!((trust.issuer.as_str(), &trust.claims), (expected.issuer.as_str(), &expected.claims));
         }
     }
 }
