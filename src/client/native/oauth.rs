@@ -167,7 +167,8 @@ impl Account {
             earlier = Some(error);
 
             // A pipe can be read only once. Both tokens are our own, so the time of the comparison reveals nothing.
-            let fresh = read_in_time(assertion, until).await.ok().filter(|fresh| fresh.expose() != token.expose());
+            let fresh =
+                read_in_time(assertion, until).await.ok().filter(|fresh| fresh.expose() != token.expose());
             may_be_spent = fresh.is_none();
             token = fresh.unwrap_or(token);
         }

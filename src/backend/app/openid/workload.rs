@@ -188,13 +188,14 @@ impl App {
         Err(choose_failure(&failures))
     }
 
-    /// Asks all credentials at once, so that one whose keys are slow does not hide another that accepts the token.
+    /// Asks all credentials at once, so that one whose keys are slow does not hide another that accepts the token. The newest
+    /// comes first: a pipeline that has added a credential must not stay signed in with the one that it deletes next.
     fn verify_with_each<'a>(
         &'a self,
         attempt: &'a Attempt<'a>,
         credentials: &'a [Stored<FederatedCredential>],
     ) -> FuturesUnordered<BoxFuture<'a, Result<Verified<'a>, Rejection>>> {
-        credentials.iter().map(|row| self.verify_workload(attempt, row).boxed()).collect()
+        credentials.iter().rev().map(|row| self.verify_workload(attempt, row).boxed()).collect()
     }
 
     async fn verify_workload<'c>(

@@ -10,6 +10,7 @@ use super::written::{Application, Written, permissions_of};
 use super::{Privilege, Sides, Way};
 use crate::authority::permission::is_administrative;
 use crate::binding::{Grantee, Target};
+use crate::decision::{Facts, Reach};
 use crate::group::{self, nested};
 use crate::openid::access::Access;
 use crate::{GroupId, Permission, Principal, Read, Rejection, RoleName, effective, operator, role, user};
@@ -206,11 +207,16 @@ impl<'c> Comparison<'c> {
     /// A principal can gain a permission on one resource, and lose it on another.
     fn compare_on_resources(&self, case: &Case<'_>, permission: &Permission) -> Result<Outcomes, Rejection> {
         let Sides { before, after, account, now } = self.sides;
+        let has_on = |rows: &dyn Read, on: &Target| {
+            let reach = Reach::of(Facts { rows, account, now }, Some(on))?;
+            effective::give_on(rows, account, case.principal, (permission.as_str(), &reach.targets), now)
+        };
+
         let mut is_gained = false;
         let mut is_lost = false;
         for on in &case.before.targets() | &case.after.targets() {
-            let had = effective::give_on(before, account, case.principal, (permission.as_str(), on), now)?;
-            let has = effective::give_on(after, account, case.principal, (permission.as_str(), on), now)?;
+            let had = has_on(before, on)?;
+            let has = has_on(after, on)?;
             is_gained |= has && !had;
             is_lost |= had && !has;
         }
