@@ -13,7 +13,7 @@ pub mod search;
 use crate::authority::permission::is_administrative;
 use crate::binding::{Binding, Target};
 use crate::{AccountId, Permission, Principal, Read, Rejection, Timestamp, effective, resource};
-pub use explanation::{Explanation, MAX_NEAR_MISSES, MAX_REASONS, NearMiss, explain};
+pub use explanation::{Explanation, MAX_NEAR_MISSES, MAX_REASONS, NearMiss, explain, list_reaching};
 
 /// The rows that decide, and the time by which bindings expire.
 #[derive(Clone, Copy)]

@@ -1,6 +1,7 @@
 //! Follows bindings to the few principals or resources that a search must try.
 //!
 //! The candidates include everything that is allowed, and may include more. `None` means that they are too many to collect.
+//! Rows are counted before they are read, so that giving up costs little.
 
 use std::collections::BTreeSet;
 
@@ -29,6 +30,29 @@ impl Budget<'_> {
         let fits = count <= self.left;
         self.left = self.left.saturating_sub(count);
         fits
+    }
+}
+
+/// The IDs of resources in their order, merged from the children of several parents. Only those that a page tries are read.
+pub(super) struct ResourceIds {
+    /// The next ID of each source. With it is the key prefix of its later siblings, if these are candidates too.
+    heads: BTreeSet<(String, Option<Vec<u8>>)>,
+}
+
+impl ResourceIds {
+    /// The first ID that follows `after`, which must not go back between calls.
+    pub(super) fn find_next(&mut self, facts: Facts<'_>, after: &str) -> Result<Option<String>, Rejection> {
+        while self.heads.first().is_some_and(|(id, _)| id.as_str() <= after) {
+            let Some((_, Some(prefix))) = self.heads.pop_first() else { continue };
+            let passed = [prefix.as_slice(), after.as_bytes()].concat();
+            let found = tables::RESOURCE_CHILD.scan(facts.rows, facts.account, &prefix, Some(&passed), 1)?;
+
+            if let Some((key, _)) = found.first() {
+                let id = key.get(prefix.len()..).and_then(|id| std::str::from_utf8(id).ok());
+                self.heads.insert((id.ok_or(Rejection::Damaged)?.to_owned(), Some(prefix)));
+            }
+        }
+        Ok(self.heads.first().map(|(id, _)| id.clone()))
     }
 }
 
@@ -78,7 +102,6 @@ fn list_members(
 ) -> Result<Option<Vec<Principal>>, Rejection> {
     let Facts { rows, account, .. } = budget.facts;
     let mut seen = BTreeSet::new();
-    let mut members = Vec::new();
     while let Some(group) = groups.pop() {
         if !seen.insert(group) {
             continue;
@@ -86,8 +109,12 @@ fn list_members(
         if !budget.pay(&tables::GROUP_MEMBER, group.uuid().as_bytes()) {
             return Ok(None);
         }
-        members.extend(group::members_of(rows, account, group, None, usize::MAX)?);
         groups.extend(nested::children_of(rows, account, group)?);
+    }
+
+    let mut members = Vec::new();
+    for group in seen {
+        members.extend(group::members_of(rows, account, group, None, usize::MAX)?);
     }
     Ok(Some(members))
 }
@@ -98,44 +125,70 @@ pub(super) fn of_resources(
     (principal, permission): (&Principal, &Permission),
     kind: &str,
     budget: usize,
-) -> Result<Option<BTreeSet<String>>, Rejection> {
+) -> Result<Option<ResourceIds>, Rejection> {
     match decide(facts, Question { principal, permission, resource: None })? {
         Decision::Root | Decision::Granted => return Ok(None),
-        Decision::Inactive => return Ok(Some(BTreeSet::new())),
+        Decision::Inactive => return Ok(Some(ResourceIds { heads: BTreeSet::new() })),
         Decision::NoRole | Decision::TooManyAncestors => {}
     }
 
     let mut budget = Budget { facts, left: budget };
     let nesting = Nesting::of(facts.rows, facts.account)?;
-    let kinds = nesting.above(kind);
-    let Some(mut waiting) = list_bound(&mut budget, (principal, permission), &kinds)? else {
-        return Ok(None);
-    };
+    let mut kinds = nesting.above(kind);
+    let Some(bound) = list_bound(&mut budget, (principal, permission), &kinds)? else { return Ok(None) };
 
-    let mut reached = BTreeSet::new();
-    while let Some(parent) = waiting.pop() {
-        if reached.contains(&parent) {
-            continue;
-        }
-        let child_kinds = nesting.children_of(parent.kind().unwrap_or_default());
-        for child_kind in child_kinds.filter(|child_kind| kinds.contains(*child_kind)) {
-            let prefix = joined(parent.as_str().as_bytes(), format!("{child_kind}/").as_bytes());
-            if !budget.pay(&tables::RESOURCE_CHILD, &prefix) {
-                return Ok(None);
-            }
-            waiting.extend(resource::children_of(
-                facts.rows,
-                facts.account,
-                (&parent, Some(child_kind)),
-                None,
-                usize::MAX,
-            )?);
-        }
-        reached.insert(parent);
+    // Unless one result can lead to another, the walk ends at their parents, however many children these have.
+    let is_leaf = !nesting.children_of(kind).any(|child| kinds.contains(child));
+    if is_leaf {
+        kinds.remove(kind);
     }
+    let Some(reached) = walk_down(&mut budget, bound, (&nesting, &kinds))? else { return Ok(None) };
 
-    let wanted = reached.iter().filter(|one| one.kind() == Some(kind));
-    Ok(Some(wanted.filter_map(|one| one.id().map(str::to_owned)).collect()))
+    let mut heads = BTreeSet::new();
+    for one in &reached {
+        let own_kind = one.kind().unwrap_or_default();
+        if own_kind == kind {
+            heads.insert((one.id().unwrap_or_default().to_owned(), None));
+        } else if is_leaf && nesting.children_of(own_kind).any(|child| child == kind) {
+            heads.insert((String::new(), Some(prefix_of_children(one, kind))));
+        }
+    }
+    Ok(Some(ResourceIds { heads }))
+}
+
+/// The resources of `level`, and their descendants of the types `kinds`.
+fn walk_down(
+    budget: &mut Budget<'_>,
+    mut level: Vec<Target>,
+    (nesting, kinds): (&Nesting, &BTreeSet<String>),
+) -> Result<Option<BTreeSet<Target>>, Rejection> {
+    let Facts { rows, account, .. } = budget.facts;
+    let mut reached = BTreeSet::new();
+    while !level.is_empty() {
+        level.retain(|one| reached.insert(one.clone()));
+
+        let mut paid = Vec::new();
+        for parent in &level {
+            let child_kinds = nesting.children_of(parent.kind().unwrap_or_default());
+            for kind in child_kinds.filter(|kind| kinds.contains(*kind)) {
+                if !budget.pay(&tables::RESOURCE_CHILD, &prefix_of_children(parent, kind)) {
+                    return Ok(None);
+                }
+                paid.push((parent, Some(kind)));
+            }
+        }
+
+        let mut children = Vec::new();
+        for family in paid {
+            children.extend(resource::children_of(rows, account, family, None, usize::MAX)?);
+        }
+        level = children;
+    }
+    Ok(Some(reached))
+}
+
+fn prefix_of_children(parent: &Target, kind: &str) -> Vec<u8> {
+    joined(parent.as_str().as_bytes(), format!("{kind}/").as_bytes())
 }
 
 /// The resources of these types on which the principal or one of its groups has a role with the permission. A whole type is too many.

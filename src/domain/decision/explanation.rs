@@ -6,7 +6,7 @@ use super::{Decision, Facts, Question, Reach, decide};
 use crate::binding::{self, Filter, Grantee, Target};
 use crate::effective::{self, Grant};
 use crate::group::nested;
-use crate::{Rejection, RoleName, role};
+use crate::{Principal, Rejection, RoleName, role};
 
 /// The most bindings that are listed as reasons.
 pub const MAX_REASONS: usize = 100;
@@ -67,7 +67,8 @@ pub fn explain(facts: Facts<'_>, question: Question<'_>) -> Result<Explanation, 
 
     let reach = Reach::of(facts, question.resource)?;
     let roles = role::which_hold(facts.rows, facts.account, question.permission.as_str())?;
-    let mut reaching = list_reaching(facts, question, &reach, &roles)?;
+    let mut reaching = list_reaching(facts, question.principal, &reach)?;
+    reaching.retain(|grant| roles.contains(&grant.binding.key.role));
 
     if decision.is_allowed() {
         reaching.retain(|grant| reach.applies(&grant.binding, question.permission, facts.now));
@@ -80,15 +81,11 @@ pub fn explain(facts: Facts<'_>, question: Question<'_>) -> Result<Explanation, 
     Ok(explanation)
 }
 
-/// The principal's bindings of `roles` on `*` and within reach, also expired ones.
-fn list_reaching(
-    facts: Facts<'_>,
-    question: Question<'_>,
-    reach: &Reach,
-    roles: &BTreeSet<RoleName>,
-) -> Result<Vec<Grant>, Rejection> {
-    let groups = nested::all_groups_of(facts.rows, facts.account, question.principal)?;
-    let own = (Grantee::Principal(*question.principal), Vec::new());
+/// The bindings of the principal and its groups on `*` and within reach, also expired ones. Those on other resources may be any
+/// number, and are not read.
+pub fn list_reaching(facts: Facts<'_>, principal: &Principal, reach: &Reach) -> Result<Vec<Grant>, Rejection> {
+    let groups = nested::all_groups_of(facts.rows, facts.account, principal)?;
+    let own = (Grantee::Principal(*principal), Vec::new());
     let inherited = groups.ids().map(|group| (Grantee::Group(group), groups.path(group)));
 
     let mut grants = Vec::new();
@@ -96,8 +93,7 @@ fn list_reaching(
         for on in reach.targets.iter().cloned().chain([Target::all()]) {
             let filter = Filter { grantee: Some(grantee), role: None, on: Some(on) };
             let found = binding::list(facts.rows, facts.account, &filter, None, usize::MAX)?;
-            let granting = found.into_iter().filter(|binding| roles.contains(&binding.key.role));
-            grants.extend(granting.map(|binding| Grant { binding, through: through.clone() }));
+            grants.extend(found.into_iter().map(|binding| Grant { binding, through: through.clone() }));
         }
     }
     Ok(grants)

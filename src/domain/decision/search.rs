@@ -102,9 +102,9 @@ pub fn resources(
     kind: &str,
     paging: &Paging,
 ) -> Result<Found<Target>, Rejection> {
-    let few = candidates::of_resources(facts, (principal, permission), kind, paging.budget)?;
-    let find_next = |after: &str| match &few {
-        Some(few) => Ok(few.range::<str, _>((Bound::Excluded(after), Bound::Unbounded)).next().cloned()),
+    let mut few = candidates::of_resources(facts, (principal, permission), kind, paging.budget)?;
+    let find_next = |after: &str| match &mut few {
+        Some(few) => few.find_next(facts, after),
         None => find_next_resource(facts, kind, after),
     };
 
@@ -148,7 +148,7 @@ pub fn actions(
 /// is rarely an empty one.
 fn fill_page<T>(
     paging: &Paging,
-    find_next: impl Fn(&str) -> Result<Option<String>, Rejection>,
+    mut find_next: impl FnMut(&str) -> Result<Option<String>, Rejection>,
     confirm: impl Fn(&str) -> Result<Option<T>, Rejection>,
 ) -> Result<Found<T>, Rejection> {
     let mut results = Vec::new();

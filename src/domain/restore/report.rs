@@ -26,7 +26,7 @@ pub struct Report {
     pub is_new: bool,
     /// Users, service accounts and applications that were disabled or deleted, and are enabled afterwards.
     pub enabled: Items,
-    /// Who gets a group or a role back, and which role a permission.
+    /// Who gets a group or a role back, which role a permission, and which resource a parent.
     pub regained: Items,
     /// Those that are enabled in the backup, and disabled afterwards.
     pub disabled: Items,
@@ -253,6 +253,11 @@ impl Sides<'_> {
             };
             let place = if on.is_all() { String::new() } else { format!(" on {}", on.as_str()) };
             Ok(item.with(&format!("role {role}{place}")))
+        })?;
+        self.each_added(&tables::RESOURCE_CHILD, regained, |key| {
+            let key = String::from_utf8_lossy(key);
+            let (parent, child) = key.split_once('\0').ok_or(Rejection::Damaged)?;
+            Ok(Item::new("resource", &child, child).with(&format!("parent {parent}")))
         })?;
         self.each_added(&tables::PERMISSION_ROLE, regained, |key| {
             let key = String::from_utf8_lossy(key);

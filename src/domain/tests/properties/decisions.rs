@@ -298,6 +298,33 @@ proptest! {
     }
 }
 
+/// A scan would spend the budget on the records of others, and reading all children would exceed it.
+#[test]
+fn a_page_tries_only_the_children_that_it_needs() {
+    let principal = Principal::User(user(1));
+    let permission = Permission::parse("record:read").unwrap();
+    let reader = NewRole { name: role(0), description: None, permissions: [permission.clone()].into() };
+    let on = Target::parse("drive/1").unwrap();
+    let mut history = vec![
+        Action::CreateRole(reader),
+        BindingKey { grantee: Grantee::Principal(principal), on, role: role(0) }.create(None).unwrap(),
+        resources::set("folder/0", &["drive/1"]),
+        resources::set("folder/1", &["drive/1"]),
+    ];
+    for n in 10..40 {
+        history.push(resources::set(&format!("record/1{n}"), &["folder/other"]));
+        history.push(resources::set(&format!("record/2{n}"), &[&format!("folder/{}", n % 2)]));
+    }
+    let world = build_world(history);
+
+    let paging = Paging { after: String::new(), limit: 3, budget: 5 };
+    let page = search::resources(facts_of(&world), (&principal, &permission), "record", &paging).unwrap();
+
+    let found: Vec<_> = page.results.iter().map(Target::as_str).collect();
+    assert_eq!(found, ["record/210", "record/211", "record/212"]);
+    assert_eq!(page.next.as_deref(), Some("212"));
+}
+
 /// Without these, the property could pass because the oracle never has anything to judge.
 #[test]
 fn histories_reach_every_situation() {

@@ -181,6 +181,20 @@ fn a_restore_names_who_gets_access_back_and_can_keep_them_disabled() {
 }
 
 #[test]
+fn a_restore_names_the_parents_that_come_back() {
+    let mut runner = Runner::start(
+        "[root r1] set-resource record/1 parents=folder/public -> Changed
+        [root r1] set-resource record/2 parents=folder/public -> Changed",
+    );
+    let saved = runner.save();
+    runner.play("[root r1] set-resource record/1 parents=folder/secret -> Changed");
+
+    let report = runner.restore_with(&saved, &RestoreOptions::default()).unwrap();
+
+    assert_eq!(lines(&report.regained), ["resource record/1 parent folder/public"]);
+}
+
+#[test]
 fn rights_do_not_come_back_to_credentials_that_a_lesser_administrator_has_set_since() {
     let mut runner = Runner::start(
         "
