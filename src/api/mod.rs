@@ -8,6 +8,7 @@ pub mod access;
 pub mod authzen;
 mod body_limit;
 pub mod call;
+mod checked;
 pub mod console;
 pub mod docs;
 mod event_types;

@@ -7,6 +7,7 @@ use warp::http::StatusCode;
 use super::caller::Evaluator;
 use super::question::{Evaluation, Names, find_subject, parse_access};
 use crate::api::call::Call;
+use crate::api::checked::Checked;
 use crate::api::signed::Signed;
 use crate::api::{Answer, Api, reply};
 use crate::app::permit::Check;
@@ -20,11 +21,11 @@ pub(super) struct Decision {
     decision: bool,
 }
 
-/// A decision, with its event and target for the audit log.
+/// A decision, with its record for the audit log.
 pub(super) struct Outcome {
     pub(super) is_allowed: bool,
     /// `None` for an invalid name, which may be any text.
-    record: Option<(&'static str, String)>,
+    checked: Option<Checked>,
 }
 
 pub(super) async fn evaluate(api: &Api, call: &Call, Evaluator(signed): &Evaluator) -> Answer {
@@ -46,7 +47,7 @@ pub(super) fn decide(api: &Api, signed: &Signed, names: Names<'_>) -> Result<Out
         None => caller.authorize::<Check>(now, rows)?,
     };
     let Ok((permission, resource)) = parse_access(names.action, names.resource) else {
-        return Ok(Outcome { is_allowed: false, record: None });
+        return Ok(Outcome { is_allowed: false, checked: None });
     };
 
     let is_allowed = match &subject {
@@ -56,20 +57,13 @@ pub(super) fn decide(api: &Api, signed: &Signed, names: Names<'_>) -> Result<Out
         }
         None => false,
     };
-
-    // An unknown name may be anything, even a password in the wrong field, so it is not recorded.
-    let who = subject.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
-    let record = match resource {
-        Some(resource) => ("check.resource", format!("{} {permission} for {who}", resource.escaped())),
-        None => ("check.permission", format!("{permission} for {who}")),
-    };
-    Ok(Outcome { is_allowed, record: Some(record) })
+    Ok(Outcome { is_allowed, checked: Some(Checked::decision(subject, &permission, resource.as_ref())) })
 }
 
 impl Outcome {
     pub(super) fn audit(self, api: &Api, call: &Call, signed: &Signed) {
-        if let Some((event, target)) = self.record {
-            api.saw(call, signed.caller.asks(), event, target, self.is_allowed);
+        if let Some(checked) = self.checked {
+            checked.record(api, call, &signed.caller, self.is_allowed);
         }
     }
 }

@@ -15,6 +15,7 @@ use super::question::{
     Action, Ignored, Resource, Subject, find_subject, is_single_word, parse_access, parse_subject_type,
 };
 use crate::api::call::Call;
+use crate::api::checked::Checked;
 use crate::api::{Answer, Api, reply};
 use crate::domain::binding::Target;
 use crate::domain::decision::search::Found;
@@ -122,9 +123,9 @@ pub(super) async fn list_subjects(api: &Api, call: &Call, by: &Searcher) -> Answ
     let kind = search.subject.kind;
     let found = match (parse_subject_type(&kind), search.resource.parse_access(&search.action)) {
         (Some(subjects), Ok(access)) => {
-            let target = format!("subjects {}", describe_access(&access.0, access.1.as_ref()));
+            let checked = Checked::subjects(&access.0, access.1.as_ref());
             let found = api.app.search_subjects((permit, &signed.now), subjects, access, paging).await?;
-            audit(api, call, by, target, &found);
+            checked.record(api, call, &signed.caller, !found.results.is_empty());
             found
         }
         (None, _) | (_, Err(_)) => nothing(),
@@ -148,10 +149,10 @@ pub(super) async fn list_resources(api: &Api, call: &Call, by: &Searcher) -> Ans
     let subject = search.subject.find(permit.rows(), permit.account())?;
     let found = match (subject, parse_access(&search.action.name, (&kind, "*"))) {
         (Some(principal), Ok((permission, Some(all)))) => {
-            let target = format!("resources {} for {principal}", describe_access(&permission, Some(&all)));
+            let checked = Checked::resources(principal, &permission, &all);
             let asked = (principal, permission);
             let found = api.app.search_resources((permit, &signed.now), asked, kind.clone(), paging).await?;
-            audit(api, call, by, target, &found);
+            checked.record(api, call, &signed.caller, !found.results.is_empty());
             found
         }
         (None, _) | (_, Ok((_, None)) | Err(_)) => nothing(),
@@ -172,10 +173,10 @@ pub(super) async fn list_actions(api: &Api, call: &Call, by: &Searcher) -> Answe
     let subject = search.subject.find(permit.rows(), permit.account())?;
     let found = match (subject, search.resource.parse_target()) {
         (Some(principal), Ok(resource)) => {
-            let place = resource.as_ref().map_or_else(|| "*".to_owned(), Target::escaped);
+            let checked = Checked::actions(principal, resource.as_ref());
             let asked = (kind.clone(), resource);
             let found = api.app.search_actions((permit, &signed.now), principal, asked, paging).await?;
-            audit(api, call, by, format!("actions {place} for {principal}"), &found);
+            checked.record(api, call, &signed.caller, !found.results.is_empty());
             found
         }
         (None, _) | (_, Err(_)) => nothing(),
@@ -195,14 +196,6 @@ fn read_search<T: DeserializeOwned>(call: &Call, by: &Searcher) -> Result<(T, Pa
 
 const fn nothing<T>() -> Found<T> {
     Found { results: Vec::new(), next: None }
-}
-
-fn describe_access(permission: &Permission, resource: Option<&Target>) -> String {
-    format!("{} {permission}", resource.map_or_else(|| "*".to_owned(), Target::escaped))
-}
-
-fn audit<T>(api: &Api, call: &Call, by: &Searcher, target: String, found: &Found<T>) {
-    api.saw(call, by.signed.caller.asks(), "check.search", target, !found.results.is_empty());
 }
 
 /// The name if an evaluation would take it for this principal, and otherwise the ID.

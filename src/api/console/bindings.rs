@@ -12,9 +12,10 @@ use super::time::Moment;
 use crate::api::Route;
 use crate::domain::authority::permission;
 use crate::domain::binding::{self, Binding, Filter, Grantee, Target};
+use crate::domain::decision::Facts;
 use crate::domain::effective::Grant;
 use crate::domain::group::nested;
-use crate::domain::{GroupId, Permission, RoleName, membership, role};
+use crate::domain::{GroupId, Permission, Rejection, RoleName, membership, role};
 use crate::http::problem::Problem;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -206,11 +207,11 @@ pub(super) fn of_role(page: &Page<'_>, role: &RoleName) -> Result<Vec<Binding>, 
 }
 
 /// The first `limit` bindings on these targets, in their order.
-pub(super) fn list_on(page: &Page<'_>, targets: &[Target], limit: usize) -> Result<Vec<Binding>, Problem> {
+pub(super) fn list_on(facts: Facts<'_>, targets: &[Target], limit: usize) -> Result<Vec<Binding>, Rejection> {
     let mut found = Vec::new();
     for target in targets {
         let filter = Filter { on: Some(target.clone()), ..Filter::default() };
-        found.extend(binding::bound(page.view, page.account, &filter, None, limit - found.len())?);
+        found.extend(binding::bound(facts.rows, facts.account, &filter, None, limit - found.len())?);
     }
     Ok(found)
 }

@@ -11,7 +11,7 @@ mod verdict;
 
 use askama::Template;
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use warp::http::StatusCode;
 
 use super::bindings::{Assignments, Grantees};
@@ -129,11 +129,11 @@ async fn check(page: &Page<'_>) -> Answer {
     let input = |text: Option<String>| FieldInput { text: text.unwrap_or_default(), ..FieldInput::default() };
     let asked = (resolved.as_ref().ok().copied().flatten(), requested.as_ref().ok().and_then(Option::as_ref));
     let frame = Frame::new(page, Section::Check, "Check access")?;
-    let api_body = asked
-        .0
-        .zip(asked.1)
-        .zip(on)
-        .map(|((who, requested), on)| describe_request(&frame, who, requested, on));
+    let api_body = on.and_then(|on| describe_request(asked, on)).map(|(endpoint, body)| {
+        let url = endpoint.map_or_else(|| format!("{}/check", frame.api), |path| frame.authzen_url(path));
+        // The page shows it in single quotes for a shell.
+        (url, body.to_string().replace('\'', "\\u0027"))
+    });
     let mut template = CheckPage {
         frame,
         who: input(who),
@@ -152,10 +152,10 @@ async fn check(page: &Page<'_>) -> Answer {
             template.answer = match (who, requested) {
                 (Some(who), Some(requested)) => Some(match on.as_ref().filter(|on| !on.is_single()) {
                     Some(all) => reachable::list(page, &permit, (who, &requested), all, after).await?,
-                    None => verdict::check(page, &permit, &who, &requested, on.as_ref())?,
+                    None => verdict::check(page, &permit, &who, &requested, on.as_ref()).await?,
                 }),
                 (None, Some(requested)) => Some(holders::list(page, &permit, &requested, on.as_ref()).await?),
-                (Some(who), None) => Some(permissions::list(page, &permit, &who, on.as_ref())?),
+                (Some(who), None) => Some(permissions::list(page, &permit, &who, on.as_ref()).await?),
                 (None, None) => None,
             };
         }
@@ -179,19 +179,32 @@ async fn check(page: &Page<'_>) -> Answer {
     page.render(status, &template)
 }
 
-/// The URL of the equivalent request, and its body for single quotes in a shell. A whole type is a search.
-fn describe_request(frame: &Frame, who: Principal, requested: &Permission, on: &Target) -> (String, String) {
-    let field = if matches!(who, Principal::Service(_)) { "service_account" } else { "user" };
-    let (url, body) = if on.is_single() {
-        let resource = json!({"type": on.kind(), "id": on.id()});
-        let body = json!({field: who.id(), "permission": requested.as_str(), "resource": resource});
-        (format!("{}/check", frame.api), body)
-    } else {
-        let subject = json!({"type": field, "id": who.id()});
-        let body = json!({"subject": subject, "action": {"name": requested.as_str()}, "resource": {"type": on.kind()}});
-        (frame.authzen_url("search/resource"), body)
-    };
-    (url, body.to_string().replace('\'', "\\u0027"))
+/// The AuthZEN endpoint (`None` for `check`) and the body of the same question about a resource, if it asks anything.
+fn describe_request(
+    asked: (Option<Principal>, Option<&Permission>),
+    on: &Target,
+) -> Option<(Option<&'static str>, Value)> {
+    let field = if matches!(asked.0, Some(Principal::Service(_))) { "service_account" } else { "user" };
+    let resource = json!({"type": on.kind(), "id": on.id()});
+
+    Some(match (asked.0.map(|who| who.id()), asked.1.map(Permission::as_str)) {
+        (Some(id), Some(name)) if on.is_single() => {
+            (None, json!({field: id, "permission": name, "resource": resource}))
+        }
+        (Some(id), Some(name)) => {
+            let subject = json!({"type": field, "id": id});
+            let body = json!({"subject": subject, "action": {"name": name}, "resource": {"type": on.kind()}});
+            (Some("search/resource"), body)
+        }
+        (None, Some(name)) => {
+            let body = json!({"subject": {"type": field}, "action": {"name": name}, "resource": resource});
+            (Some("search/subject"), body)
+        }
+        (Some(id), None) => {
+            (Some("search/action"), json!({"subject": {"type": field, "id": id}, "resource": resource}))
+        }
+        (None, None) => return None,
+    })
 }
 
 fn same_by_api(who: Option<Principal>, requested: Option<&Permission>) -> String {

@@ -11,6 +11,7 @@ use warp::http::StatusCode;
 use super::frame::{self, Undo};
 use super::signed_in::{self, SignedIn};
 use crate::api::call::Call;
+use crate::api::checked::Checked;
 use crate::api::native::export::begin_long_read;
 use crate::api::openid::redirect;
 use crate::api::signed::role_and_group;
@@ -210,6 +211,11 @@ impl Page<'_> {
     /// Writes a read or a permission check into the audit log.
     pub(super) fn audit(&self, action: &str, target: String, success: bool) {
         self.api.saw(self.call, self.caller.asks(), action, target, success);
+    }
+
+    /// Records a decision or a search, as the API does.
+    pub(super) fn audit_check(&self, checked: Checked, is_yes: bool) {
+        checked.record(self.api, self.call, self.caller, is_yes);
     }
 }
 

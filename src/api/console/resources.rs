@@ -110,6 +110,6 @@ fn is_known(page: &Page<'_>, text: &str) -> bool {
     Target::parse(text).is_ok_and(|target| {
         resource::has_children(page.view, page.account, &target)
             || matches!(resource::find(page.view, page.account, &target), Ok(Some(_)))
-            || list_on(page, &[target], 1).is_ok_and(|found| !found.is_empty())
+            || list_on(page.facts(), &[target], 1).is_ok_and(|found| !found.is_empty())
     })
 }

@@ -319,6 +319,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         Tab::Access | Tab::Security | Tab::Sessions | Tab::Activity | Tab::Offboarding => {}
     }
     let access = if tab == Tab::Access { Access::new(&about).await? } else { Access::default() };
+    let powers = Powers::new(&about, permission).await?;
     let user = about.user.id;
     let offboarding =
         if tab == Tab::Offboarding { Some(OffboardingPanel::load(page, user).await?) } else { None };
@@ -345,7 +346,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         roles: HeldRoles::new(page, about.principal(), &about.path, InvalidInput::at("role", &mut invalid))?,
         copying: InvalidInput::at("colleague", &mut invalid),
         groups: Groups::new(&about, &mut invalid)?,
-        powers: Powers::new(&about, permission)?,
+        powers,
         attributes: AttributeList::new(&about)?,
         applications: Applications::new(&about)?,
         sessions,

@@ -93,7 +93,7 @@ struct ChangesView {
     new_account: bool,
     /// Users, service accounts and applications that were disabled or deleted, and are enabled again.
     enabled: ListView,
-    /// Who gets a group or a role back, and which role a permission.
+    /// Who gets a group or a role back, which role a permission, and which resource a parent.
     regained: ListView,
     /// Those that are enabled in the backup, but disabled after the restore.
     disabled: ListView,
@@ -117,8 +117,8 @@ struct ListView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = RestoreItem)]
 struct ItemView {
-    /// Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`, `webhook`,
-    /// `provisioning` or `saml_key`.
+    /// Such as `user`, `service_account`, `application`, `group`, `role`, `resource`, `identity_provider`, `directory`,
+    /// `webhook`, `provisioning` or `saml_key`.
     kind: String,
     /// Its ID, or that of the account if it has none.
     id: String,

@@ -8,6 +8,7 @@ use warp::http::StatusCode;
 use super::bindings::path_of;
 use super::memberships::PrincipalView;
 use super::{Answer, Api, Call, Operation, find_service, find_user, route};
+use crate::api::checked::Checked;
 use crate::api::reply;
 use crate::api::signed::{Asker, Reader, Signed};
 use crate::app::permit::Check;
@@ -132,7 +133,7 @@ async fn check_body(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>)
 fn check(api: &Api, call: &Call, signed: &Signed, question: &Question) -> Answer {
     let answered = answer(api, signed, question)?;
     let verdict = Verdict { allowed: answered.allowed };
-    answered.leave(api, call, signed);
+    answered.checked.record(api, call, &signed.caller, answered.allowed);
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &verdict))
 }
 
@@ -145,38 +146,15 @@ async fn check_many(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>)
     let answered = answered.collect::<Result<Vec<Answered>, Problem>>()?;
     let results = Verdicts { results: answered.iter().map(|one| Verdict { allowed: one.allowed }).collect() };
     for one in answered {
-        one.leave(api, call, signed);
+        one.checked.record(api, call, &signed.caller, one.allowed);
     }
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &results))
 }
 
-/// The answer to a check, and its text for the audit trail.
-pub(super) struct Answered {
+/// The answer to a check, and its record for the audit trail.
+struct Answered {
     allowed: bool,
-    action: &'static str,
-    target: String,
-}
-
-impl Answered {
-    /// `about` is `None` for an unknown name. That may be anything, even a password in the wrong field, so it is not recorded.
-    pub(super) fn new(
-        about: Option<Principal>,
-        permission: &Permission,
-        resource: Option<&Target>,
-        allowed: bool,
-    ) -> Self {
-        let who = about.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
-        let (action, target) = match resource {
-            Some(resource) => ("check.resource", format!("{} {permission} for {who}", resource.escaped())),
-            None => ("check.permission", format!("{permission} for {who}")),
-        };
-        Self { allowed, action, target }
-    }
-
-    /// Records the answer in the audit trail.
-    pub(super) fn leave(self, api: &Api, call: &Call, signed: &Signed) {
-        api.saw(call, signed.caller.asks(), self.action, self.target, self.allowed);
-    }
+    checked: Checked,
 }
 
 /// A principal that does not exist, or is disabled, has no permissions: the answer is no, not an error.
@@ -198,7 +176,7 @@ fn answer(api: &Api, signed: &Signed, question: &Question) -> Result<Answered, P
         }
         None => false,
     };
-    Ok(Answered::new(about, &permission, resource.as_ref(), allowed))
+    Ok(Answered { allowed, checked: Checked::decision(about, &permission, resource.as_ref()) })
 }
 
 /// Like [`find_subject`], for questions that `App::decide` does not answer.
@@ -299,6 +277,6 @@ async fn who_can(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
             .then(|| through.iter().map(|group| path_of(Grantee::Group(*group))).collect()),
     };
     let items: Vec<Holder> = found.holders.iter().map(holder).collect();
-    api.saw(call, signed.caller.asks(), "check.who-can", permission.to_string(), !items.is_empty());
+    Checked::holders(&permission, None).record(api, call, &signed.caller, !items.is_empty());
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Holders { items, truncated: found.is_cut }))
 }

@@ -7,9 +7,9 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::bindings::{id_of, path_of};
-use super::checks::Answered;
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::authzen::question::Evaluation;
+use crate::api::checked::Checked;
 use crate::api::reply::{self, time};
 use crate::api::signed::Reader;
 use crate::app::checks::Explained;
@@ -167,12 +167,18 @@ async fn explain(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
     let view = match &subject {
         Some(principal) if principal.exists(rows, account)? => {
             let question = Question { principal, permission: &permission, resource: resource.as_ref() };
-            ExplanationView::new(api, rows, &api.app.explain(permit, &signed.now, question)?)
+            let explained = api.app.explain(&signed.caller, (permit, &signed.now), question).await?;
+            ExplanationView::new(api, rows, &explained)
         }
         Some(_) | None => ExplanationView::of_unknown_subject(),
     };
 
-    Answered::new(subject, &permission, resource.as_ref(), view.decision).leave(api, call, signed);
+    Checked::decision(subject, &permission, resource.as_ref()).record(
+        api,
+        call,
+        &signed.caller,
+        view.decision,
+    );
     Ok(reply::at(rows.revision(), StatusCode::OK, &view))
 }
 

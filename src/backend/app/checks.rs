@@ -57,6 +57,17 @@ impl App {
         end_date::check(current, account, about, self.now(current))
     }
 
+    /// Runs a read that grows with the account as a scan. The times are as for [`App::decide`], but end dates are not checked.
+    pub async fn scan_facts<T: Send + 'static>(
+        &self,
+        (permit, current): (&Permit<Check>, &View),
+        read: impl FnOnce(Facts<'_>) -> Result<T, Rejection> + Send + 'static,
+    ) -> Result<T, Failure> {
+        let now = self.now(current);
+        let permit = permit.clone();
+        Ok(self.scans.run(permit.account(), move || read(facts(&permit, now))).await??)
+    }
+
     /// All principals that have a permission, at most `most`.
     pub async fn list_holders(
         &self,

@@ -137,7 +137,7 @@ fn describe(done: &Restored, file: &Path, is_dry_run: bool) -> String {
 
     if let Some(changes) = &done.changes {
         changes.enabled.describe("Enabled again", &mut text);
-        changes.regained.describe("Groups, roles and permissions regained", &mut text);
+        changes.regained.describe("Groups, roles, permissions and parents regained", &mut text);
         changes.disabled.describe("Disabled, although enabled in the backup", &mut text);
         changes
             .protected

@@ -83,7 +83,11 @@ pub fn explain(facts: Facts<'_>, question: Question<'_>) -> Result<Explanation, 
 
 /// The bindings of the principal and its groups on `*` and within reach, also expired ones. Those on other resources may be any
 /// number, and are not read.
-pub fn list_reaching(facts: Facts<'_>, principal: &Principal, reach: &Reach) -> Result<Vec<Grant>, Rejection> {
+pub fn list_reaching(
+    facts: Facts<'_>,
+    principal: &Principal,
+    reach: &Reach,
+) -> Result<Vec<Grant>, Rejection> {
     let groups = nested::all_groups_of(facts.rows, facts.account, principal)?;
     let own = (Grantee::Principal(*principal), Vec::new());
     let inherited = groups.ids().map(|group| (Grantee::Group(group), groups.path(group)));

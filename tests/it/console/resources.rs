@@ -93,11 +93,16 @@ async fn every_answer_counts_ancestors_and_lists_are_paged() {
     let denied = ada.get("/check?who=ann&permission=read&resource=record/apart").await.says("Denied.");
     denied.says("“folder/top” does not apply here").says("Roles that have the permission");
     ada.get("/check?who=ann&resource=record/07").await.says("<code>record:read</code>").says("folder/top");
-    ada.get("/check?who=ann&resource=record/apart").await.says("has no permissions");
+    ada.get("/check?who=ann&resource=record/apart")
+        .await
+        .says("has no permissions")
+        .says("/v1/search/action");
     ada.get("/check?who=ben&resource=record/apart").await.says("<code>*</code>").says("never grants");
 
     let holders = ada.get("/check?permission=read&resource=record/07").await.says("1 role binding grants");
-    assert!(!holders.says("<bdi>ann</bdi>").text.contains("<bdi>ben</bdi>"));
+    assert!(
+        !holders.says("/access/v1/search/subject").says("<bdi>ann</bdi>").text.contains("<bdi>ben</bdi>")
+    );
     let file = ada.get("/check.csv?permission=read&resource=record/07").await;
     assert!(!file.says(r#""ann","reader","folder/top""#).text.contains("owner-of-all"));
     ada.get("/resource?type=record&id=07").await.says("Inherited roles").says("<bdi>ann</bdi>");

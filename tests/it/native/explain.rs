@@ -119,6 +119,17 @@ async fn an_explanation_requires_both_permissions_also_about_oneself() {
         admin.ask("PATCH", "/roles/support").json(&json!({"add_permissions": [lacking]})).await.is(200);
     }
     assert_eq!(explain(&support, "service_account/support", "read", "record/1").await["code"], "no_role");
+
+    // Neither permission reveals the names of users and groups.
+    let ann = create_user(&admin, "ann").await;
+    let group = admin.ask("POST", "/groups").json(&json!({"name": "Legal"})).await.is(201).text("id");
+    admin.ask("PUT", &format!("/groups/{group}/members/users/ann")).await.is(200);
+    account.role(&world, "reader", &["record:read"]).await;
+    admin.bind(&format!("groups/{group}"), "reader", "record/1").await;
+
+    let allowed = explain(&support, &format!("user/{ann}"), "read", "record/1").await;
+    let reason = allowed["reason"].as_str().unwrap();
+    assert!(reason.contains(&format!("“{ann}” has")) && reason.contains(&format!("“{group}”")), "{reason}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -9,6 +9,7 @@ use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
 use super::input::{read, read_resource};
 use crate::api::Answer;
+use crate::api::checked::Checked;
 use crate::api::console::csv;
 use crate::api::console::members::{FieldInput, called, email_or_login};
 use crate::api::console::page::Page;
@@ -62,7 +63,7 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
         names_services: page.holds(permission::READ_SERVICES)?,
         names_groups: page.holds(permission::READ_GROUPS)?,
     };
-    page.audit("check.who-can", requested.to_string(), true);
+    page.audit_check(Checked::holders(&requested, on.as_ref()), true);
 
     let (caller, used) = (page.caller.clone(), table.list_used_permissions());
     let write = move |to: mpsc::Sender<Bytes>| table.write(&requested, on.as_ref(), to);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{CheckResult, MOST, Row, Source, on_resource};
+use crate::api::checked::Checked;
 use crate::api::console::bindings::{Grantees, list_on};
 use crate::api::console::members::Names;
 use crate::api::console::page::Page;
@@ -10,8 +11,8 @@ use crate::api::console::resources::NO_INHERITANCE;
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::binding::{Binding, Grantee, Target};
-use crate::domain::decision::Reach;
-use crate::domain::{Permission, Principal, role};
+use crate::domain::decision::{Facts, Reach};
+use crate::domain::{Permission, Principal, Rejection, role};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
 
@@ -32,13 +33,17 @@ pub(super) async fn list(
     let rows = list_rows(page, holders)?;
 
     let reach = Reach::of(page.facts(), on)?;
-    let (bindings, is_cut) = list_granting(page, requested, &reach)?;
+    let wanted = requested.clone();
+    let within = reach.clone();
+    let scan = page.app.scan_facts((permit, page.view), move |facts| list_granting(facts, &wanted, &within));
+    let (bindings, is_cut) = scan.await?;
+
     let mut bound = Grantees::new(page, &bindings)?;
     if let Some(on) = on {
         bound.mark_inherited(on);
     }
     let is_yes = !rows.is_empty() || !bindings.is_empty();
-    page.audit("check.who-can", requested.to_string(), is_yes);
+    page.audit_check(Checked::holders(requested, on), is_yes);
 
     let place = if on.is_some() { " on all resources" } else { "" };
     let everywhere = match rows.len() {
@@ -84,18 +89,18 @@ fn list_rows(page: &Page<'_>, holders: BTreeMap<Principal, Vec<Source>>) -> Resu
 
 /// The first bindings within reach that grant the permission, and whether there may be more.
 fn list_granting(
-    page: &Page<'_>,
+    facts: Facts<'_>,
     requested: &Permission,
     reach: &Reach,
-) -> Result<(Vec<Binding>, bool), Problem> {
-    let mut found = list_on(page, reach.targets_for(requested), MAX_SEARCHED)?;
+) -> Result<(Vec<Binding>, bool), Rejection> {
+    let Facts { rows, account, now } = facts;
+    let mut found = list_on(facts, reach.targets_for(requested), MAX_SEARCHED)?;
     let is_cut = found.len() == MAX_SEARCHED;
 
-    let roles = role::which_hold(page.view, page.account, requested.as_str())?;
-    let now = page.now();
+    let roles = role::which_hold(rows, account, requested.as_str())?;
     found.retain(|binding| roles.contains(&binding.key.role) && reach.applies(binding, requested, now));
     found.retain(|binding| match binding.key.grantee {
-        Grantee::Principal(principal) => principal.standing(page.view, page.account).is_ok(),
+        Grantee::Principal(principal) => principal.standing(rows, account).is_ok(),
         Grantee::Group(_) => true,
     });
     Ok((found, is_cut))

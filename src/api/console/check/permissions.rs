@@ -9,14 +9,13 @@ use crate::api::console::resources::NO_INHERITANCE;
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::authority::permission;
-use crate::domain::binding::{self, Filter, Grantee, Target};
-use crate::domain::decision::{Decision, Question, Reach};
+use crate::domain::binding::Target;
+use crate::domain::decision::{self, Decision, Facts, Question, Reach};
 use crate::domain::effective::Grant;
-use crate::domain::group::nested;
-use crate::domain::{Permission, Principal, role};
+use crate::domain::{Permission, Principal, Rejection, role};
 use crate::http::problem::Problem;
 
-pub(super) fn list(
+pub(super) async fn list(
     page: &Page<'_>,
     permit: &Permit<Check>,
     who: &Principal,
@@ -42,19 +41,19 @@ pub(super) fn list(
     }
 
     let reach = Reach::of(page.facts(), on)?;
-    let now = page.now();
+    let principal = *who;
+    let within = reach.clone();
+    let scan =
+        page.app.scan_facts((permit, page.view), move |facts| list_granted(facts, &principal, &within));
+    let granted = scan.await?;
+
     let mut held: BTreeMap<Permission, Vec<Source>> = BTreeMap::new();
-    for Grant { binding, through } in list_grants(page, who, &reach)? {
-        let key = &binding.key;
-        let bound_on = (!key.on.is_all()).then(|| key.on.clone());
-        let source = Source { on: bound_on, ..Source::new(page, key.role.clone(), &through)? };
-        let found = role::find(page.view, page.account, &key.role)?.map(|row| row.value.permissions);
-        for one in found.into_iter().flatten() {
-            // On a resource, `*` still stands for all permissions of applications.
-            let is_wildcard = one == everything && !binding.validity.has_expired(now);
-            if is_wildcard || reach.applies(&binding, &one, now) {
-                held.entry(one).or_default().push(source.clone());
-            }
+    for (Grant { binding, through }, permissions) in granted {
+        let key = binding.key;
+        let bound_on = (!key.on.is_all()).then_some(key.on);
+        let source = Source { on: bound_on, ..Source::new(page, key.role, &through)? };
+        for one in permissions {
+            held.entry(one).or_default().push(source.clone());
         }
     }
 
@@ -74,19 +73,25 @@ pub(super) fn list(
     Ok(CheckResult { rows, note, ..result("", format!("{name} has these permissions{place}.")) })
 }
 
-/// All bindings of the principal and its groups on `*` and within reach. Those on other resources may be any number, and are not read.
-fn list_grants(page: &Page<'_>, who: &Principal, reach: &Reach) -> Result<Vec<Grant>, Problem> {
-    let groups = nested::all_groups_of(page.view, page.account, who)?;
-    let own = (Grantee::Principal(*who), Vec::new());
-    let of_groups = groups.ids().map(|group| (Grantee::Group(group), groups.path(group)));
+/// Each binding that reaches the principal here, with the permissions that it grants.
+fn list_granted(
+    facts: Facts<'_>,
+    who: &Principal,
+    reach: &Reach,
+) -> Result<Vec<(Grant, Vec<Permission>)>, Rejection> {
+    let mut grants = decision::list_reaching(facts, who, reach)?;
+    grants.retain(|grant| !grant.binding.validity.has_expired(facts.now));
 
-    let mut grants = Vec::new();
-    for (grantee, through) in std::iter::once(own).chain(of_groups) {
-        for on in std::iter::once(Target::all()).chain(reach.targets.iter().cloned()) {
-            let filter = Filter { grantee: Some(grantee), role: None, on: Some(on) };
-            let found = binding::list(page.view, page.account, &filter, None, usize::MAX)?;
-            grants.extend(found.into_iter().map(|binding| Grant { binding, through: through.clone() }));
-        }
+    let mut granted = Vec::new();
+    for grant in grants {
+        let found = role::find(facts.rows, facts.account, &grant.binding.key.role)?;
+        let all = found.into_iter().flat_map(|row| row.value.permissions);
+        // On a resource, `*` still stands for all permissions of applications.
+        let applies = |one: &Permission| {
+            one.as_str() == permission::EVERYTHING || reach.applies(&grant.binding, one, facts.now)
+        };
+        let permissions = all.filter(applies).collect();
+        granted.push((grant, permissions));
     }
-    Ok(grants)
+    Ok(granted)
 }

@@ -1,6 +1,7 @@
 //! The resources of a type on which a principal has a permission.
 
 use super::{CheckQuery, CheckResult, verdict};
+use crate::api::checked::Checked;
 use crate::api::console::members::{Names, quoted};
 use crate::api::console::page::Page;
 use crate::api::console::resources::{PAGE, ResourceLink, url_with};
@@ -26,14 +27,13 @@ pub(super) async fn list(
     all: &Target,
     after: Option<String>,
 ) -> Result<CheckResult, Problem> {
-    let on_all = verdict::explain(page, permit, &who, requested, Some(all))?;
+    let on_all = verdict::explain(page, permit, &who, requested, Some(all)).await?;
     let is_first = after.is_none();
     let kind = all.kind().unwrap_or_default();
     let paging = Paging::new(after.unwrap_or_default(), PAGE);
     let search = (who, requested.clone());
     let found = page.app.search_resources((permit, page.view), search, kind.to_owned(), paging).await?;
-    let target = format!("resources {} {requested} for {who}", all.escaped());
-    page.audit("check.search", target, !found.results.is_empty());
+    page.audit_check(Checked::resources(who, requested, all), !found.results.is_empty());
 
     let name = quoted(&Names::new(page)?.of(&who)?.name);
     let has_none = is_first && found.results.is_empty() && found.next.is_none();

@@ -1,6 +1,7 @@
 //! Whether a principal has a permission, with the bindings that grant it or nearly do.
 
 use super::CheckResult;
+use crate::api::checked::Checked;
 use crate::api::console::bindings::Assignments;
 use crate::api::console::page::Page;
 use crate::app::Permit;
@@ -12,23 +13,19 @@ use crate::domain::{Permission, Principal};
 use crate::http::problem::Problem;
 
 /// Answers the question, and writes it into the audit log.
-pub(super) fn check(
+pub(super) async fn check(
     page: &Page<'_>,
     permit: &Permit<Check>,
     who: &Principal,
     requested: &Permission,
     on: Option<&Target>,
 ) -> Result<CheckResult, Problem> {
-    let result = explain(page, permit, who, requested, on)?;
-    let (event, target) = match on {
-        Some(on) => ("check.resource", format!("{} {requested} for {who}", on.escaped())),
-        None => ("check.permission", format!("{requested} for {who}")),
-    };
-    page.audit(event, target, result.is_allowed());
+    let result = explain(page, permit, who, requested, on).await?;
+    page.audit_check(Checked::decision(Some(*who), requested, on), result.is_allowed());
     Ok(result)
 }
 
-pub(super) fn explain(
+pub(super) async fn explain(
     page: &Page<'_>,
     permit: &Permit<Check>,
     who: &Principal,
@@ -36,7 +33,7 @@ pub(super) fn explain(
     on: Option<&Target>,
 ) -> Result<CheckResult, Problem> {
     let question = Question { principal: who, permission: requested, resource: on };
-    let explained = page.app.explain(permit, page.view, question)?;
+    let explained = page.app.explain(page.caller, (permit, page.view), question).await?;
     let is_allowed = explained.explanation.decision.is_allowed();
 
     // The second sentence names roles and groups, so it requires what `explain` of the API requires.

@@ -110,7 +110,7 @@ fn list_panels(page: &Page<'_>, target: &Target) -> Result<Vec<Panel>, Problem> 
 
     let targets = Reach::of(page.facts(), Some(target))?.targets;
     let (inherited, own): (Vec<_>, Vec<_>) = targets.into_iter().partition(|on| is_inherited(on, target));
-    let list = |targets: &[Target]| Grantees::new(page, &list_on(page, targets, MAX_GRANTEES + 1)?);
+    let list = |targets: &[Target]| Grantees::new(page, &list_on(page.facts(), targets, MAX_GRANTEES + 1)?);
 
     let hint = "Assigned on this resource or its type. Roles on all resources apply too";
     let mut panels = vec![Panel { title: "Roles", hint, grantees: list(&own)? }];

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{About, permit_for};
+use crate::api::checked::Checked;
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::decision::{Decision, Question};
@@ -29,7 +30,7 @@ pub(super) struct CheckResult {
 const SHOWN: usize = 100;
 
 impl Powers {
-    pub(super) fn new(about: &About<'_>, input: Option<String>) -> Result<Self, Problem> {
+    pub(super) async fn new(about: &About<'_>, input: Option<String>) -> Result<Self, Problem> {
         let (rows, account) = (about.permit.rows(), about.permit.account());
         let mut all: BTreeMap<Permission, Vec<RoleName>> = BTreeMap::new();
         for name in effective::roles_of(rows, account, &about.principal())? {
@@ -39,26 +40,29 @@ impl Powers {
             }
         }
         let more = all.len().saturating_sub(SHOWN);
-        let list = all.into_iter().take(SHOWN).map(|(permission, roles)| (permission, joined(&roles)));
+        let list =
+            all.into_iter().take(SHOWN).map(|(permission, roles)| (permission, joined(&roles))).collect();
+
         let permit = permit_for::<Check>(about.page)?;
         let answer = match permit.as_ref().zip(input) {
-            Some((permit, input)) => Some(answer(about, permit, input)?),
+            Some((permit, input)) => Some(answer(about, permit, input).await?),
             None => None,
         };
-        Ok(Self { list: list.collect(), more, may_ask: permit.is_some(), answer })
+        Ok(Self { list, more, may_ask: permit.is_some(), answer })
     }
 }
 
-fn answer(about: &About<'_>, permit: &Permit<Check>, input: String) -> Result<CheckResult, Problem> {
+async fn answer(about: &About<'_>, permit: &Permit<Check>, input: String) -> Result<CheckResult, Problem> {
     let permission = match Permission::parse(input.trim()) {
         Ok(permission) => permission,
         Err(rejection) => return Ok(CheckResult { input, is_yes: false, why: format!("{rejection}.") }),
     };
     let principal = about.principal();
     let question = Question { principal: &principal, permission: &permission, resource: None };
-    let explanation = about.page.app.explain(permit, about.page.view, question)?.explanation;
+    let page = about.page;
+    let explanation = page.app.explain(page.caller, (permit, page.view), question).await?.explanation;
     let is_yes = explanation.decision.is_allowed();
-    about.page.audit("check.permission", format!("{permission} for {principal}"), is_yes);
+    page.audit_check(Checked::decision(Some(principal), &permission, None), is_yes);
 
     let why = match explanation.decision {
         Decision::Root => "The root user has all permissions".to_owned(),

@@ -2,18 +2,19 @@
 
 use conclave_cluster::state::View;
 
-use crate::app::App;
 use crate::app::permit::{Check, Permit};
+use crate::app::{App, Caller, Failure};
+use crate::domain::authority::permission::{READ_GROUPS, READ_SERVICES, READ_USERS};
 use crate::domain::decision::{self, Decision, Explanation, NearMiss, Question};
 use crate::domain::effective::Grant;
 use crate::domain::resource::MAX_ANCESTORS;
-use crate::domain::{Principal, Rejection, group, service, user};
+use crate::domain::{GroupId, Principal, Rejection, group, service, user};
 
 /// A decision with its reasons.
 #[derive(Clone, Debug)]
 pub struct Explained {
     pub explanation: Explanation,
-    /// One sentence about the decision. It names only what the question names.
+    /// One sentence about the decision. It names no role and no group.
     pub summary: String,
     /// One sentence about the first binding that grants the permission, or about what comes closest. It names roles and groups.
     pub detail: Option<String>,
@@ -29,77 +30,102 @@ impl Explained {
     }
 }
 
+/// Writes the sentences. Where the caller may not read a name, they have the ID.
+struct Narrator<'a> {
+    caller: &'a Caller,
+    /// The rows that decide what the caller may read.
+    current: &'a View,
+    permit: &'a Permit<Check>,
+}
+
 impl App {
     /// Like [`App::decide`], with the reasons.
-    pub fn explain(
+    pub async fn explain(
         &self,
-        permit: &Permit<Check>,
-        current: &View,
+        caller: &Caller,
+        (permit, current): (&Permit<Check>, &View),
         question: Question<'_>,
-    ) -> Result<Explained, Rejection> {
+    ) -> Result<Explained, Failure> {
         self.check_end_date(current, permit.account(), question.principal)?;
 
-        let explanation = decision::explain(super::facts(permit, self.now(current)), question)?;
-        let summary = summarize(permit, question, explanation.decision)?;
-        let detail = describe_cause(permit, &explanation)?;
+        let principal = *question.principal;
+        let permission = question.permission.clone();
+        let resource = question.resource.cloned();
+        let scan = self.scan_facts((permit, current), move |facts| {
+            let asked =
+                Question { principal: &principal, permission: &permission, resource: resource.as_ref() };
+            decision::explain(facts, asked)
+        });
+        let explanation = scan.await?;
+
+        let narrator = Narrator { caller, current, permit };
+        let summary = narrator.summarize(question, explanation.decision)?;
+        let detail = narrator.describe_cause(&explanation)?;
         Ok(Explained { explanation, summary, detail })
     }
 }
 
-fn summarize(
-    permit: &Permit<Check>,
-    question: Question<'_>,
-    decision: Decision,
-) -> Result<String, Rejection> {
-    let name = name_of(permit, question.principal)?;
-    let permission = question.permission;
-    let place = question.resource.map(|resource| format!(" on “{resource}”")).unwrap_or_default();
-    Ok(match decision {
-        Decision::Root => format!("“{name}” is the root user, who has all permissions."),
-        Decision::Granted => format!("“{name}” has {permission}{place}."),
-        Decision::NoRole => format!("“{name}” has no role that grants {permission}{place}."),
-        Decision::Inactive => format!("“{name}” is disabled."),
-        Decision::TooManyAncestors => format!(
-            "“{name}” has no role that grants {permission}{place}, which has more than {MAX_ANCESTORS} ancestors and so inherits no roles."
-        ),
-    })
-}
-
-fn describe_cause(permit: &Permit<Check>, explanation: &Explanation) -> Result<Option<String>, Rejection> {
-    if let Some(grant) = explanation.allowed_by.first() {
-        return Ok(Some(format!("{} grants it.", describe_grant(permit, grant)?)));
+impl Narrator<'_> {
+    fn summarize(&self, question: Question<'_>, decision: Decision) -> Result<String, Rejection> {
+        let name = self.name_principal(question.principal)?;
+        let permission = question.permission;
+        let place = question.resource.map(|resource| format!(" on “{resource}”")).unwrap_or_default();
+        Ok(match decision {
+            Decision::Root => format!("“{name}” is the root user, who has all permissions."),
+            Decision::Granted => format!("“{name}” has {permission}{place}."),
+            Decision::NoRole => format!("“{name}” has no role that grants {permission}{place}."),
+            Decision::Inactive => format!("“{name}” is disabled."),
+            Decision::TooManyAncestors => format!(
+                "“{name}” has no role that grants {permission}{place}, which has more than {MAX_ANCESTORS} ancestors and so inherits no roles."
+            ),
+        })
     }
 
-    Ok(Some(match explanation.closest.first() {
-        Some(NearMiss::Expired(grant)) => format!("{} has expired.", describe_grant(permit, grant)?),
-        Some(NearMiss::Administrative(_)) => {
-            "A role on a resource never grants an administrative permission.".to_owned()
+    fn describe_cause(&self, explanation: &Explanation) -> Result<Option<String>, Rejection> {
+        if let Some(grant) = explanation.allowed_by.first() {
+            return Ok(Some(format!("{} grants it.", self.describe_grant(grant)?)));
         }
-        Some(NearMiss::Elsewhere(grant)) => {
-            format!("{} does not apply here.", describe_grant(permit, grant)?)
-        }
-        Some(NearMiss::Role(role)) => format!("The role {role} has this permission."),
-        None if explanation.decision == Decision::NoRole => "No role has this permission.".to_owned(),
-        None => return Ok(None),
-    }))
-}
 
-/// The start of a sentence, such as: The role editor of the group “Legal” on “folder/7”.
-fn describe_grant(permit: &Permit<Check>, grant: &Grant) -> Result<String, Rejection> {
-    let key = &grant.binding.key;
-    let group =
-        grant.through.last().map(|id| group::find(permit.rows(), permit.account(), *id)).transpose()?;
-    let holder = group.flatten().map(|row| format!(" of the group “{}”", row.value.name)).unwrap_or_default();
-    let place = if key.on.is_all() { String::new() } else { format!(" on “{}”", key.on) };
-    Ok(format!("The role {}{holder}{place}", key.role))
-}
+        Ok(Some(match explanation.closest.first() {
+            Some(NearMiss::Expired(grant)) => format!("{} has expired.", self.describe_grant(grant)?),
+            Some(NearMiss::Administrative(_)) => {
+                "A role on a resource never grants an administrative permission.".to_owned()
+            }
+            Some(NearMiss::Elsewhere(grant)) => {
+                format!("{} does not apply here.", self.describe_grant(grant)?)
+            }
+            Some(NearMiss::Role(role)) => format!("The role {role} has this permission."),
+            None if explanation.decision == Decision::NoRole => "No role has this permission.".to_owned(),
+            None => return Ok(None),
+        }))
+    }
 
-fn name_of(permit: &Permit<Check>, principal: &Principal) -> Result<String, Rejection> {
-    let (rows, account) = (permit.rows(), permit.account());
-    let name = match principal {
-        Principal::User(id) => user::find(rows, account, *id)?.map(|row| row.value.login()),
-        Principal::Service(id) => service::find(rows, account, *id)?.map(|row| row.value.name.to_string()),
-        Principal::Subject(_) => None,
-    };
-    Ok(name.unwrap_or_else(|| principal.id()))
+    /// The start of a sentence, such as: The role editor of the group “Legal” on “folder/7”.
+    fn describe_grant(&self, grant: &Grant) -> Result<String, Rejection> {
+        let key = &grant.binding.key;
+        let group = grant.through.last().map(|id| self.name_group(*id)).transpose()?;
+        let holder = group.map(|name| format!(" of the group “{name}”")).unwrap_or_default();
+        let place = if key.on.is_all() { String::new() } else { format!(" on “{}”", key.on) };
+        Ok(format!("The role {}{holder}{place}", key.role))
+    }
+
+    fn name_group(&self, id: GroupId) -> Result<String, Rejection> {
+        let may_read = self.caller.holds(self.current, READ_GROUPS)?;
+        let found = group::find(self.permit.rows(), self.permit.account(), id)?.filter(|_| may_read);
+        Ok(found.map_or_else(|| id.to_string(), |row| row.value.name.to_string()))
+    }
+
+    fn name_principal(&self, principal: &Principal) -> Result<String, Rejection> {
+        let (rows, account) = (self.permit.rows(), self.permit.account());
+        let name = match principal {
+            Principal::User(id) if self.caller.holds(self.current, READ_USERS)? => {
+                user::find(rows, account, *id)?.map(|row| row.value.login())
+            }
+            Principal::Service(id) if self.caller.holds(self.current, READ_SERVICES)? => {
+                service::find(rows, account, *id)?.map(|row| row.value.name.to_string())
+            }
+            Principal::User(_) | Principal::Service(_) | Principal::Subject(_) => None,
+        };
+        Ok(name.unwrap_or_else(|| principal.id()))
+    }
 }

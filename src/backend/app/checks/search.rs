@@ -2,13 +2,11 @@
 
 use conclave_cluster::state::View;
 
-use super::facts;
 use crate::app::permit::{Check, Permit};
 use crate::app::{App, Failure};
 use crate::domain::binding::Target;
-use crate::domain::decision::Facts;
 use crate::domain::decision::search::{self, Found, Paging, SubjectKind};
-use crate::domain::{Permission, Principal, Rejection};
+use crate::domain::{Permission, Principal};
 
 impl App {
     /// One page of the principals that have a permission.
@@ -20,7 +18,7 @@ impl App {
         paging: Paging,
     ) -> Result<Found<Principal>, Failure> {
         let found = self
-            .run_search(permit, current, move |facts| {
+            .scan_facts((permit, current), move |facts| {
                 search::subjects(facts, kind, (&permission, resource.as_ref()), &paging)
             })
             .await?;
@@ -40,7 +38,7 @@ impl App {
         paging: Paging,
     ) -> Result<Found<Target>, Failure> {
         self.check_end_date(current, permit.account(), &principal)?;
-        self.run_search(permit, current, move |facts| {
+        self.scan_facts((permit, current), move |facts| {
             search::resources(facts, (&principal, &permission), &kind, &paging)
         })
         .await
@@ -55,20 +53,9 @@ impl App {
         paging: Paging,
     ) -> Result<Found<Permission>, Failure> {
         self.check_end_date(current, permit.account(), &principal)?;
-        self.run_search(permit, current, move |facts| {
+        self.scan_facts((permit, current), move |facts| {
             search::actions(facts, &principal, (&kind, resource.as_ref()), &paging)
         })
         .await
-    }
-
-    async fn run_search<T: Send + 'static>(
-        &self,
-        permit: &Permit<Check>,
-        current: &View,
-        search: impl FnOnce(Facts<'_>) -> Result<Found<T>, Rejection> + Send + 'static,
-    ) -> Result<Found<T>, Failure> {
-        let now = self.now(current);
-        let permit = permit.clone();
-        Ok(self.scans.run(permit.account(), move || search(facts(&permit, now))).await??)
     }
 }

@@ -1,0 +1,85 @@
+//! The audit records of decisions and searches, the same for `check`, AuthZEN, `explain` and the console.
+
+use super::Api;
+use super::call::Call;
+use crate::app::Caller;
+use crate::domain::binding::Target;
+use crate::domain::{Permission, Principal};
+
+/// The event and the target of a question's record.
+pub(super) struct Checked {
+    event: &'static str,
+    target: String,
+}
+
+impl Checked {
+    /// `about` is `None` for an unknown name. That may be anything, even a password in the wrong field, so it is not recorded.
+    pub(super) fn decision(about: Option<Principal>, permission: &Permission, on: Option<&Target>) -> Self {
+        let who = about.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
+        match on {
+            Some(on) => {
+                Self { event: "check.resource", target: format!("{} {permission} for {who}", on.escaped()) }
+            }
+            None => Self { event: "check.permission", target: format!("{permission} for {who}") },
+        }
+    }
+
+    /// Who has a permission by which role. With a resource, it is recorded as a search, which names the resource.
+    pub(super) fn holders(permission: &Permission, on: Option<&Target>) -> Self {
+        if on.is_some() {
+            return Self::subjects(permission, on);
+        }
+        Self { event: "check.who-can", target: permission.to_string() }
+    }
+
+    pub(super) fn subjects(permission: &Permission, on: Option<&Target>) -> Self {
+        Self::search(format!("subjects {} {permission}", name_place(on)))
+    }
+
+    /// `all` is a whole type, such as `record/*`.
+    pub(super) fn resources(about: Principal, permission: &Permission, all: &Target) -> Self {
+        Self::search(format!("resources {} {permission} for {about}", all.escaped()))
+    }
+
+    pub(super) fn actions(about: Principal, on: Option<&Target>) -> Self {
+        Self::search(format!("actions {} for {about}", name_place(on)))
+    }
+
+    const fn search(target: String) -> Self {
+        Self { event: "check.search", target }
+    }
+
+    /// `is_yes`: access was allowed, or something was found.
+    pub(super) fn record(self, api: &Api, call: &Call, caller: &Caller, is_yes: bool) {
+        api.saw(call, caller.asks(), self.event, self.target, is_yes);
+    }
+}
+
+fn name_place(on: Option<&Target>) -> String {
+    on.map_or_else(|| "*".to_owned(), Target::escaped)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::UserId;
+
+    #[test]
+    fn no_id_adds_words_to_a_record() {
+        let user = Principal::User(UserId::new(uuid::Uuid::from_u128(7)));
+        let read = Permission::parse("file:read").unwrap();
+        let on = Target::parse("file/a user/1,b").unwrap();
+
+        for (checked, expected) in [
+            (Checked::decision(None, &read, None), "check.permission file:read for nobody"),
+            (Checked::decision(Some(user), &read, Some(&on)), "check.resource FILE file:read for USER"),
+            (Checked::holders(&read, None), "check.who-can file:read"),
+            (Checked::holders(&read, Some(&on)), "check.search subjects FILE file:read"),
+            (Checked::subjects(&read, None), "check.search subjects * file:read"),
+            (Checked::actions(user, Some(&on)), "check.search actions FILE for USER"),
+        ] {
+            let expected = expected.replace("FILE", "file/a%20user/1%2Cb").replace("USER", &user.to_string());
+            assert_eq!(format!("{} {}", checked.event, checked.target), expected);
+        }
+    }
+}
