@@ -27,7 +27,8 @@ pub(super) fn operations() -> Vec<Operation> {
                 "The file shows the revision in the header `Conclave-Revision`, and is streamed. If the export fails, \
                  the connection breaks before the end of the body. It also requires `iam:groups:read`; \
                  `iam:roles:read`, except for `ldif`; and `iam:clients:read` for `conclave` and `keycloak`. A \
-                 password hash that the format cannot carry is marked with `password_left_out`.",
+                 password hash that the format cannot carry is marked with `password_left_out`. No format has \
+                 registered resources, so roles on their parents do not reach them after an import.",
             )
             .query::<ExportQuery>()
             .refuses(&[429])
