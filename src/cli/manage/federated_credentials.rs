@@ -72,7 +72,7 @@ pub(crate) struct CredentialArgs {
     /// With GitHub or GitLab: accept jobs of this tag. A final * is a wildcard. Can be repeated.
     #[arg(long = "tag", value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     tags: Vec<String>,
-    /// With GitHub or GitLab: accept jobs that this event_name or pipeline_source has started. Can be repeated
+    /// With GitHub or GitLab: accept jobs that this `event_name` or `pipeline_source` has started. Can be repeated
     /// [default: pushes, manual runs and schedules].
     #[arg(long = "trigger", value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     triggers: Vec<String>,
