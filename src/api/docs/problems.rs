@@ -149,19 +149,6 @@ pub(super) fn schemas() -> [(String, Value); 5] {
         "required": ["detail", "code", "request_id"],
         "properties": {"detail": detail, "code": code, "request_id": request_id},
     });
-    let texts = json!({"type": "array", "items": {"type": "string"}});
-    let keystone = json!({
-        "type": "object",
-        "description": "An error, in the form of OAuth (RFC 6749 section 5.2).",
-        "required": ["error", "error_description", "timestamp", "path"],
-        "properties": {
-            "error": {"type": "string", "description": "A stable, machine-readable error code.", "examples": ["invalid_grant"]},
-            "error_description": {"type": "string", "description": "A human-readable message. It may change between releases."},
-            "timestamp": {"type": "string", "format": "date-time", "description": "When the error occurred."},
-            "path": {"type": "string", "description": "The path of the request."},
-            "details": {"description": "Everything that is wrong with the request.", "allOf": [texts]},
-        },
-    });
     let details = json!({
         "type": "object",
         "description": "`code` and `request_id`, as in other errors, and more depending on the code.",
@@ -185,9 +172,25 @@ pub(super) fn schemas() -> [(String, Value); 5] {
     [
         ("Problem", problem),
         ("IamProblem", iam),
-        ("KeystoneProblem", keystone),
+        ("KeystoneProblem", describe_keystone_problem()),
         ("AuthzProblem", authz),
         ("AuthzenProblem", authzen),
     ]
     .map(|(name, schema)| (name.to_owned(), schema))
+}
+
+fn describe_keystone_problem() -> Value {
+    let texts = json!({"type": "array", "items": {"type": "string"}});
+    json!({
+        "type": "object",
+        "description": "An error, in the form of OAuth (RFC 6749 section 5.2).",
+        "required": ["error", "error_description", "timestamp", "path"],
+        "properties": {
+            "error": {"type": "string", "description": "A stable, machine-readable error code.", "examples": ["invalid_grant"]},
+            "error_description": {"type": "string", "description": "A human-readable message. It may change between releases."},
+            "timestamp": {"type": "string", "format": "date-time", "description": "When the error occurred."},
+            "path": {"type": "string", "description": "The path of the request."},
+            "details": {"description": "Everything that is wrong with the request.", "allOf": [texts]},
+        },
+    })
 }
