@@ -97,6 +97,10 @@ impl Evaluation {
 }
 
 impl Subject {
+    pub(in crate::api) fn has_known_type(&self) -> bool {
+        parse_subject_type(&self.kind).is_some()
+    }
+
     /// The principal; `None` if the type is unknown, or the ID identifies none or several. A principal that is named by
     /// its ID need not exist. Only a caller with `iam:checks:read` may learn the result, unless it is the caller itself.
     pub(in crate::api) fn find(

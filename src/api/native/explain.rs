@@ -8,7 +8,7 @@ use warp::http::StatusCode;
 
 use super::bindings::{id_of, path_of};
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::authzen::question::Evaluation;
+use crate::api::authzen::question::{Evaluation, Subject};
 use crate::api::checked::Checked;
 use crate::api::reply::{self, time};
 use crate::api::signed::Reader;
@@ -111,11 +111,16 @@ impl ExplanationView {
     }
 
     /// The reason does not repeat the ID, which may be anything.
-    fn of_unknown_subject() -> Self {
+    fn of_unknown_subject(subject: &Subject) -> Self {
+        let reason = if subject.has_known_type() {
+            "The subject does not identify exactly one user or service account."
+        } else {
+            "The subject's type is unknown. It must be `user`, `identity` or `service_account`, in lowercase."
+        };
         Self {
             decision: false,
             code: "unknown_subject",
-            reason: "The subject does not identify exactly one user or service account.".to_owned(),
+            reason: reason.to_owned(),
             allowed_by: Vec::new(),
             closest: Vec::new(),
             truncated: false,
@@ -170,7 +175,7 @@ async fn explain(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
             let explained = api.app.explain(&signed.caller, (permit, &signed.now), question).await?;
             ExplanationView::new(api, rows, &explained)
         }
-        Some(_) | None => ExplanationView::of_unknown_subject(),
+        Some(_) | None => ExplanationView::of_unknown_subject(&evaluation.subject),
     };
 
     Checked::decision(subject, &permission, resource.as_ref()).record(

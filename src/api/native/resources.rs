@@ -28,6 +28,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .lists::<ResourceView>(),
         route!(GET "/v1/accounts/{account}/resources/{type}/{id}", Reader<ReadResources> => show)
             .read("getResource", "Shows a registered resource")
+            .about("For an ID that no path carries (see `setResource`), use the filter `id` of `listResources`.")
             .gives_tagged::<ResourceView>(),
         route!(PUT "/v1/accounts/{account}/resources/{type}/{id}", Writer<WriteResources> => replace)
             .write("setResource", "Registers a resource, or replaces its parents and attributes")
@@ -35,7 +36,9 @@ pub(super) fn operations() -> Vec<Operation> {
                 "A role on a parent also applies to the resource, so this also requires all permissions of its type, \
                  such as `record:*`. A new parent for a resource that has children requires those of all types below it. \
                  The status is 409 with `resource_cycle` if the resource would be its own ancestor, and with \
-                 `too_many_ancestors` if it would have more than 64.",
+                 `too_many_ancestors` if it would have more than 64. No path carries an ID that has a backslash, `//`, a `/` \
+                 at either end, or `.` or `..` as a segment, such as a URL: the status is 404 with `route_not_found`. \
+                 Use the action `set_resource` of a transaction for it.",
             )
             .guarded()
             .takes::<ResourceRequest>(example)
@@ -45,7 +48,8 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("deleteResource", "Deletes a registered resource")
             .about(
                 "It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is \
-                 409 with `resource_has_children` while it is a parent.",
+                 409 with `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`), \
+                 use the action `delete_resource` of a transaction.",
             )
             .guarded()
             .refuses(&[409]),

@@ -1,15 +1,17 @@
 //! `conclave access`: explains a decision, and runs the searches of the Authorization API.
 
+use std::collections::BTreeMap;
+
 use clap::{Args, Subcommand};
 use conclave_client::native::{Request, Subject};
 use hyper::Method;
 use serde_json::{Value, json};
 
-use super::connection::{Connection, Limit};
+use super::connection::{Connection, Limit, get};
 use super::print::{self, Columns, Listing, list, text};
 use super::resources::{self, ResourceArg};
 use crate::Failure;
-use crate::terminal::note;
+use crate::terminal::{note, printable};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AccessCommand {
@@ -43,7 +45,7 @@ pub(crate) enum AccessCommand {
         /// Action such as `read`, or a whole permission such as `record:read`.
         action: String,
         /// Resource type, such as `record`.
-        #[arg(value_name = "TYPE")]
+        #[arg(value_name = "TYPE", value_parser = resources::parse_type)]
         kind: String,
         #[command(flatten)]
         limit: Limit,
@@ -123,10 +125,11 @@ async fn explain(api: &mut Connection, body: Value) -> Result<(), Failure> {
         return print::json(&explanation);
     }
 
+    let names = read_group_names(api, &explanation).await;
     let decision = if text(&explanation, "decision") == "true" { "allowed" } else { "denied" };
     let mut lines = vec![("decision", decision.to_owned()), ("reason", text(&explanation, "reason"))];
     for field in ["allowed_by", "closest"] {
-        lines.extend(list(&explanation, field).iter().map(|grant| (field, describe_grant(grant))));
+        lines.extend(list(&explanation, field).iter().map(|grant| (field, describe_grant(grant, &names))));
     }
     print::pairs(&lines)?;
 
@@ -136,11 +139,36 @@ async fn explain(api: &mut Connection, body: Value) -> Result<(), Failure> {
     Ok(())
 }
 
-/// `role editor on folder/7 through groups/ID (expired)`.
-fn describe_grant(grant: &Value) -> String {
-    let parts = [("role", "role"), ("on", "on"), ("through", "through"), ("until", "expires_at")];
-    let present = parts.into_iter().map(|(word, field)| (word, text(grant, field)));
-    let mut words: Vec<String> = present
+/// `groups/NAME` for each `groups/ID` of an explanation, as far as the caller may read groups.
+async fn read_group_names(api: &mut Connection, explanation: &Value) -> BTreeMap<String, String> {
+    let mut paths = Vec::new();
+    for grant in list(explanation, "allowed_by").iter().chain(list(explanation, "closest")) {
+        paths.extend(list(grant, "through").iter().map(print::plain));
+    }
+    paths.sort_unstable();
+    paths.dedup();
+
+    let mut names = BTreeMap::new();
+    for path in paths {
+        let request = get(&["groups", path.trim_start_matches("groups/")]);
+        let Ok(group) = api.send(request).await else { break };
+        names.insert(path, format!("groups/{}", text(&group, "name")));
+    }
+    names
+}
+
+/// `role editor on folder/7 through groups/Legal (expired)`.
+fn describe_grant(grant: &Value, names: &BTreeMap<String, String>) -> String {
+    let paths = list(grant, "through").iter().map(print::plain);
+    let groups: Vec<String> = paths.map(|path| names.get(&path).cloned().unwrap_or(path)).collect();
+    let parts = [
+        ("role", text(grant, "role")),
+        ("on", text(grant, "on")),
+        ("through", groups.join(", ")),
+        ("until", text(grant, "expires_at")),
+    ];
+    let mut words: Vec<String> = parts
+        .into_iter()
         .filter(|(_, value)| !value.is_empty())
         .map(|(word, value)| format!("{word} {value}"))
         .collect();
@@ -175,9 +203,34 @@ async fn search(
         // Even an empty page can have a next one.
         let token = page.pointer("/page/next_token").and_then(Value::as_str).unwrap_or_default();
         if left == 0 || token.is_empty() {
-            return listing.finish();
+            break;
         }
         crate::http::json::set(&mut body, "page", json!({"limit": size, "token": token}));
+    }
+
+    // An aligned listing says so itself.
+    let is_silent = !matches!(listing, Listing::Aligned(..));
+    listing.finish()?;
+    if left == limit.count() {
+        if is_silent {
+            note("No results");
+        }
+        note_unknown_subject(api, &body).await;
+    }
+    Ok(())
+}
+
+/// A search does not reject an unknown subject: it finds nothing.
+async fn note_unknown_subject(api: &mut Connection, body: &Value) {
+    let Some(id) = body.pointer("/subject/id").and_then(Value::as_str) else { return };
+    let is_user = body.pointer("/subject/type").and_then(Value::as_str) == Some("user");
+    let (collection, noun) =
+        if is_user { ("users", "user") } else { ("service-accounts", "service account") };
+
+    if id == "me" {
+        note("`me` does not stand for the caller here: pass a name or an ID.");
+    } else if api.lacks(collection, id).await.unwrap_or(false) {
+        note(&printable(&format!("No {noun} has the name or ID {id}.")));
     }
 }
 
@@ -187,7 +240,12 @@ mod tests {
 
     #[test]
     fn a_grant_shows_only_the_parts_that_it_has() {
+        let names = BTreeMap::from([("groups/2".to_owned(), "groups/Legal".to_owned())]);
         for (grant, expected) in [
+            (
+                json!({"role": "a", "through": ["groups/1", "groups/2"]}),
+                "role a through groups/1, groups/Legal",
+            ),
             (json!({"role": "editor", "on": "folder/7", "through": []}), "role editor on folder/7"),
             (json!({"kind": "role", "role": "editor"}), "role editor (not assigned)"),
             (
@@ -195,7 +253,7 @@ mod tests {
                 "role a on folder/7 through groups/1 (not inherited)",
             ),
         ] {
-            assert_eq!(describe_grant(&grant), expected);
+            assert_eq!(describe_grant(&grant, &names), expected);
         }
     }
 }

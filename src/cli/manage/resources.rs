@@ -12,6 +12,8 @@ use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::fields::{Body, SetArgs};
 use super::print::{self, Columns, text};
 use crate::Failure;
+use crate::domain::Rejection;
+use crate::domain::binding::Target;
 use crate::terminal::printable;
 
 #[derive(Debug, Subcommand)]
@@ -20,7 +22,7 @@ pub(crate) enum ResourceCommand {
     #[command(alias = "ls")]
     List {
         /// Resource type, such as `record`.
-        #[arg(value_name = "TYPE")]
+        #[arg(value_name = "TYPE", value_parser = parse_type)]
         kind: String,
         /// Only the direct children of this resource.
         #[arg(long, value_name = "TYPE/ID")]
@@ -147,12 +149,27 @@ fn list_parents(resource: &Value) -> String {
     parents.map(name).collect::<Vec<_>>().join(", ")
 }
 
+pub(super) fn parse_type(text: &str) -> Result<String, String> {
+    validate_resource(text, "*")?;
+    Ok(text.to_owned())
+}
+
+/// A search does not reject an invalid name: it finds nothing.
+fn validate_resource(kind: &str, id: &str) -> Result<(), String> {
+    match Target::resource(kind, id) {
+        // The type `user` is reserved, but a question may name it.
+        Err(Rejection::Invalid { rule, .. }) if kind != "user" => Err(rule),
+        _ => Ok(()),
+    }
+}
+
 impl FromStr for ResourceArg {
-    type Err = &'static str;
+    type Err = String;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let parts = text.split_once('/').filter(|(kind, id)| !kind.is_empty() && !id.is_empty());
         let (kind, id) = parts.ok_or("a resource is TYPE/ID, such as record/42")?;
+        validate_resource(kind, id)?;
         Ok(Self(ResourceId::new(kind, id)))
     }
 }
@@ -168,10 +185,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_type_is_validated() {
+        for (text, is_valid) in
+            [("Shop::Order", true), ("user", true), ("record/1", false), ("my-doc", false)]
+        {
+            assert_eq!(parse_type(text).is_ok(), is_valid, "{text}");
+        }
+    }
+
+    #[test]
     fn only_the_first_slash_ends_the_type() {
         let resource: ResourceArg = "file//etc/hosts".parse().unwrap();
         assert_eq!(resource.0, ResourceId::new("file", "/etc/hosts"));
-        for bad in ["", "record", "record/", "/42"] {
+        for bad in ["", "record", "record/", "/42", "my-doc/1", "group/1"] {
             assert!(bad.parse::<ResourceArg>().is_err(), "{bad}");
         }
     }

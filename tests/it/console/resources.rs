@@ -57,6 +57,20 @@ async fn a_resource_with_any_id_is_registered_changed_and_deleted() {
     question.form("/delete").submit(&mut ada).await.says("was deleted");
     ada.get(&format!("/resource?{query}")).await.says("Not registered");
 
+    // Spaces belong to a known ID.
+    let actions = json!([
+        {"action": "set_resource", "type": "odd", "id": "a"},
+        {"action": "set_resource", "type": "odd", "id": "a ", "parents": [{"type": "odd", "id": "z "}]},
+    ]);
+    account.send(&world, 0, "POST", "/transactions", json!({"actions": actions})).await.is(200);
+    ada.get("/resource?type=odd&id=a%20").await.says("<bdi>odd/z </bdi>");
+    let edit = ada.get("/resources/edit?type=odd&id=a%20").await.form("/edit");
+    edit.submit(&mut ada).await.says("Nothing was changed");
+    let question = ada.get("/resources/delete?type=odd&id=a%20").await;
+    question.form("/delete").submit(&mut ada).await.says("was deleted");
+    ada.get("/resources/edit?type=odd&id=a%20").await.answers(404, "not registered");
+    ada.get("/resources/edit?type=odd&id=a").await.says("<bdi>odd/a</bdi>");
+
     // With `folder:*` alone, nobody registers a record.
     account.role(&world, "filer", &["iam:resources:*", "folder:*"]).await;
     account.user(&world, "ben", &["filer"]).await;

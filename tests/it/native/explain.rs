@@ -96,6 +96,10 @@ async fn every_code_has_its_case_and_a_bad_name_is_an_error() {
             "{subject} {resource}"
         );
         assert!(!found.to_string().contains("hunter2"), "{found}");
+
+        let reason = found["reason"].as_str().unwrap();
+        assert_eq!(reason.contains("type is unknown"), subject == "robot/ann", "{reason}");
+        assert!(code != "limit_reached" || !reason.contains("does not apply"), "{reason}");
     }
 
     for (action, resource) in [("a b", "folder/1"), ("read", "a-b/1"), ("read", "folder/")] {

@@ -301,6 +301,8 @@ class Commands(unittest.TestCase):
         self.assertEqual(shell.run("access actions --user maya file/.."), "read\n")
         self.assertEqual(shell.run("access resources --user maya read file -L 2"), "file/..\nfile//etc/hosts\n")
 
+        self.says("access resources --user maya read my-doc", "a resource type has", code=2)
+
         shell.run("resource delete file/.. --yes")
         self.says("resource show file/..", "is not registered", code=1)
         self.says("resource show file", "TYPE/ID", code=2)

@@ -14,6 +14,7 @@ use crate::api::console::members::{Names, find_role, quoted};
 use crate::api::console::page::Page;
 use crate::api::console::picker::{self, Pick};
 use crate::api::console::preview::{Question, Review, ask_if_access_changes, confirmed};
+use crate::api::console::resources::trim_unless_known;
 use crate::api::console::undo::offered;
 use crate::app::Done;
 use crate::domain::authority::permission;
@@ -159,7 +160,7 @@ impl BindingInput {
         is_group: bool,
         errors: &mut Errors,
     ) -> Option<(Target, Option<Timestamp>)> {
-        let on = match self.on.trim() {
+        let on = match trim_unless_known(page, &self.on) {
             "" if is_group => Ok(Target::all()),
             text => Target::parse(text).map_err(rule),
         };

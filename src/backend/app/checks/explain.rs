@@ -91,6 +91,10 @@ impl Narrator<'_> {
             Some(NearMiss::Administrative(_)) => {
                 "A role on a resource never grants an administrative permission.".to_owned()
             }
+            // The binding may be on an ancestor, and the summary says why that does not count.
+            Some(NearMiss::Elsewhere(_)) if explanation.decision == Decision::TooManyAncestors => {
+                return Ok(None);
+            }
             Some(NearMiss::Elsewhere(grant)) => {
                 format!("{} does not apply here.", self.describe_grant(grant)?)
             }
