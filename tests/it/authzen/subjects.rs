@@ -11,7 +11,7 @@ const RECORD: &str = "record/1";
 async fn a_chosen_login_is_never_taken_for_another_user() {
     let pdp = Pdp::new().await;
     pdp.create_role("reader", &["record:read"]).await;
-    let file = "id,username,email,email_verified\nold-7,ann,ann@example.com,true\n";
+    let file = "id,username,email,email_verified,password_hash\nold-7,ann,ann@example.com,true,\n";
     pdp.account.import(&pdp.world, "").file("users.csv", file).run().await;
     let ann = pdp.account.ask(&pdp.world, 0, "GET", "/users/ann").await.is(200).text("id");
     pdp.bind("users/ann", "reader", RECORD).await;

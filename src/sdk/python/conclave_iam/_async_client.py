@@ -13,7 +13,7 @@ from ._events import Event
 
 
 class AsyncClient(AsyncBaseClient):
-    """A client of one account, with a method for each operation of `/v1`. Tasks can share it."""
+    """A client of one account, with a method for each operation of `/v1` and AuthZEN. Tasks can share it."""
 
     async def create_account(self, body: types.NewAccount, **options: Unpack[WriteOptions]) -> types.OpenedAccount:
         """Creates an account (tenant) with its root user.
@@ -486,6 +486,86 @@ class AsyncClient(AsyncBaseClient):
         )
         return self._items(call)
 
+    async def evaluate(self, body: types.Evaluation, **options: Unpack[ReadOptions]) -> types.EvaluationDecision:
+        """Decides whether a subject may perform an action on a resource.
+
+        A denial has the status 200, also for an unknown subject or an invalid name. Permission:
+        `iam:checks:read`, except for requests about yourself.
+        """
+        call = Call("POST", "/access/v1/evaluation", ReadOptions, options, json=body)
+        return cast("types.EvaluationDecision", await self._json(call))
+
+    async def evaluate_many(
+        self,
+        body: types.EvaluationBatch,
+        **options: Unpack[ReadOptions],
+    ) -> types.EvaluationDecisions:
+        """Makes up to 200 decisions at once.
+
+        All decisions see one revision. Permission: `iam:checks:read`, except for requests about yourself.
+        """
+        call = Call("POST", "/access/v1/evaluations", ReadOptions, options, json=body)
+        return cast("types.EvaluationDecisions", await self._json(call))
+
+    async def search_actions(
+        self,
+        body: types.ActionSearch,
+        **options: Unpack[ReadOptions],
+    ) -> types.ActionSearchResults:
+        """Lists the actions that a subject may perform on a resource.
+
+        It finds the permissions `TYPE:ACTION` that some role names. Permission: `iam:checks:read`.
+        """
+        call = Call("POST", "/access/v1/search/action", ReadOptions, options, json=body)
+        return cast("types.ActionSearchResults", await self._json(call))
+
+    def iter_search_actions(
+        self,
+        body: types.ActionSearch,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.ActionSearchResult]:
+        """Yields the results of all pages of `search_actions`. `page.limit` is the page size."""
+        call = Call("POST", "/access/v1/search/action", ReadOptions, options, json=body)
+        return self._results(call)
+
+    async def search_resources(
+        self,
+        body: types.ResourceSearch,
+        **options: Unpack[ReadOptions],
+    ) -> types.SearchResults:
+        """Lists the resources on which a subject may perform an action.
+
+        It finds resources that are registered, are a parent, or have a binding. Permission: `iam:checks:read`.
+        """
+        call = Call("POST", "/access/v1/search/resource", ReadOptions, options, json=body)
+        return cast("types.SearchResults", await self._json(call))
+
+    def iter_search_resources(
+        self,
+        body: types.ResourceSearch,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.SearchResult]:
+        """Yields the results of all pages of `search_resources`. `page.limit` is the page size."""
+        call = Call("POST", "/access/v1/search/resource", ReadOptions, options, json=body)
+        return self._results(call)
+
+    async def search_subjects(self, body: types.SubjectSearch, **options: Unpack[ReadOptions]) -> types.SearchResults:
+        """Lists the subjects that may perform an action on a resource.
+
+        The root user is listed too. Permission: `iam:checks:read`.
+        """
+        call = Call("POST", "/access/v1/search/subject", ReadOptions, options, json=body)
+        return cast("types.SearchResults", await self._json(call))
+
+    def iter_search_subjects(
+        self,
+        body: types.SubjectSearch,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.SearchResult]:
+        """Yields the results of all pages of `search_subjects`. `page.limit` is the page size."""
+        call = Call("POST", "/access/v1/search/subject", ReadOptions, options, json=body)
+        return self._results(call)
+
     async def create_binding(self, body: types.NewBinding, **options: Unpack[WriteOptions]) -> types.Binding:
         """Binds a role to a user, service account or group.
 
@@ -611,6 +691,15 @@ class AsyncClient(AsyncBaseClient):
         call = Call("POST", "/v1/accounts/{account}/check/batch", ReadOptions, options, json=body)
         return cast("types.Verdicts", await self._json(call))
 
+    async def explain(self, body: types.Evaluation, **options: Unpack[ReadOptions]) -> types.Explanation:
+        """Explains why a subject may or may not perform an action on a resource.
+
+        The body is that of an AuthZEN evaluation, and the decision is the same. It also requires
+        `iam:roles:read`. Permission: `iam:checks:read`.
+        """
+        call = Call("POST", "/v1/accounts/{account}/explain", ReadOptions, options, json=body)
+        return cast("types.Explanation", await self._json(call))
+
     async def who_can(self, *, permission: str, **options: Unpack[ReadOptions]) -> types.Holders:
         """Lists who has a permission, and by which role.
 
@@ -645,7 +734,7 @@ class AsyncClient(AsyncBaseClient):
 
         Configure the application's OpenID Connect library with the issuer, client ID and secret. The secret is
         shown only in this response. Browser, mobile and command-line applications are `public` and have no
-        secret. Permission: `iam:clients:write`.
+        secret. Nor does a client that is created with `federated_credentials`. Permission: `iam:clients:write`.
         """
         call = Call("POST", "/v1/accounts/{account}/clients", WriteOptions, options, json=body)
         return cast("types.NewClientWithSecret", await self._json(call))
@@ -689,6 +778,29 @@ class AsyncClient(AsyncBaseClient):
         )
         return cast("types.NewClientSecret", await self._json(call))
 
+    async def create_federated_credential(
+        self,
+        client: str,
+        body: types.NewFederatedCredential,
+        **options: Unpack[WriteOptions],
+    ) -> types.FederatedCredential:
+        """Lets a client authenticate with the tokens of a platform.
+
+        A CI job or a pod then sends its platform's token as `client_assertion`, in place of a secret. It requires
+        the same as creating a secret. A confidential client has at most 20. Permission: `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/clients/{client}/federated-credentials",
+            WriteOptions,
+            options,
+            path_values={"client": client},
+            json=body,
+        )
+        return cast("types.FederatedCredential", await self._json(call))
+
     async def delete_client(self, client: str, **options: Unpack[ConditionalOptions]) -> None:
         """Deletes a client, its secrets and its sessions.
 
@@ -720,6 +832,25 @@ class AsyncClient(AsyncBaseClient):
             WriteOptions,
             options,
             path_values={"client": client, "key": key},
+        )
+        await self._send(call)
+
+    async def delete_federated_credential(self, client: str, credential: str, **options: Unpack[WriteOptions]) -> None:
+        """Deletes a federated credential.
+
+        The client-credentials sessions that it has opened end on every node before the response. Permission:
+        `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `credential`: The federated credential's ID.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/clients/{client}/federated-credentials/{credential}",
+            WriteOptions,
+            options,
+            path_values={"client": client, "credential": credential},
         )
         await self._send(call)
 
@@ -864,6 +995,26 @@ class AsyncClient(AsyncBaseClient):
         )
         return self._items(call)
 
+    async def list_federated_credentials(
+        self,
+        client: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.FederatedCredentialPage:
+        """Lists the federated credentials of a client.
+
+        The oldest comes first. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/federated-credentials",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+        )
+        return cast("types.FederatedCredentialPage", await self._json(call))
+
     async def list_user_applications(self, user: str, **options: Unpack[ReadOptions]) -> types.UserApplicationPage:
         """Lists the applications in a user's launcher.
 
@@ -981,6 +1132,28 @@ class AsyncClient(AsyncBaseClient):
         """
         call = Call("POST", "/v1/accounts/{account}/openid/rotate-keys", WriteOptions, options, json=body)
         return cast("types.Changed", await self._json(call))
+
+    async def test_federated_credentials(
+        self,
+        client: str,
+        body: types.FederatedTokenTestRequest,
+        **options: Unpack[ReadOptions],
+    ) -> types.FederatedTokenTest:
+        """Shows which federated credentials accept a token, or which rule fails.
+
+        It opens no session, and does not use up a single-use token. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/clients/{client}/federated-credentials/test",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            json=body,
+        )
+        return cast("types.FederatedTokenTest", await self._json(call))
 
     async def update_client(
         self,
@@ -2548,7 +2721,8 @@ class AsyncClient(AsyncBaseClient):
         The file shows the revision in the header `Conclave-Revision`, and is streamed. If the export fails, the
         connection breaks before the end of the body. It also requires `iam:groups:read`; `iam:roles:read`, except
         for `ldif`; and `iam:clients:read` for `conclave` and `keycloak`. A password hash that the format cannot
-        carry is marked with `password_left_out`. Permission: `iam:users:read`.
+        carry is marked with `password_left_out`. No format has registered resources, so roles on their parents do
+        not reach them after an import. Permission: `iam:users:read`.
 
         `format`: `conclave` (the default), `keycloak`, `auth0` (a tar archive), `csv` or `ldif`.
 
@@ -4513,6 +4687,129 @@ class AsyncClient(AsyncBaseClient):
         """
         call = Call("POST", "/v1/accounts/{account}/register", WriteOptions, options, json=body, authenticated=False)
         return cast("types.User", await self._json(call))
+
+    async def delete_resource(self, type: str, id: str, **options: Unpack[ConditionalOptions]) -> None:
+        """Deletes a registered resource.
+
+        It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is
+        409 with `resource_has_children` while it is a parent. Permission: `iam:resources:write`.
+
+        `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
+
+        `id`: The resource's ID, percent-encoded. A path cannot carry an ID that has `\\`, or whose parts between
+        slashes are empty, `.` or `..`: use a transaction, and the filter `id` of the list.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/resources/{type}/{id}",
+            ConditionalOptions,
+            options,
+            path_values={"type": type, "id": id},
+        )
+        await self._send(call)
+
+    async def get_resource(self, type: str, id: str, **options: Unpack[ReadOptions]) -> types.Resource:
+        """Shows a registered resource.
+
+        Permission: `iam:resources:read`.
+
+        `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
+
+        `id`: The resource's ID, percent-encoded. A path cannot carry an ID that has `\\`, or whose parts between
+        slashes are empty, `.` or `..`: use a transaction, and the filter `id` of the list.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/resources/{type}/{id}",
+            ReadOptions,
+            options,
+            path_values={"type": type, "id": id},
+        )
+        return cast("types.Resource", await self._json(call))
+
+    async def list_resources(
+        self,
+        type: str,
+        *,
+        id: str | None = None,
+        parent: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.ResourcePage:
+        """Lists the registered resources of a type.
+
+        They are ordered by ID. Permission: `iam:resources:read`.
+
+        `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
+
+        `id`: Only the resource with this ID. Use it for an ID that a path cannot carry, such as `..`.
+
+        `parent`: Only the direct children of this resource, such as `folder/7`.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/resources/{type}",
+            ReadOptions,
+            options,
+            path_values={"type": type},
+            query={"id": id, "parent": parent, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.ResourcePage", await self._json(call))
+
+    def iter_resources(
+        self,
+        type: str,
+        *,
+        id: str | None = None,
+        parent: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.Resource]:
+        """Yields the items of all pages of `list_resources`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/resources/{type}",
+            ReadOptions,
+            options,
+            path_values={"type": type},
+            query={"id": id, "parent": parent, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def set_resource(
+        self,
+        type: str,
+        id: str,
+        body: types.ResourceRequest,
+        **options: Unpack[ConditionalOptions],
+    ) -> types.Resource:
+        """Registers a resource, or replaces its parents and attributes.
+
+        A role on a parent also applies to the resource, so this also requires all permissions of its type, such
+        as `record:*`. A new parent for a resource that has children requires those of all types below it. The
+        status is 409 with `resource_cycle` if the resource would be its own ancestor, and with
+        `too_many_ancestors` if it would have more than 64. Permission: `iam:resources:write`.
+
+        `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
+
+        `id`: The resource's ID, percent-encoded. A path cannot carry an ID that has `\\`, or whose parts between
+        slashes are empty, `.` or `..`: use a transaction, and the filter `id` of the list.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/resources/{type}/{id}",
+            ConditionalOptions,
+            options,
+            path_values={"type": type, "id": id},
+            json=body,
+        )
+        return cast("types.Resource", await self._json(call))
 
     async def create_role(self, body: types.NewRole, **options: Unpack[WriteOptions]) -> types.Role:
         """Creates a role.

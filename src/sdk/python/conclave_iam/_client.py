@@ -13,7 +13,7 @@ from ._events import Event
 
 
 class Client(BaseClient):
-    """A client of one account, with a method for each operation of `/v1`. Threads can share it."""
+    """A client of one account, with a method for each operation of `/v1` and AuthZEN. Threads can share it."""
 
     def create_account(self, body: types.NewAccount, **options: Unpack[WriteOptions]) -> types.OpenedAccount:
         """Creates an account (tenant) with its root user.
@@ -486,6 +486,74 @@ class Client(BaseClient):
         )
         return self._items(call)
 
+    def evaluate(self, body: types.Evaluation, **options: Unpack[ReadOptions]) -> types.EvaluationDecision:
+        """Decides whether a subject may perform an action on a resource.
+
+        A denial has the status 200, also for an unknown subject or an invalid name. Permission:
+        `iam:checks:read`, except for requests about yourself.
+        """
+        call = Call("POST", "/access/v1/evaluation", ReadOptions, options, json=body)
+        return cast("types.EvaluationDecision", self._json(call))
+
+    def evaluate_many(self, body: types.EvaluationBatch, **options: Unpack[ReadOptions]) -> types.EvaluationDecisions:
+        """Makes up to 200 decisions at once.
+
+        All decisions see one revision. Permission: `iam:checks:read`, except for requests about yourself.
+        """
+        call = Call("POST", "/access/v1/evaluations", ReadOptions, options, json=body)
+        return cast("types.EvaluationDecisions", self._json(call))
+
+    def search_actions(self, body: types.ActionSearch, **options: Unpack[ReadOptions]) -> types.ActionSearchResults:
+        """Lists the actions that a subject may perform on a resource.
+
+        It finds the permissions `TYPE:ACTION` that some role names. Permission: `iam:checks:read`.
+        """
+        call = Call("POST", "/access/v1/search/action", ReadOptions, options, json=body)
+        return cast("types.ActionSearchResults", self._json(call))
+
+    def iter_search_actions(
+        self,
+        body: types.ActionSearch,
+        **options: Unpack[ReadOptions],
+    ) -> Iterator[types.ActionSearchResult]:
+        """Yields the results of all pages of `search_actions`. `page.limit` is the page size."""
+        call = Call("POST", "/access/v1/search/action", ReadOptions, options, json=body)
+        return self._results(call)
+
+    def search_resources(self, body: types.ResourceSearch, **options: Unpack[ReadOptions]) -> types.SearchResults:
+        """Lists the resources on which a subject may perform an action.
+
+        It finds resources that are registered, are a parent, or have a binding. Permission: `iam:checks:read`.
+        """
+        call = Call("POST", "/access/v1/search/resource", ReadOptions, options, json=body)
+        return cast("types.SearchResults", self._json(call))
+
+    def iter_search_resources(
+        self,
+        body: types.ResourceSearch,
+        **options: Unpack[ReadOptions],
+    ) -> Iterator[types.SearchResult]:
+        """Yields the results of all pages of `search_resources`. `page.limit` is the page size."""
+        call = Call("POST", "/access/v1/search/resource", ReadOptions, options, json=body)
+        return self._results(call)
+
+    def search_subjects(self, body: types.SubjectSearch, **options: Unpack[ReadOptions]) -> types.SearchResults:
+        """Lists the subjects that may perform an action on a resource.
+
+        The root user is listed too. Permission: `iam:checks:read`.
+        """
+        call = Call("POST", "/access/v1/search/subject", ReadOptions, options, json=body)
+        return cast("types.SearchResults", self._json(call))
+
+    def iter_search_subjects(
+        self,
+        body: types.SubjectSearch,
+        **options: Unpack[ReadOptions],
+    ) -> Iterator[types.SearchResult]:
+        """Yields the results of all pages of `search_subjects`. `page.limit` is the page size."""
+        call = Call("POST", "/access/v1/search/subject", ReadOptions, options, json=body)
+        return self._results(call)
+
     def create_binding(self, body: types.NewBinding, **options: Unpack[WriteOptions]) -> types.Binding:
         """Binds a role to a user, service account or group.
 
@@ -611,6 +679,15 @@ class Client(BaseClient):
         call = Call("POST", "/v1/accounts/{account}/check/batch", ReadOptions, options, json=body)
         return cast("types.Verdicts", self._json(call))
 
+    def explain(self, body: types.Evaluation, **options: Unpack[ReadOptions]) -> types.Explanation:
+        """Explains why a subject may or may not perform an action on a resource.
+
+        The body is that of an AuthZEN evaluation, and the decision is the same. It also requires
+        `iam:roles:read`. Permission: `iam:checks:read`.
+        """
+        call = Call("POST", "/v1/accounts/{account}/explain", ReadOptions, options, json=body)
+        return cast("types.Explanation", self._json(call))
+
     def who_can(self, *, permission: str, **options: Unpack[ReadOptions]) -> types.Holders:
         """Lists who has a permission, and by which role.
 
@@ -645,7 +722,7 @@ class Client(BaseClient):
 
         Configure the application's OpenID Connect library with the issuer, client ID and secret. The secret is
         shown only in this response. Browser, mobile and command-line applications are `public` and have no
-        secret. Permission: `iam:clients:write`.
+        secret. Nor does a client that is created with `federated_credentials`. Permission: `iam:clients:write`.
         """
         call = Call("POST", "/v1/accounts/{account}/clients", WriteOptions, options, json=body)
         return cast("types.NewClientWithSecret", self._json(call))
@@ -689,6 +766,29 @@ class Client(BaseClient):
         )
         return cast("types.NewClientSecret", self._json(call))
 
+    def create_federated_credential(
+        self,
+        client: str,
+        body: types.NewFederatedCredential,
+        **options: Unpack[WriteOptions],
+    ) -> types.FederatedCredential:
+        """Lets a client authenticate with the tokens of a platform.
+
+        A CI job or a pod then sends its platform's token as `client_assertion`, in place of a secret. It requires
+        the same as creating a secret. A confidential client has at most 20. Permission: `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/clients/{client}/federated-credentials",
+            WriteOptions,
+            options,
+            path_values={"client": client},
+            json=body,
+        )
+        return cast("types.FederatedCredential", self._json(call))
+
     def delete_client(self, client: str, **options: Unpack[ConditionalOptions]) -> None:
         """Deletes a client, its secrets and its sessions.
 
@@ -720,6 +820,25 @@ class Client(BaseClient):
             WriteOptions,
             options,
             path_values={"client": client, "key": key},
+        )
+        self._send(call)
+
+    def delete_federated_credential(self, client: str, credential: str, **options: Unpack[WriteOptions]) -> None:
+        """Deletes a federated credential.
+
+        The client-credentials sessions that it has opened end on every node before the response. Permission:
+        `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `credential`: The federated credential's ID.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/clients/{client}/federated-credentials/{credential}",
+            WriteOptions,
+            options,
+            path_values={"client": client, "credential": credential},
         )
         self._send(call)
 
@@ -864,6 +983,22 @@ class Client(BaseClient):
         )
         return self._items(call)
 
+    def list_federated_credentials(self, client: str, **options: Unpack[ReadOptions]) -> types.FederatedCredentialPage:
+        """Lists the federated credentials of a client.
+
+        The oldest comes first. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/federated-credentials",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+        )
+        return cast("types.FederatedCredentialPage", self._json(call))
+
     def list_user_applications(self, user: str, **options: Unpack[ReadOptions]) -> types.UserApplicationPage:
         """Lists the applications in a user's launcher.
 
@@ -977,6 +1112,28 @@ class Client(BaseClient):
         """
         call = Call("POST", "/v1/accounts/{account}/openid/rotate-keys", WriteOptions, options, json=body)
         return cast("types.Changed", self._json(call))
+
+    def test_federated_credentials(
+        self,
+        client: str,
+        body: types.FederatedTokenTestRequest,
+        **options: Unpack[ReadOptions],
+    ) -> types.FederatedTokenTest:
+        """Shows which federated credentials accept a token, or which rule fails.
+
+        It opens no session, and does not use up a single-use token. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/clients/{client}/federated-credentials/test",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            json=body,
+        )
+        return cast("types.FederatedTokenTest", self._json(call))
 
     def update_client(
         self,
@@ -2517,7 +2674,8 @@ class Client(BaseClient):
         The file shows the revision in the header `Conclave-Revision`, and is streamed. If the export fails, the
         connection breaks before the end of the body. It also requires `iam:groups:read`; `iam:roles:read`, except
         for `ldif`; and `iam:clients:read` for `conclave` and `keycloak`. A password hash that the format cannot
-        carry is marked with `password_left_out`. Permission: `iam:users:read`.
+        carry is marked with `password_left_out`. No format has registered resources, so roles on their parents do
+        not reach them after an import. Permission: `iam:users:read`.
 
         `format`: `conclave` (the default), `keycloak`, `auth0` (a tar archive), `csv` or `ldif`.
 
@@ -4430,6 +4588,129 @@ class Client(BaseClient):
         """
         call = Call("POST", "/v1/accounts/{account}/register", WriteOptions, options, json=body, authenticated=False)
         return cast("types.User", self._json(call))
+
+    def delete_resource(self, type: str, id: str, **options: Unpack[ConditionalOptions]) -> None:
+        """Deletes a registered resource.
+
+        It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is
+        409 with `resource_has_children` while it is a parent. Permission: `iam:resources:write`.
+
+        `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
+
+        `id`: The resource's ID, percent-encoded. A path cannot carry an ID that has `\\`, or whose parts between
+        slashes are empty, `.` or `..`: use a transaction, and the filter `id` of the list.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/resources/{type}/{id}",
+            ConditionalOptions,
+            options,
+            path_values={"type": type, "id": id},
+        )
+        self._send(call)
+
+    def get_resource(self, type: str, id: str, **options: Unpack[ReadOptions]) -> types.Resource:
+        """Shows a registered resource.
+
+        Permission: `iam:resources:read`.
+
+        `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
+
+        `id`: The resource's ID, percent-encoded. A path cannot carry an ID that has `\\`, or whose parts between
+        slashes are empty, `.` or `..`: use a transaction, and the filter `id` of the list.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/resources/{type}/{id}",
+            ReadOptions,
+            options,
+            path_values={"type": type, "id": id},
+        )
+        return cast("types.Resource", self._json(call))
+
+    def list_resources(
+        self,
+        type: str,
+        *,
+        id: str | None = None,
+        parent: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.ResourcePage:
+        """Lists the registered resources of a type.
+
+        They are ordered by ID. Permission: `iam:resources:read`.
+
+        `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
+
+        `id`: Only the resource with this ID. Use it for an ID that a path cannot carry, such as `..`.
+
+        `parent`: Only the direct children of this resource, such as `folder/7`.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/resources/{type}",
+            ReadOptions,
+            options,
+            path_values={"type": type},
+            query={"id": id, "parent": parent, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.ResourcePage", self._json(call))
+
+    def iter_resources(
+        self,
+        type: str,
+        *,
+        id: str | None = None,
+        parent: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> Iterator[types.Resource]:
+        """Yields the items of all pages of `list_resources`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/resources/{type}",
+            ReadOptions,
+            options,
+            path_values={"type": type},
+            query={"id": id, "parent": parent, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    def set_resource(
+        self,
+        type: str,
+        id: str,
+        body: types.ResourceRequest,
+        **options: Unpack[ConditionalOptions],
+    ) -> types.Resource:
+        """Registers a resource, or replaces its parents and attributes.
+
+        A role on a parent also applies to the resource, so this also requires all permissions of its type, such
+        as `record:*`. A new parent for a resource that has children requires those of all types below it. The
+        status is 409 with `resource_cycle` if the resource would be its own ancestor, and with
+        `too_many_ancestors` if it would have more than 64. Permission: `iam:resources:write`.
+
+        `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
+
+        `id`: The resource's ID, percent-encoded. A path cannot carry an ID that has `\\`, or whose parts between
+        slashes are empty, `.` or `..`: use a transaction, and the filter `id` of the list.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/resources/{type}/{id}",
+            ConditionalOptions,
+            options,
+            path_values={"type": type, "id": id},
+            json=body,
+        )
+        return cast("types.Resource", self._json(call))
 
     def create_role(self, body: types.NewRole, **options: Unpack[WriteOptions]) -> types.Role:
         """Creates a role.

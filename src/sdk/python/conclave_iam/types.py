@@ -187,6 +187,31 @@ class AccountPatch(TypedDict):
     """A name that works in URLs in place of the account ID. `null` removes it."""
 
 
+class ActionSearch(TypedDict):
+    """Which actions a subject may perform on a resource."""
+
+    context: NotRequired[dict[str, Any] | None]
+    """The circumstances of the request. They do not affect the results, and are not logged."""
+    page: NotRequired[SearchPageRequest | None]
+    """Which results to return. The default is the first 100."""
+    resource: AuthzenResource
+    """What the subject may access."""
+    subject: AuthzenSubject
+    """The user or service account that the search is about."""
+
+
+class ActionSearchResult(TypedDict):
+    name: str
+    """The action as an evaluation takes it, such as `read` for `record:read`."""
+
+
+class ActionSearchResults(TypedDict):
+    page: SearchPage
+    """Whether more results follow."""
+    results: list[ActionSearchResult]
+    """The actions, in the order of their permissions."""
+
+
 class Admin(TypedDict):
     """The new administrator."""
 
@@ -410,6 +435,37 @@ class AuthenticatorAppRequest(TypedDict):
     """A name that tells it apart from the user's other factors: at most 200 characters."""
 
 
+class AuthzenAction(TypedDict):
+    """An action on a resource."""
+
+    name: str
+    """A permission. A single word is an action on the resource's type: `read` on a `record` means `record:read`."""
+    properties: NotRequired[dict[str, Any] | None]
+    """Its parameters. They do not affect the decision, and are not logged."""
+
+
+class AuthzenResource(TypedDict):
+    """A resource of an application. It needs no registration."""
+
+    id: str
+    """Its ID: 1 to 256 bytes."""
+    properties: NotRequired[dict[str, Any] | None]
+    """Its attributes. They do not affect the decision, and are not logged."""
+    type: str
+    """Its type, such as `record`. For the type `user`, only roles on `*` count."""
+
+
+class AuthzenSubject(TypedDict):
+    """A user or a service account."""
+
+    id: str
+    """Its ID, legacy ID, name or email address. `me` is not the caller."""
+    properties: NotRequired[dict[str, Any] | None]
+    """Its attributes. They do not affect the decision, and are not logged."""
+    type: str
+    """`user`, its alias `identity`, or `service_account`."""
+
+
 class Binding(TypedDict):
     created_at: str
     """When it was created (RFC 3339)."""
@@ -508,7 +564,7 @@ class Check(TypedDict):
     `record` means `record:read`.
     """
     resource: NotRequired[CheckedResource | None]
-    """The resource. Without it, only roles on `*` count."""
+    """The resource. Roles on it, on its ancestors and on their types count. Without it, only roles on `*` count."""
     service_account: NotRequired[str | None]
     """A service account's ID or name."""
     user: NotRequired[str | None]
@@ -663,7 +719,7 @@ class Client(TypedDict):
     service_account: NotRequired[str]
     """The ID of the service account that the client acts as with client credentials."""
     type: str
-    """`confidential` (has a secret) or `public`."""
+    """`confidential` (has a secret or another credential) or `public`."""
     updated_at: str
     """When it was last changed (RFC 3339)."""
 
@@ -1241,6 +1297,106 @@ class EmailUndo(TypedDict):
     """The parameter `t` of the link in the email."""
 
 
+class Evaluation(TypedDict):
+    """Whether a subject may perform an action on a resource."""
+
+    action: AuthzenAction
+    """What the subject wants to do."""
+    context: NotRequired[dict[str, Any] | None]
+    """The circumstances of the request. They do not affect the decision, and are not logged."""
+    resource: AuthzenResource
+    """What the subject wants to access."""
+    subject: AuthzenSubject
+    """The user or service account that the question is about."""
+
+
+class EvaluationBatch(TypedDict):
+    """Several evaluations, and their defaults."""
+
+    action: NotRequired[AuthzenAction | None]
+    """The action of each item that has none."""
+    context: NotRequired[dict[str, Any] | None]
+    """The circumstances of the request. They do not affect the decisions, and are not logged."""
+    evaluations: NotRequired[list[EvaluationItem] | None]
+    """At most 200 items. Without any, the defaults are one evaluation."""
+    options: NotRequired[EvaluationOptions | None]
+    """How the items are evaluated."""
+    resource: NotRequired[AuthzenResource | None]
+    """The resource of each item that has none."""
+    subject: NotRequired[AuthzenSubject | None]
+    """The subject of each item that has none."""
+
+
+class EvaluationDecision(TypedDict):
+    decision: bool
+    """Whether the subject may perform the action."""
+
+
+class EvaluationDecisions(TypedDict):
+    decision: NotRequired[bool]
+    """Only for a request without items: whether the subject may perform the action."""
+    evaluations: NotRequired[list[EvaluationItemDecision]]
+    """One decision for each item, in the same order. Missing if the request has no items."""
+
+
+class EvaluationItem(TypedDict):
+    """One evaluation. Each of its fields replaces the default as a whole."""
+
+    action: NotRequired[AuthzenAction | None]
+    """What the subject wants to do."""
+    context: NotRequired[dict[str, Any] | None]
+    """The circumstances of the request. They do not affect the decision, and are not logged."""
+    resource: NotRequired[AuthzenResource | None]
+    """What the subject wants to access."""
+    subject: NotRequired[AuthzenSubject | None]
+    """The user or service account that the question is about."""
+
+
+class EvaluationItemContext(TypedDict):
+    error: EvaluationItemError
+    """Why the item was not evaluated."""
+
+
+class EvaluationItemDecision(TypedDict):
+    context: NotRequired[EvaluationItemContext]
+    """Only for an incomplete item."""
+    decision: bool
+    """Whether the subject may perform the action."""
+
+
+class EvaluationItemError(TypedDict):
+    message: str
+    """A human-readable message. It may change between releases."""
+    status: int
+    """The HTTP status that the item would get as a request of its own."""
+
+
+class EvaluationOptions(TypedDict):
+    evaluations_semantic: NotRequired[EvaluationsSemantic | None]
+    """When to stop. The default is `execute_all`."""
+
+
+class Explanation(TypedDict):
+    """A decision with its reasons."""
+
+    allowed_by: list[GrantingBinding]
+    """The bindings that grant the permission: at most 100. The root user needs none."""
+    closest: list[NearMiss]
+    """For a denial, up to 10 bindings and roles that have the permission but do not grant it here, the closest
+    first.
+    """
+    code: str
+    """`root_user` or `granted`; for a denial `no_role`, `inactive_subject`, `unknown_subject`, or `limit_reached` if
+    the resource has too many ancestors to inherit roles.
+    """
+    decision: bool
+    """Whether the subject has the permission on the resource."""
+    reason: str
+    """The explanation for people. Its wording may change between releases."""
+    truncated: bool
+    """Whether more bindings grant the permission than `allowed_by` lists."""
+
+
 class Factor(TypedDict):
     """An MFA factor."""
 
@@ -1285,6 +1441,71 @@ class FactorPatch(TypedDict):
     """The new name: 1 to 200 characters."""
 
 
+class FederatedCredential(TypedDict):
+    """A federated credential. It cannot be changed: create another one, and delete this one."""
+
+    audience: NotRequired[str]
+    """What `aud` must contain. If missing, it is the account's issuer."""
+    claims: dict[str, ClaimValues]
+    """The claims that a token must have, each with its value or its alternatives."""
+    created_at: str
+    """When it was created (RFC 3339)."""
+    id: str
+    """The credential's ID."""
+    issuer: str
+    """The exact `iss` of the tokens."""
+    jwks: NotRequired[dict[str, Any]]
+    """The issuer's public keys."""
+    jwks_uri: NotRequired[str]
+    """The URL of the issuer's keys. Without it and `jwks`, they are found by OIDC discovery."""
+    label: str
+    """A name for people, unique in the client."""
+    single_use: bool
+    """Whether each token is accepted only once."""
+
+
+class FederatedCredentialPage(TypedDict):
+    """A page of a list."""
+
+    items: list[FederatedCredential]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class FederatedTokenResult(TypedDict):
+    """What one federated credential says about a token."""
+
+    accepted: bool
+    """Whether it accepts the token."""
+    credential: str
+    """The credential's ID."""
+    failed_rule: str | None
+    """The first rule that the token fails: `format`, `issuer`, `audience`, `expiry`, `claim`, `keys`, `signature` or
+    `single_use`. `null` if it is accepted.
+    """
+    label: str
+    """The credential's label."""
+    reason: str
+    """A sentence for people. Its wording may change between releases."""
+
+
+class FederatedTokenTest(TypedDict):
+    """What the federated credentials of a client say about a token."""
+
+    accepted: bool
+    """Whether one of them accepts the token."""
+    results: list[FederatedTokenResult]
+    """One result for each credential, the oldest first."""
+
+
+class FederatedTokenTestRequest(TypedDict):
+    """A token to test."""
+
+    token: str
+    """The platform's token, as a job would send it in `client_assertion`. It is neither stored nor logged."""
+
+
 class FirstAdmin(TypedDict):
     account: str
     """The account ID: 12 digits, or `default`."""
@@ -1316,6 +1537,21 @@ class GetSigningKeysResponseKeysItem(TypedDict):
     """Always `sig`."""
     x: str
     """The public key, in base64url."""
+
+
+class GrantingBinding(TypedDict):
+    """A binding that grants a permission."""
+
+    binding: str
+    """The binding's ID."""
+    on: str
+    """Where the role is bound: `*`, the resource, one of its ancestors, or the type of one of these."""
+    role: str
+    """The role that has the permission."""
+    through: list[str]
+    """The groups through which the subject has the role, each as `groups/{id}`: from its own group up to the one
+    that has the binding. Empty if the subject has the binding itself.
+    """
 
 
 class Group(TypedDict):
@@ -2328,6 +2564,25 @@ class MissingProvisioningValue(TypedDict):
     """Who they are."""
 
 
+class NearMiss(TypedDict):
+    """A binding or a role that has a permission, but does not grant it."""
+
+    binding: NotRequired[str]
+    """The binding's ID. Missing for the kind `role`."""
+    expires_at: NotRequired[str]
+    """When the binding expires, or has expired (RFC 3339). Missing if it does not."""
+    kind: str
+    """`expired`: the binding has expired. `elsewhere`: it is on another resource. `not_inherited`: the permission is
+    administrative, so only a role on `*` grants it. `role`: the subject does not have the role.
+    """
+    on: NotRequired[str]
+    """Where the role is bound. Missing for the kind `role`."""
+    role: str
+    """The role that has the permission."""
+    through: NotRequired[list[str]]
+    """The groups through which the subject has the binding, as in `allowed_by`. Missing for the kind `role`."""
+
+
 class NewAccount(TypedDict):
     """The root user of a new account."""
 
@@ -2441,6 +2696,10 @@ class NewClient(TypedDict):
     """Whether the client must use DPoP (RFC 9449). Default: `false`."""
     exchange_to: NotRequired[list[str]]
     """The resources for which the client may exchange the tokens that it receives (RFC 8693)."""
+    federated_credentials: NotRequired[list[NewFederatedCredential] | None]
+    """The tokens of platforms, such as GitHub Actions or Kubernetes, that the client sends in place of a secret: at
+    most 20. With this field, the client gets no secret.
+    """
     grant_types: NotRequired[list[GrantRequest] | None]
     """The grant types that the client may use. Default: `authorization_code` and `refresh_token`.
     `client_credentials` requires `service_account`.
@@ -2514,8 +2773,8 @@ class NewClient(TypedDict):
     Keycloak. Writing it requires the same as `claims`.
     """
     type: NotRequired[TypeRequest | None]
-    """`confidential` (the default) has a secret. `public` has none: for browser, mobile and command-line
-    applications.
+    """`confidential` (the default) has a secret or another credential. `public` has none: for browser, mobile and
+    command-line applications.
     """
 
 
@@ -2630,7 +2889,7 @@ class NewClientWithSecret(TypedDict):
     service_account: NotRequired[str]
     """The ID of the service account that the client acts as with client credentials."""
     type: str
-    """`confidential` (has a secret) or `public`."""
+    """`confidential` (has a secret or another credential) or `public`."""
     updated_at: str
     """When it was last changed (RFC 3339)."""
     client_secret: NotRequired[str]
@@ -2694,6 +2953,28 @@ class NewEmail(TypedDict):
     """The new email address, or the current one."""
     language: NotRequired[Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"] | None]
     """The language of the email, as a tag such as `de`: one of those of the hosted pages."""
+
+
+class NewFederatedCredential(TypedDict):
+    """Which tokens of a platform a client may send in place of a secret."""
+
+    audience: NotRequired[str | None]
+    """What `aud` must contain: at most 200 characters. Default: the account's issuer."""
+    claims: dict[str, ClaimValues]
+    """1 to 10 claims, all of which must match. A name that begins with `/` is a JSON pointer. One claim that
+    identifies the workload must be without a wildcard; for GitHub and GitLab.com, the ID of the repository or of
+    its owner.
+    """
+    issuer: str
+    """The exact `iss` of the tokens: an `https` URL that is not this cluster's."""
+    jwks: NotRequired[dict[str, Any] | None]
+    """The issuer's public keys as a JWKS, instead of `jwks_uri`: at most 16384 bytes. Private members are dropped."""
+    jwks_uri: NotRequired[str | None]
+    """The `https` URL of the issuer's keys. Default: the one that OIDC discovery names."""
+    label: str
+    """A name for people, unique in the client: 1 to 200 characters."""
+    single_use: NotRequired[bool]
+    """Whether each token is accepted only once. Default: `false`, because a pod reuses its token."""
 
 
 class NewGroup(TypedDict):
@@ -3477,7 +3758,9 @@ class Precondition(TypedDict):
     """
 
     resource: str
-    """`account`, `users/{user}`, `passwords/{user}`, `service-accounts/{service}` or `roles/{role}`."""
+    """`account`, `users/{user}`, `passwords/{user}`, `service-accounts/{service}`, `roles/{role}` or
+    `resources/{type}/{id}`.
+    """
     revision: int
     """The revision in the resource's `ETag`; 0 if the resource must not exist."""
 
@@ -3960,6 +4243,65 @@ class Reports(TypedDict):
     """
 
 
+class Resource(TypedDict):
+    """A registered resource."""
+
+    attributes: dict[str, Any]
+    """What the application has stored with it. It does not affect decisions."""
+    created_at: str
+    """When it was registered (RFC 3339)."""
+    id: str
+    """Its ID in the application."""
+    parents: list[ResourceReference]
+    """The resources whose role bindings also apply to this one, ordered by type and ID."""
+    type: str
+    """Its type, such as `record`."""
+    updated_at: str
+    """When it was last changed (RFC 3339)."""
+
+
+class ResourcePage(TypedDict):
+    """A page of a list."""
+
+    items: list[Resource]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class ResourceReference(TypedDict):
+    """A resource of an application, by type and ID."""
+
+    id: str
+    """Its ID: 1 to 256 bytes, and not `*`."""
+    type: str
+    """Its type, such as `folder`."""
+
+
+class ResourceRequest(TypedDict):
+    """The parents and attributes of a resource. Both replace the previous ones."""
+
+    attributes: NotRequired[dict[str, Any] | None]
+    """Any JSON object of at most 8 KiB. It does not affect decisions, and is not logged. Default: none."""
+    parents: NotRequired[list[ResourceReference]]
+    """The resources whose role bindings also apply to this one: at most 8. They need no registration. Default: none."""
+
+
+class ResourceSearch(TypedDict):
+    """On which resources a subject may perform an action."""
+
+    action: AuthzenAction
+    """What the subject may do."""
+    context: NotRequired[dict[str, Any] | None]
+    """The circumstances of the request. They do not affect the results, and are not logged."""
+    page: NotRequired[SearchPageRequest | None]
+    """Which results to return. The default is the first 100."""
+    resource: SearchedType
+    """The type of the resources, such as `record`."""
+    subject: AuthzenSubject
+    """The user or service account that the search is about."""
+
+
 class RestoreChanges(TypedDict):
     """What a restore does to access."""
 
@@ -3976,7 +4318,7 @@ class RestoreChanges(TypedDict):
     protected: RestoreList
     """Users whose password is not taken from the backup, because somebody else may know it."""
     regained: RestoreList
-    """Who gets a group or a role back, and which role a permission."""
+    """Who gets a group or a role back, which role a permission, and which resource a parent."""
 
 
 class RestoreItem(TypedDict):
@@ -3987,8 +4329,8 @@ class RestoreItem(TypedDict):
     id: str
     """Its ID, or that of the account if it has none."""
     kind: str
-    """Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`,
-    `webhook`, `provisioning` or `saml_key`.
+    """Such as `user`, `service_account`, `application`, `group`, `role`, `resource`, `identity_provider`,
+    `directory`, `webhook`, `provisioning` or `saml_key`.
     """
     name: str
     """Its name, for people."""
@@ -4244,6 +4586,43 @@ class SamlServiceProvider(TypedDict):
     """The URL of our metadata. It is public."""
 
 
+class SearchPage(TypedDict):
+    count: int
+    """The number of results on this page."""
+    next_token: str
+    """The `token` of the next page; empty on the last. A page with few or no results can have one."""
+
+
+class SearchPageRequest(TypedDict):
+    """Which page of the results a client wants."""
+
+    limit: NotRequired[int | None]
+    """The most results: 0 to 1000, by default 100."""
+    token: NotRequired[str | None]
+    """`next_token` of the previous page. The request must be the same, except for `page`."""
+
+
+class SearchResult(TypedDict):
+    id: str
+    """The ID of a resource. For a subject, its name if that identifies it, and otherwise its ID."""
+    type: str
+    """The type, as in the request."""
+
+
+class SearchResults(TypedDict):
+    page: SearchPage
+    """Whether more results follow."""
+    results: list[SearchResult]
+    """The subjects or resources, in the order of their IDs."""
+
+
+class SearchedType(TypedDict):
+    """What a search looks for. An `id` is ignored."""
+
+    type: str
+    """The type of all results."""
+
+
 class SecondFactor(TypedDict):
     """Finishes a sign-in with an MFA code."""
 
@@ -4316,8 +4695,8 @@ class Session(TypedDict):
     is_current: bool
     """Whether it is the session of the caller."""
     method: str
-    """How it was authenticated: `password`, `passkey`, `mail_code`, `identity_provider`, `api_key` or
-    `client_secret`.
+    """How it was authenticated: `password`, `passkey`, `mail_code`, `identity_provider`, `api_key`, `client_secret`
+    or `federated_credential`.
     """
     opened_at: str
     """When the sign-in happened (RFC 3339)."""
@@ -4751,6 +5130,15 @@ class StepDeleteBinding(TypedDict):
     """The role's name."""
 
 
+class StepDeleteResource(TypedDict):
+    action: Literal["delete_resource"]
+    """The kind of action."""
+    id: str
+    """The resource's ID."""
+    type: str
+    """The resource's type, such as `record`."""
+
+
 class StepDeleteRole(TypedDict):
     action: Literal["delete_role"]
     """The kind of action."""
@@ -4802,6 +5190,21 @@ class StepResult(TypedDict):
     """The ID of the new user, for `create_user`."""
 
 
+class StepSetResource(TypedDict):
+    """Registers a resource, or replaces its parents and attributes."""
+
+    action: Literal["set_resource"]
+    """The kind of action."""
+    attributes: NotRequired[dict[str, Any] | None]
+    """Any JSON object of at most 8 KiB. It does not affect decisions, and is not logged. Default: none."""
+    id: str
+    """The resource's ID: 1 to 256 bytes, and not `*`."""
+    parents: NotRequired[list[ResourceReference]]
+    """The resources whose role bindings also apply to this one: at most 8. They need no registration. Default: none."""
+    type: str
+    """The resource's type, such as `record`."""
+
+
 class StepUnassignRole(TypedDict):
     action: Literal["unassign_role"]
     """The kind of action."""
@@ -4827,6 +5230,21 @@ class StepUpdateUser(TypedDict):
     """The changes, as in a `PATCH` request."""
     user: str
     """The user's ID, username or email address."""
+
+
+class SubjectSearch(TypedDict):
+    """Who may perform an action on a resource."""
+
+    action: AuthzenAction
+    """What the subjects may do."""
+    context: NotRequired[dict[str, Any] | None]
+    """The circumstances of the request. They do not affect the results, and are not logged."""
+    page: NotRequired[SearchPageRequest | None]
+    """Which results to return. The default is the first 100."""
+    resource: AuthzenResource
+    """What the subjects may access."""
+    subject: SearchedType
+    """The type of the subjects: `user`, its alias `identity`, or `service_account`."""
 
 
 class Successor(TypedDict):
@@ -5219,6 +5637,12 @@ AudienceRequest: TypeAlias = Literal["issuer", "token_endpoint"]
 CharacterClass: TypeAlias = Literal["upper_case", "lower_case", "digit", "special_character"]
 
 
+ClaimValues: TypeAlias = str | list[str]
+"""The value of a claim, or a list of up to 20 alternatives. A final `*` is a wildcard. Numbers and booleans in a
+token are compared by their text.
+"""
+
+
 ClaimsRequest: TypeAlias = Literal["all", "minimal"]
 
 
@@ -5227,6 +5651,10 @@ ConfigAction: TypeAlias = Literal["create", "update", "delete"]
 
 
 ConsentRequest: TypeAlias = Literal["never", "ask"]
+
+
+EvaluationsSemantic: TypeAlias = Literal["execute_all", "deny_on_first_deny", "permit_on_first_permit"]
+"""With `deny_on_first_deny` and `permit_on_first_permit`, the response ends with the first such decision."""
 
 
 GrantRequest: TypeAlias = Literal["authorization_code", "refresh_token", "urn:ietf:params:oauth:grant-type:device_code", "client_credentials"]
@@ -5330,5 +5758,5 @@ PreviewStep: TypeAlias = PreviewStepCreateRole | PreviewStepUpdateRole | Preview
 """One action. `principal` is `users/{user}` or `service-accounts/{service}`."""
 
 
-Step: TypeAlias = StepCreateUser | StepUpdateUser | StepDisableUser | StepEnableUser | StepDeleteUser | StepCreateRole | StepUpdateRole | StepDeleteRole | StepAssignRole | StepUnassignRole | StepEndSessions | StepCreateBinding | StepDeleteBinding | StepAddGroupMember | StepRemoveGroupMember
+Step: TypeAlias = StepCreateUser | StepUpdateUser | StepDisableUser | StepEnableUser | StepDeleteUser | StepCreateRole | StepUpdateRole | StepDeleteRole | StepAssignRole | StepUnassignRole | StepEndSessions | StepCreateBinding | StepDeleteBinding | StepAddGroupMember | StepRemoveGroupMember | StepSetResource | StepDeleteResource
 """One action. `principal` is `users/{user}` or `service-accounts/{service}`."""

@@ -9,6 +9,7 @@ export abstract class Operations {
   abstract readonly account: string;
   protected abstract call<T>(operation: c.Operation, options?: c.CallOptions): c.Call<T>;
   protected abstract items<T>(operation: c.Operation, options?: c.CallOptions): AsyncGenerator<T, void, undefined>;
+  protected abstract results<T>(operation: c.Operation, options?: c.CallOptions): AsyncGenerator<T, void, undefined>;
   protected abstract follow(operation: c.Operation, options?: EventOptions): EventStream;
 
   /**
@@ -140,6 +141,67 @@ export abstract class Operations {
   }
 
   /**
+   * Decides whether a subject may perform an action on a resource
+   *
+   * A denial has the status 200, also for an unknown subject or an invalid name. Permission: `iam:checks:read`,
+   * except for requests about yourself.
+   */
+  evaluate(body: t.Evaluation, options?: c.ReadOptions): c.Call<t.EvaluationDecision> {
+    return this.call({ method: "POST", path: () => path`/access/v1/evaluation`, json: body, response: "json" }, options);
+  }
+
+  /**
+   * Makes up to 200 decisions at once
+   *
+   * All decisions see one revision. Permission: `iam:checks:read`, except for requests about yourself.
+   */
+  evaluateMany(body: t.EvaluationBatch, options?: c.ReadOptions): c.Call<t.EvaluationDecisions> {
+    return this.call({ method: "POST", path: () => path`/access/v1/evaluations`, json: body, response: "json" }, options);
+  }
+
+  /**
+   * Lists the actions that a subject may perform on a resource
+   *
+   * It finds the permissions `TYPE:ACTION` that some role names. Permission: `iam:checks:read`.
+   */
+  searchActions(body: t.ActionSearch, options?: c.ReadOptions): c.Call<t.ActionSearchResults> {
+    return this.call({ method: "POST", path: () => path`/access/v1/search/action`, json: body, response: "json" }, options);
+  }
+
+  /** Yields the results of all pages of `searchActions`. `page.limit` is the page size. */
+  iterSearchActions(body: t.ActionSearch, options?: c.ReadOptions): AsyncGenerator<t.ActionSearchResult, void, undefined> {
+    return this.results({ method: "POST", path: () => path`/access/v1/search/action`, json: body, response: "json" }, options);
+  }
+
+  /**
+   * Lists the resources on which a subject may perform an action
+   *
+   * It finds resources that are registered, are a parent, or have a binding. Permission: `iam:checks:read`.
+   */
+  searchResources(body: t.ResourceSearch, options?: c.ReadOptions): c.Call<t.SearchResults> {
+    return this.call({ method: "POST", path: () => path`/access/v1/search/resource`, json: body, response: "json" }, options);
+  }
+
+  /** Yields the results of all pages of `searchResources`. `page.limit` is the page size. */
+  iterSearchResources(body: t.ResourceSearch, options?: c.ReadOptions): AsyncGenerator<t.SearchResult, void, undefined> {
+    return this.results({ method: "POST", path: () => path`/access/v1/search/resource`, json: body, response: "json" }, options);
+  }
+
+  /**
+   * Lists the subjects that may perform an action on a resource
+   *
+   * The root user is listed too. Permission: `iam:checks:read`.
+   */
+  searchSubjects(body: t.SubjectSearch, options?: c.ReadOptions): c.Call<t.SearchResults> {
+    return this.call({ method: "POST", path: () => path`/access/v1/search/subject`, json: body, response: "json" }, options);
+  }
+
+  /** Yields the results of all pages of `searchSubjects`. `page.limit` is the page size. */
+  iterSearchSubjects(body: t.SubjectSearch, options?: c.ReadOptions): AsyncGenerator<t.SearchResult, void, undefined> {
+    return this.results({ method: "POST", path: () => path`/access/v1/search/subject`, json: body, response: "json" }, options);
+  }
+
+  /**
    * Binds a role to a user, service account or group
    *
    * If the binding exists, the status is 200, and it gets the `expires_at` of this request. Permission:
@@ -202,6 +264,16 @@ export abstract class Operations {
   }
 
   /**
+   * Explains why a subject may or may not perform an action on a resource
+   *
+   * The body is that of an AuthZEN evaluation, and the decision is the same. It also requires `iam:roles:read`.
+   * Permission: `iam:checks:read`.
+   */
+  explain(body: t.Evaluation, options?: c.ReadOptions): c.Call<t.Explanation> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/explain`, json: body, response: "json" }, options);
+  }
+
+  /**
    * Lists who has a permission, and by which role
    *
    * At most 1000 entries. Roles on resources, and the root user, who may do everything, are not listed.
@@ -224,8 +296,8 @@ export abstract class Operations {
    * Creates a client: an application that signs its users in with OIDC
    *
    * Configure the application's OpenID Connect library with the issuer, client ID and secret. The secret is shown
-   * only in this response. Browser, mobile and command-line applications are `public` and have no secret.
-   * Permission: `iam:clients:write`.
+   * only in this response. Browser, mobile and command-line applications are `public` and have no secret. Nor does
+   * a client that is created with `federated_credentials`. Permission: `iam:clients:write`.
    */
   createClient(body: t.NewClient, options?: c.WriteOptions): c.Call<t.NewClientWithSecret> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/clients`, json: body, response: "json", keyed: true }, options);
@@ -251,6 +323,16 @@ export abstract class Operations {
   }
 
   /**
+   * Lets a client authenticate with the tokens of a platform
+   *
+   * A CI job or a pod then sends its platform's token as `client_assertion`, in place of a secret. It requires the
+   * same as creating a secret. A confidential client has at most 20. Permission: `iam:clients:write`.
+   */
+  createFederatedCredential(client: string, body: t.NewFederatedCredential, options?: c.WriteOptions): c.Call<t.FederatedCredential> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/clients/${client}/federated-credentials`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Deletes a client, its secrets and its sessions
    *
    * Permission: `iam:clients:write`.
@@ -266,6 +348,16 @@ export abstract class Operations {
    */
   deleteClientSamlKey(client: string, key: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/clients/${client}/saml/keys/${key}`, keyed: true }, options);
+  }
+
+  /**
+   * Deletes a federated credential
+   *
+   * The client-credentials sessions that it has opened end on every node before the response. Permission:
+   * `iam:clients:write`.
+   */
+  deleteFederatedCredential(client: string, credential: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/clients/${client}/federated-credentials/${credential}`, keyed: true }, options);
   }
 
   /**
@@ -340,6 +432,15 @@ export abstract class Operations {
   }
 
   /**
+   * Lists the federated credentials of a client
+   *
+   * The oldest comes first. Permission: `iam:clients:read`.
+   */
+  listFederatedCredentials(client: string, options?: c.ReadOptions): c.Call<t.FederatedCredentialPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/federated-credentials`, response: "json" }, options);
+  }
+
+  /**
    * Lists the applications in a user's launcher
    *
    * The enabled clients that admit the user, are not hidden, and have a `home_page`, a SAML start URL or a forward
@@ -397,6 +498,15 @@ export abstract class Operations {
    */
   rotateOpenIdKeys(body: t.OpenIdKeyRotation, options?: c.WriteOptions): c.Call<t.Changed> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/openid/rotate-keys`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Shows which federated credentials accept a token, or which rule fails
+   *
+   * It opens no session, and does not use up a single-use token. Permission: `iam:clients:read`.
+   */
+  testFederatedCredentials(client: string, body: t.FederatedTokenTestRequest, options?: c.ReadOptions): c.Call<t.FederatedTokenTest> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/clients/${client}/federated-credentials/test`, json: body, response: "json" }, options);
   }
 
   /**
@@ -1236,7 +1346,8 @@ export abstract class Operations {
    * The file shows the revision in the header `Conclave-Revision`, and is streamed. If the export fails, the
    * connection breaks before the end of the body. It also requires `iam:groups:read`; `iam:roles:read`, except for
    * `ldif`; and `iam:clients:read` for `conclave` and `keycloak`. A password hash that the format cannot carry is
-   * marked with `password_left_out`. Permission: `iam:users:read`.
+   * marked with `password_left_out`. No format has registered resources, so roles on their parents do not reach
+   * them after an import. Permission: `iam:users:read`.
    */
   exportAccount(query?: t.ExportAccountQuery, options?: c.ReadOptions): c.Call<Blob> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/export`, query, response: "bytes" }, options);
@@ -2125,6 +2236,51 @@ export abstract class Operations {
    */
   registerUser(body: t.Registration, options?: c.WriteOptions): c.Call<t.User> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/register`, json: body, response: "json", anonymous: true, keyed: true }, options);
+  }
+
+  /**
+   * Deletes a registered resource
+   *
+   * It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is 409
+   * with `resource_has_children` while it is a parent. Permission: `iam:resources:write`.
+   */
+  deleteResource(type: string, id: string, options?: c.ConditionalOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/resources/${type}/${id}`, keyed: true }, options);
+  }
+
+  /**
+   * Shows a registered resource
+   *
+   * Permission: `iam:resources:read`.
+   */
+  getResource(type: string, id: string, options?: c.ReadOptions): c.Call<t.Resource> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/resources/${type}/${id}`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the registered resources of a type
+   *
+   * They are ordered by ID. Permission: `iam:resources:read`.
+   */
+  listResources(type: string, query?: t.ListResourcesQuery, options?: c.ReadOptions): c.Call<t.ResourcePage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/resources/${type}`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listResources`. `limit` is the page size. */
+  iterResources(type: string, query?: t.ListResourcesQuery, options?: c.ReadOptions): AsyncGenerator<t.Resource, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/resources/${type}`, query, response: "json" }, options);
+  }
+
+  /**
+   * Registers a resource, or replaces its parents and attributes
+   *
+   * A role on a parent also applies to the resource, so this also requires all permissions of its type, such as
+   * `record:*`. A new parent for a resource that has children requires those of all types below it. The status is
+   * 409 with `resource_cycle` if the resource would be its own ancestor, and with `too_many_ancestors` if it would
+   * have more than 64. Permission: `iam:resources:write`.
+   */
+  setResource(type: string, id: string, body: t.ResourceRequest, options?: c.ConditionalOptions): c.Call<t.Resource> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/resources/${type}/${id}`, json: body, response: "json", keyed: true }, options);
   }
 
   /**

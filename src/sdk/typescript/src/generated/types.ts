@@ -174,6 +174,30 @@ export interface AccountPatch {
   slug?: string | null;
 }
 
+/** Which actions a subject may perform on a resource. */
+export interface ActionSearch {
+  /** The circumstances of the request. They do not affect the results, and are not logged. */
+  context?: { [key: string]: unknown } | null;
+  /** Which results to return. The default is the first 100. */
+  page?: SearchPageRequest | null;
+  /** What the subject may access. */
+  resource: AuthzenResource;
+  /** The user or service account that the search is about. */
+  subject: AuthzenSubject;
+}
+
+export interface ActionSearchResult {
+  /** The action as an evaluation takes it, such as `read` for `record:read`. */
+  name: string;
+}
+
+export interface ActionSearchResults {
+  /** Whether more results follow. */
+  page: SearchPage;
+  /** The actions, in the order of their permissions. */
+  results: ActionSearchResult[];
+}
+
 /** The new administrator. */
 export interface Admin {
   /** The account ID: 12 digits, or `default`. */
@@ -388,6 +412,34 @@ export interface AuthenticatorAppRequest {
   label?: string | null;
 }
 
+/** An action on a resource. */
+export interface AuthzenAction {
+  /** A permission. A single word is an action on the resource's type: `read` on a `record` means `record:read`. */
+  name: string;
+  /** Its parameters. They do not affect the decision, and are not logged. */
+  properties?: { [key: string]: unknown } | null;
+}
+
+/** A resource of an application. It needs no registration. */
+export interface AuthzenResource {
+  /** Its ID: 1 to 256 bytes. */
+  id: string;
+  /** Its attributes. They do not affect the decision, and are not logged. */
+  properties?: { [key: string]: unknown } | null;
+  /** Its type, such as `record`. For the type `user`, only roles on `*` count. */
+  type: string;
+}
+
+/** A user or a service account. */
+export interface AuthzenSubject {
+  /** Its ID, legacy ID, name or email address. `me` is not the caller. */
+  id: string;
+  /** Its attributes. They do not affect the decision, and are not logged. */
+  properties?: { [key: string]: unknown } | null;
+  /** `user`, its alias `identity`, or `service_account`. */
+  type: string;
+}
+
 export interface Binding {
   /** When it was created (RFC 3339). */
   created_at: string;
@@ -483,7 +535,7 @@ export interface Check {
    * `record` means `record:read`.
    */
   permission: string;
-  /** The resource. Without it, only roles on `*` count. */
+  /** The resource. Roles on it, on its ancestors and on their types count. Without it, only roles on `*` count. */
   resource?: CheckedResource | null;
   /** A service account's ID or name. */
   service_account?: string | null;
@@ -523,6 +575,12 @@ export interface ClaimMapping {
   /** A constant of any JSON type. */
   value?: unknown;
 }
+
+/**
+ * The value of a claim, or a list of up to 20 alternatives. A final `*` is a wildcard. Numbers and booleans in a
+ * token are compared by their text.
+ */
+export type ClaimValues = string | string[];
 
 export type ClaimsRequest = "all" | "minimal";
 
@@ -631,7 +689,7 @@ export interface Client {
   scopes: string[];
   /** The ID of the service account that the client acts as with client credentials. */
   service_account?: string;
-  /** `confidential` (has a secret) or `public`. */
+  /** `confidential` (has a secret or another credential) or `public`. */
   type: string;
   /** When it was last changed (RFC 3339). */
   updated_at: string;
@@ -1211,6 +1269,107 @@ export interface EmailUndo {
   token: string;
 }
 
+/** Whether a subject may perform an action on a resource. */
+export interface Evaluation {
+  /** What the subject wants to do. */
+  action: AuthzenAction;
+  /** The circumstances of the request. They do not affect the decision, and are not logged. */
+  context?: { [key: string]: unknown } | null;
+  /** What the subject wants to access. */
+  resource: AuthzenResource;
+  /** The user or service account that the question is about. */
+  subject: AuthzenSubject;
+}
+
+/** Several evaluations, and their defaults. */
+export interface EvaluationBatch {
+  /** The action of each item that has none. */
+  action?: AuthzenAction | null;
+  /** The circumstances of the request. They do not affect the decisions, and are not logged. */
+  context?: { [key: string]: unknown } | null;
+  /** At most 200 items. Without any, the defaults are one evaluation. */
+  evaluations?: EvaluationItem[] | null;
+  /** How the items are evaluated. */
+  options?: EvaluationOptions | null;
+  /** The resource of each item that has none. */
+  resource?: AuthzenResource | null;
+  /** The subject of each item that has none. */
+  subject?: AuthzenSubject | null;
+}
+
+export interface EvaluationDecision {
+  /** Whether the subject may perform the action. */
+  decision: boolean;
+}
+
+export interface EvaluationDecisions {
+  /** Only for a request without items: whether the subject may perform the action. */
+  decision?: boolean;
+  /** One decision for each item, in the same order. Missing if the request has no items. */
+  evaluations?: EvaluationItemDecision[];
+}
+
+/** One evaluation. Each of its fields replaces the default as a whole. */
+export interface EvaluationItem {
+  /** What the subject wants to do. */
+  action?: AuthzenAction | null;
+  /** The circumstances of the request. They do not affect the decision, and are not logged. */
+  context?: { [key: string]: unknown } | null;
+  /** What the subject wants to access. */
+  resource?: AuthzenResource | null;
+  /** The user or service account that the question is about. */
+  subject?: AuthzenSubject | null;
+}
+
+export interface EvaluationItemContext {
+  /** Why the item was not evaluated. */
+  error: EvaluationItemError;
+}
+
+export interface EvaluationItemDecision {
+  /** Only for an incomplete item. */
+  context?: EvaluationItemContext;
+  /** Whether the subject may perform the action. */
+  decision: boolean;
+}
+
+export interface EvaluationItemError {
+  /** A human-readable message. It may change between releases. */
+  message: string;
+  /** The HTTP status that the item would get as a request of its own. */
+  status: number;
+}
+
+export interface EvaluationOptions {
+  /** When to stop. The default is `execute_all`. */
+  evaluations_semantic?: EvaluationsSemantic | null;
+}
+
+/** With `deny_on_first_deny` and `permit_on_first_permit`, the response ends with the first such decision. */
+export type EvaluationsSemantic = "execute_all" | "deny_on_first_deny" | "permit_on_first_permit";
+
+/** A decision with its reasons. */
+export interface Explanation {
+  /** The bindings that grant the permission: at most 100. The root user needs none. */
+  allowed_by: GrantingBinding[];
+  /**
+   * For a denial, up to 10 bindings and roles that have the permission but do not grant it here, the closest
+   * first.
+   */
+  closest: NearMiss[];
+  /**
+   * `root_user` or `granted`; for a denial `no_role`, `inactive_subject`, `unknown_subject`, or `limit_reached` if
+   * the resource has too many ancestors to inherit roles.
+   */
+  code: string;
+  /** Whether the subject has the permission on the resource. */
+  decision: boolean;
+  /** The explanation for people. Its wording may change between releases. */
+  reason: string;
+  /** Whether more bindings grant the permission than `allowed_by` lists. */
+  truncated: boolean;
+}
+
 /** An MFA factor. */
 export interface Factor {
   /** How many recovery codes are left. */
@@ -1254,6 +1413,67 @@ export interface FactorPatch {
   label: string;
 }
 
+/** A federated credential. It cannot be changed: create another one, and delete this one. */
+export interface FederatedCredential {
+  /** What `aud` must contain. If missing, it is the account's issuer. */
+  audience?: string;
+  /** The claims that a token must have, each with its value or its alternatives. */
+  claims: { [key: string]: ClaimValues };
+  /** When it was created (RFC 3339). */
+  created_at: string;
+  /** The credential's ID. */
+  id: string;
+  /** The exact `iss` of the tokens. */
+  issuer: string;
+  /** The issuer's public keys. */
+  jwks?: { [key: string]: unknown };
+  /** The URL of the issuer's keys. Without it and `jwks`, they are found by OIDC discovery. */
+  jwks_uri?: string;
+  /** A name for people, unique in the client. */
+  label: string;
+  /** Whether each token is accepted only once. */
+  single_use: boolean;
+}
+
+/** A page of a list. */
+export interface FederatedCredentialPage {
+  /** The items on this page. */
+  items: FederatedCredential[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** What one federated credential says about a token. */
+export interface FederatedTokenResult {
+  /** Whether it accepts the token. */
+  accepted: boolean;
+  /** The credential's ID. */
+  credential: string;
+  /**
+   * The first rule that the token fails: `format`, `issuer`, `audience`, `expiry`, `claim`, `keys`, `signature` or
+   * `single_use`. `null` if it is accepted.
+   */
+  failed_rule: string | null;
+  /** The credential's label. */
+  label: string;
+  /** A sentence for people. Its wording may change between releases. */
+  reason: string;
+}
+
+/** What the federated credentials of a client say about a token. */
+export interface FederatedTokenTest {
+  /** Whether one of them accepts the token. */
+  accepted: boolean;
+  /** One result for each credential, the oldest first. */
+  results: FederatedTokenResult[];
+}
+
+/** A token to test. */
+export interface FederatedTokenTestRequest {
+  /** The platform's token, as a job would send it in `client_assertion`. It is neither stored nor logged. */
+  token: string;
+}
+
 export interface FirstAdmin {
   /** The account ID: 12 digits, or `default`. */
   account: string;
@@ -1290,6 +1510,21 @@ export interface GetSigningKeysResponseKeysItem {
 
 /** An OAuth grant type. Token exchange is enabled by `exchange_to` instead. */
 export type GrantRequest = "authorization_code" | "refresh_token" | "urn:ietf:params:oauth:grant-type:device_code" | "client_credentials";
+
+/** A binding that grants a permission. */
+export interface GrantingBinding {
+  /** The binding's ID. */
+  binding: string;
+  /** Where the role is bound: `*`, the resource, one of its ancestors, or the type of one of these. */
+  on: string;
+  /** The role that has the permission. */
+  role: string;
+  /**
+   * The groups through which the subject has the role, each as `groups/{id}`: from its own group up to the one
+   * that has the binding. Empty if the subject has the binding itself.
+   */
+  through: string[];
+}
 
 export interface Group {
   /** When it was created (RFC 3339). */
@@ -2271,6 +2506,25 @@ export interface MissingProvisioningValue {
   users: ProvisioningTally;
 }
 
+/** A binding or a role that has a permission, but does not grant it. */
+export interface NearMiss {
+  /** The binding's ID. Missing for the kind `role`. */
+  binding?: string;
+  /** When the binding expires, or has expired (RFC 3339). Missing if it does not. */
+  expires_at?: string;
+  /**
+   * `expired`: the binding has expired. `elsewhere`: it is on another resource. `not_inherited`: the permission is
+   * administrative, so only a role on `*` grants it. `role`: the subject does not have the role.
+   */
+  kind: string;
+  /** Where the role is bound. Missing for the kind `role`. */
+  on?: string;
+  /** The role that has the permission. */
+  role: string;
+  /** The groups through which the subject has the binding, as in `allowed_by`. Missing for the kind `role`. */
+  through?: string[];
+}
+
 /** The root user of a new account. */
 export interface NewAccount {
   /** The root user's email address. No other root user may have it. */
@@ -2385,6 +2639,11 @@ export interface NewClient {
   /** The resources for which the client may exchange the tokens that it receives (RFC 8693). */
   exchange_to?: string[];
   /**
+   * The tokens of platforms, such as GitHub Actions or Kubernetes, that the client sends in place of a secret: at
+   * most 20. With this field, the client gets no secret.
+   */
+  federated_credentials?: NewFederatedCredential[] | null;
+  /**
    * The grant types that the client may use. Default: `authorization_code` and `refresh_token`.
    * `client_credentials` requires `service_account`.
    */
@@ -2464,8 +2723,8 @@ export interface NewClient {
    */
   token_format?: TokenFormat | null;
   /**
-   * `confidential` (the default) has a secret. `public` has none: for browser, mobile and command-line
-   * applications.
+   * `confidential` (the default) has a secret or another credential. `public` has none: for browser, mobile and
+   * command-line applications.
    */
   type?: TypeRequest | null;
 }
@@ -2583,7 +2842,7 @@ export interface NewClientWithSecret {
   scopes: string[];
   /** The ID of the service account that the client acts as with client credentials. */
   service_account?: string;
-  /** `confidential` (has a secret) or `public`. */
+  /** `confidential` (has a secret or another credential) or `public`. */
   type: string;
   /** When it was last changed (RFC 3339). */
   updated_at: string;
@@ -2647,6 +2906,28 @@ export interface NewEmail {
   email: string;
   /** The language of the email, as a tag such as `de`: one of those of the hosted pages. */
   language?: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant" | null;
+}
+
+/** Which tokens of a platform a client may send in place of a secret. */
+export interface NewFederatedCredential {
+  /** What `aud` must contain: at most 200 characters. Default: the account's issuer. */
+  audience?: string | null;
+  /**
+   * 1 to 10 claims, all of which must match. A name that begins with `/` is a JSON pointer. One claim that
+   * identifies the workload must be without a wildcard; for GitHub and GitLab.com, the ID of the repository or of
+   * its owner.
+   */
+  claims: { [key: string]: ClaimValues };
+  /** The exact `iss` of the tokens: an `https` URL that is not this cluster's. */
+  issuer: string;
+  /** The issuer's public keys as a JWKS, instead of `jwks_uri`: at most 16384 bytes. Private members are dropped. */
+  jwks?: { [key: string]: unknown } | null;
+  /** The `https` URL of the issuer's keys. Default: the one that OIDC discovery names. */
+  jwks_uri?: string | null;
+  /** A name for people, unique in the client: 1 to 200 characters. */
+  label: string;
+  /** Whether each token is accepted only once. Default: `false`, because a pod reuses its token. */
+  single_use?: boolean;
 }
 
 export interface NewGroup {
@@ -3430,7 +3711,10 @@ export type PkceRequest = "required" | "optional";
  * resource.
  */
 export interface Precondition {
-  /** `account`, `users/{user}`, `passwords/{user}`, `service-accounts/{service}` or `roles/{role}`. */
+  /**
+   * `account`, `users/{user}`, `passwords/{user}`, `service-accounts/{service}`, `roles/{role}` or
+   * `resources/{type}/{id}`.
+   */
   resource: string;
   /** The revision in the resource's `ETag`; 0 if the resource must not exist. */
   revision: number;
@@ -3900,6 +4184,60 @@ export interface Reports {
   time_ahead_ms: number;
 }
 
+/** A registered resource. */
+export interface Resource {
+  /** What the application has stored with it. It does not affect decisions. */
+  attributes: { [key: string]: unknown };
+  /** When it was registered (RFC 3339). */
+  created_at: string;
+  /** Its ID in the application. */
+  id: string;
+  /** The resources whose role bindings also apply to this one, ordered by type and ID. */
+  parents: ResourceReference[];
+  /** Its type, such as `record`. */
+  type: string;
+  /** When it was last changed (RFC 3339). */
+  updated_at: string;
+}
+
+/** A page of a list. */
+export interface ResourcePage {
+  /** The items on this page. */
+  items: Resource[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** A resource of an application, by type and ID. */
+export interface ResourceReference {
+  /** Its ID: 1 to 256 bytes, and not `*`. */
+  id: string;
+  /** Its type, such as `folder`. */
+  type: string;
+}
+
+/** The parents and attributes of a resource. Both replace the previous ones. */
+export interface ResourceRequest {
+  /** Any JSON object of at most 8 KiB. It does not affect decisions, and is not logged. Default: none. */
+  attributes?: { [key: string]: unknown } | null;
+  /** The resources whose role bindings also apply to this one: at most 8. They need no registration. Default: none. */
+  parents?: ResourceReference[];
+}
+
+/** On which resources a subject may perform an action. */
+export interface ResourceSearch {
+  /** What the subject may do. */
+  action: AuthzenAction;
+  /** The circumstances of the request. They do not affect the results, and are not logged. */
+  context?: { [key: string]: unknown } | null;
+  /** Which results to return. The default is the first 100. */
+  page?: SearchPageRequest | null;
+  /** The type of the resources, such as `record`. */
+  resource: SearchedType;
+  /** The user or service account that the search is about. */
+  subject: AuthzenSubject;
+}
+
 export type ResourcesRequest = "registered" | "any";
 
 /** What a restore does to access. */
@@ -3917,7 +4255,7 @@ export interface RestoreChanges {
   new_account: boolean;
   /** Users whose password is not taken from the backup, because somebody else may know it. */
   protected: RestoreList;
-  /** Who gets a group or a role back, and which role a permission. */
+  /** Who gets a group or a role back, which role a permission, and which resource a parent. */
   regained: RestoreList;
 }
 
@@ -3928,8 +4266,8 @@ export interface RestoreItem {
   /** Its ID, or that of the account if it has none. */
   id: string;
   /**
-   * Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`,
-   * `webhook`, `provisioning` or `saml_key`.
+   * Such as `user`, `service_account`, `application`, `group`, `role`, `resource`, `identity_provider`,
+   * `directory`, `webhook`, `provisioning` or `saml_key`.
    */
   kind: string;
   /** Its name, for people. */
@@ -4184,6 +4522,41 @@ export interface SamlServiceProvider {
 /** The parts of a SAML response that are signed. */
 export type SamlSignedPart = "both" | "assertion" | "response";
 
+export interface SearchPage {
+  /** The number of results on this page. */
+  count: number;
+  /** The `token` of the next page; empty on the last. A page with few or no results can have one. */
+  next_token: string;
+}
+
+/** Which page of the results a client wants. */
+export interface SearchPageRequest {
+  /** The most results: 0 to 1000, by default 100. */
+  limit?: number | null;
+  /** `next_token` of the previous page. The request must be the same, except for `page`. */
+  token?: string | null;
+}
+
+export interface SearchResult {
+  /** The ID of a resource. For a subject, its name if that identifies it, and otherwise its ID. */
+  id: string;
+  /** The type, as in the request. */
+  type: string;
+}
+
+export interface SearchResults {
+  /** Whether more results follow. */
+  page: SearchPage;
+  /** The subjects or resources, in the order of their IDs. */
+  results: SearchResult[];
+}
+
+/** What a search looks for. An `id` is ignored. */
+export interface SearchedType {
+  /** The type of all results. */
+  type: string;
+}
+
 /** Finishes a sign-in with an MFA code. */
 export interface SecondFactor {
   /** A code from an authenticator app or an SMS, or a recovery code. */
@@ -4256,8 +4629,8 @@ export interface Session {
   /** Whether it is the session of the caller. */
   is_current: boolean;
   /**
-   * How it was authenticated: `password`, `passkey`, `mail_code`, `identity_provider`, `api_key` or
-   * `client_secret`.
+   * How it was authenticated: `password`, `passkey`, `mail_code`, `identity_provider`, `api_key`, `client_secret`
+   * or `federated_credential`.
    */
   method: string;
   /** When the sign-in happened (RFC 3339). */
@@ -4586,7 +4959,7 @@ export interface StatisticsPart {
 }
 
 /** One action. `principal` is `users/{user}` or `service-accounts/{service}`. */
-export type Step = StepCreateUser | StepUpdateUser | StepDisableUser | StepEnableUser | StepDeleteUser | StepCreateRole | StepUpdateRole | StepDeleteRole | StepAssignRole | StepUnassignRole | StepEndSessions | StepCreateBinding | StepDeleteBinding | StepAddGroupMember | StepRemoveGroupMember;
+export type Step = StepCreateUser | StepUpdateUser | StepDisableUser | StepEnableUser | StepDeleteUser | StepCreateRole | StepUpdateRole | StepDeleteRole | StepAssignRole | StepUnassignRole | StepEndSessions | StepCreateBinding | StepDeleteBinding | StepAddGroupMember | StepRemoveGroupMember | StepSetResource | StepDeleteResource;
 
 export interface StepAddGroupMember {
   /** The kind of action. */
@@ -4689,6 +5062,15 @@ export interface StepDeleteBinding {
   role: string;
 }
 
+export interface StepDeleteResource {
+  /** The kind of action. */
+  action: "delete_resource";
+  /** The resource's ID. */
+  id: string;
+  /** The resource's type, such as `record`. */
+  type: string;
+}
+
 export interface StepDeleteRole {
   /** The kind of action. */
   action: "delete_role";
@@ -4739,6 +5121,20 @@ export interface StepResult {
   id?: string;
 }
 
+/** Registers a resource, or replaces its parents and attributes. */
+export interface StepSetResource {
+  /** The kind of action. */
+  action: "set_resource";
+  /** Any JSON object of at most 8 KiB. It does not affect decisions, and is not logged. Default: none. */
+  attributes?: { [key: string]: unknown } | null;
+  /** The resource's ID: 1 to 256 bytes, and not `*`. */
+  id: string;
+  /** The resources whose role bindings also apply to this one: at most 8. They need no registration. Default: none. */
+  parents?: ResourceReference[];
+  /** The resource's type, such as `record`. */
+  type: string;
+}
+
 export interface StepUnassignRole {
   /** The kind of action. */
   action: "unassign_role";
@@ -4768,6 +5164,20 @@ export interface StepUpdateUser {
 
 /** What `sub` is: the user's ID, or the ID at a previous provider for users who have one. */
 export type SubjectClaim = "id" | "legacy_id";
+
+/** Who may perform an action on a resource. */
+export interface SubjectSearch {
+  /** What the subjects may do. */
+  action: AuthzenAction;
+  /** The circumstances of the request. They do not affect the results, and are not logged. */
+  context?: { [key: string]: unknown } | null;
+  /** Which results to return. The default is the first 100. */
+  page?: SearchPageRequest | null;
+  /** What the subjects may access. */
+  resource: AuthzenResource;
+  /** The type of the subjects: `user`, its alias `identity`, or `service_account`. */
+  subject: SearchedType;
+}
 
 export interface Successor {
   /** The ID of the new leader, a voter. Default: the one with the most complete log. */
@@ -5658,6 +6068,17 @@ export interface ListProvisionedGroupsQuery {
 export interface ListProvisionedUsersQuery {
   /** Only users in this state: `active`, `deactivated`, `pending` or `failed`. */
   state?: string;
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListResourcesQuery {
+  /** Only the resource with this ID. Use it for an ID that a path cannot carry, such as `..`. */
+  id?: string;
+  /** Only the direct children of this resource, such as `folder/7`. */
+  parent?: string;
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
   /** `next` from the previous page. */
