@@ -38,6 +38,8 @@ pub(super) struct FromClient<T> {
     pub(super) resources: Vec<String>,
     /// Whether the client used the header for its credentials: an error then includes a challenge.
     is_basic: bool,
+    /// Whether the form has `client_id`.
+    has_id: bool,
 }
 
 #[derive(Deserialize)]
@@ -74,8 +76,9 @@ impl<T: DeserializeOwned> FromClient<T> {
                 "`client_assertion_type` must be urn:ietf:params:oauth:client-assertion-type:jwt-bearer.";
             return Ok(Err(refused(OAuthError("invalid_request", description))));
         }
+        let has_id = client_id.is_some();
         // An assertion names its client, and is verified with that client's keys.
-        let client_id = client_id.or_else(|| subject_of(assertion.as_ref()?.expose()));
+        let client_id = client_id.or_else(|| read_claim(assertion.as_ref()?.expose(), "sub"));
         let proof = match (by_header, client_id) {
             (Some(proof), Some(id)) if proof.id != id => {
                 let two =
@@ -86,7 +89,7 @@ impl<T: DeserializeOwned> FromClient<T> {
             (None, Some(id)) if !is_basic => ClientProof { id, secret, undecoded_secret: None, assertion },
             (None, _) => return Ok(Err(no_client(is_basic, NO_ID))),
         };
-        Ok(Ok(Self { proof, parameters, resources, is_basic }))
+        Ok(Ok(Self { proof, parameters, resources, is_basic, has_id }))
     }
 }
 
@@ -110,12 +113,11 @@ impl<T> FromClient<T> {
             }
             Err(Failure::Rejected(Rejection::BadCredentials)) => {
                 api.saw(call, (account, Actor::Anonymous), "client.refuse", self.target(), false);
-                let why = if self.proof.assertion.is_some() { BAD_ASSERTION } else { BAD_SECRET };
-                Ok(no_client(self.is_basic, why))
+                Ok(no_client(self.is_basic, explain_rejection(&self.proof, self.has_id)))
             }
             Err(Failure::WorkloadRejected(detail)) => {
                 self.record_rejection(api, call, account, detail);
-                Ok(no_client(self.is_basic, BAD_ASSERTION))
+                Ok(no_client(self.is_basic, explain_rejection(&self.proof, self.has_id)))
             }
             Err(failure) => {
                 if let Failure::IssuerUnavailable(detail) = &failure {
@@ -152,14 +154,22 @@ fn basic(call: &Call) -> Option<ClientProof> {
     Some(ClientProof { id: plain(id), secret, undecoded_secret, assertion: None })
 }
 
-/// The client that an assertion names. Nothing in the assertion is verified yet.
-fn subject_of(assertion: &str) -> Option<String> {
-    #[derive(Deserialize)]
-    struct Subject {
-        sub: String,
+/// The text depends only on the request, so it reveals neither whether the client exists nor which rule has failed.
+fn explain_rejection(proof: &ClientProof, has_id: bool) -> &'static str {
+    let Some(assertion) = &proof.assertion else { return BAD_SECRET };
+    if read_claim(assertion.expose(), "iss").is_some_and(|issuer| issuer == proof.id) {
+        BAD_ASSERTION
+    } else if has_id {
+        BAD_WORKLOAD_TOKEN
+    } else {
+        NO_WORKLOAD_ID
     }
+}
+
+/// A text claim of an assertion. Nothing in the assertion is verified yet.
+fn read_claim(assertion: &str, name: &str) -> Option<String> {
     let claims = URL_SAFE_NO_PAD.decode(assertion.split('.').nth(1)?).ok()?;
-    serde_json::from_slice::<Subject>(&claims).ok().map(|claims| claims.sub)
+    serde_json::from_slice::<Value>(&claims).ok()?.get(name)?.as_str().map(str::to_owned)
 }
 
 #[derive(Deserialize)]
@@ -408,8 +418,12 @@ const BAD_ASSERTION: &str = "The client is unknown or disabled, or `client_asser
     `sub` are the client ID, `aud` is the issuer (the token endpoint, if the client's `assertion_audience` says \
     so), it has not expired (at `exp`, or 10 minutes after `iat`; without `iat`, `exp` is at most 10 minutes \
     ahead), `nbf` is not in the future, the header has no `crit`, and `jti` is new (unless the client's \
-    `assertion_reuse` is `until_expiry`). The token of a workload must instead match a federated credential of \
-    the client in `client_id`: an administrator can test it.";
+    `assertion_reuse` is `until_expiry`).";
+const BAD_WORKLOAD_TOKEN: &str = "The client is unknown or disabled, or none of its federated credentials accepts \
+    `client_assertion`: an administrator can test the token. An assertion that the client signs itself must be a JWT \
+    with the client ID in `iss` and `sub`.";
+const NO_WORKLOAD_ID: &str = "`client_id` is required with the token of a workload. An assertion that the client \
+    signs itself must have the client ID in `iss` and `sub`.";
 
 fn no_client(is_basic: bool, description: &str) -> Response {
     let mut response = refused_with(StatusCode::UNAUTHORIZED, "invalid_client", description);
@@ -424,4 +438,26 @@ pub(super) fn unkept(status: StatusCode, value: &Value) -> Response {
     let mut response = body::reply(status, value);
     response.headers_mut().insert(PRAGMA, HeaderValue::from_static("no-cache"));
     response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_issuer_of_an_assertion_chooses_the_error() {
+        for (issuer, has_id, expected) in [
+            ("deploy", true, BAD_ASSERTION),
+            ("deploy", false, BAD_ASSERTION),
+            ("https://ci.example", true, BAD_WORKLOAD_TOKEN),
+            ("https://ci.example", false, NO_WORKLOAD_ID),
+        ] {
+            let claims = URL_SAFE_NO_PAD.encode(json!({"iss": issuer}).to_string());
+            let assertion = Some(Secret::new(format!("e30.{claims}.c2ln")));
+            let proof =
+                ClientProof { id: "deploy".to_owned(), secret: None, undecoded_secret: None, assertion };
+
+            assert_eq!(explain_rejection(&proof, has_id), expected);
+        }
+    }
 }

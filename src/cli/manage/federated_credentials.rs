@@ -248,9 +248,11 @@ impl CredentialArgs {
     }
 
     fn select_platform(&self) -> Result<NewFederatedCredential, BadInput> {
-        let branches = self.branches.iter().map(|name| qualify_ref("refs/heads/", name));
+        let branches = split_names("--branch", &self.branches)?;
+        let tags = split_names("--tag", &self.tags)?;
+        let branch_refs = branches.iter().map(|name| qualify_ref("refs/heads/", name));
         let refs: Vec<String> =
-            branches.chain(self.tags.iter().map(|name| qualify_ref("refs/tags/", name))).collect();
+            branch_refs.chain(tags.iter().map(|name| qualify_ref("refs/tags/", name))).collect();
 
         if let Some(id) = self.github_repository_id {
             let preset = NewFederatedCredential::github("GitHub Actions", id, &refs);
@@ -287,7 +289,7 @@ impl CredentialArgs {
             return Err(BadInput("name a --branch or --tag: whoever can push there can sign in".to_owned()));
         }
         if !self.triggers.is_empty() {
-            preset.claims.insert(trigger_claim.to_owned(), self.triggers.clone());
+            preset.claims.insert(trigger_claim.to_owned(), split_names("--trigger", &self.triggers)?);
         }
         Ok(preset)
     }
@@ -306,6 +308,16 @@ impl CredentialArgs {
 const NO_PLATFORM: &str =
     "a federated credential requires --github-repository-id, --gitlab-project-id or --issuer";
 
+/// People also pass a list, such as `main,dev`.
+fn split_names(flag: &str, values: &[String]) -> Result<Vec<String>, BadInput> {
+    let parts = values.iter().flat_map(|value| value.split(|c: char| c == ',' || c.is_whitespace()));
+    let names: Vec<String> = parts.filter(|name| !name.is_empty()).map(str::to_owned).collect();
+    if names.is_empty() && !values.is_empty() {
+        return Err(BadInput(format!("{flag} takes a name")));
+    }
+    Ok(names)
+}
+
 /// People also pass the whole ref, such as `refs/pull/*`.
 fn qualify_ref(prefix: &str, name: &str) -> String {
     if name.starts_with("refs/") { name.to_owned() } else { format!("{prefix}{name}") }
@@ -313,6 +325,10 @@ fn qualify_ref(prefix: &str, name: &str) -> String {
 
 fn read_jwks(file: &Path) -> Result<Value, BadInput> {
     let content = read_text(file).map_err(|error| BadInput::unreadable(file, &error))?;
+    if content.contains("-----BEGIN ") && !content.trim_start().starts_with('{') {
+        let advice = r#"--jwks-file takes a JWKS, of the form {"keys": [...]}"#;
+        return Err(BadInput(format!("{} is a PEM file: {advice}", file.display())));
+    }
     serde_json::from_str(&content)
         .map_err(|error| BadInput(format!("{} is not JSON: {error}", file.display())))
 }
@@ -369,6 +385,7 @@ mod tests {
     #[test]
     fn no_flag_is_dropped_silently() {
         for (flags, problem) in [
+            ("--github-repository-id 7 --branch ,", "--branch takes a name"),
             ("--label Deploy", "requires --github-repository-id"),
             ("--github-repository-id acme/shop", "invalid value"),
             ("--github-repository-id 7", "name a --branch or --tag"),
@@ -381,5 +398,13 @@ mod tests {
         ] {
             assert!(build(flags).unwrap_err().contains(problem), "{flags}");
         }
+    }
+
+    #[test]
+    fn a_list_in_one_flag_is_split() {
+        let listed = build("--github-repository-id 7 --branch main,dev --trigger push,schedule").unwrap();
+
+        assert_eq!(listed["claims"]["ref"], json!(["refs/heads/main", "refs/heads/dev"]));
+        assert_eq!(listed["claims"]["event_name"], json!(["push", "schedule"]));
     }
 }

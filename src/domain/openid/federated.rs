@@ -11,7 +11,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-pub use trust::{IssuerKeys, MAX_CLAIMS, MAX_VALUES, Trust, is_of_cluster, matches_value};
+pub use trust::{IssuerKeys, MAX_CLAIMS, MAX_VALUES, Trust, is_numeric_id, is_of_cluster, matches_value};
 
 use super::client::{self, ClientId, ClientType};
 use super::session::{self, Program};

@@ -79,9 +79,7 @@ impl Metadata {
         // Entra ID responds with a tenant ID or its placeholder, also if the URL has `common` or a domain name.
         let is_same_host = || issuer.split('/').take(3).eq(configured.split('/').take(3));
         if issuer.trim_end_matches('/') != configured && !(kind == OAuthKind::Entra && is_same_host()) {
-            return Err(Fault::new(
-                "The `issuer` in the discovery document differs from the configured issuer.",
-            ));
+            return Err(Fault::other_issuer(issuer, configured));
         }
         let methods = document.get("token_endpoint_auth_methods_supported").and_then(Value::as_array);
         let offers =

@@ -17,6 +17,7 @@ use super::cache::{Cached, Freshness};
 use super::keys::KeySet;
 use super::upstream::Document;
 use crate::app::App;
+use crate::app::openid::jose;
 use crate::app::outbound::{NamedBy, NotFetched, OutboundRequest, is_valid_url};
 use crate::domain::AccountId;
 use crate::domain::openid::federated::{IssuerKeys, Trust};
@@ -137,7 +138,7 @@ impl App {
             return Err(Fault::new(format!("{what} responded with status {}.", fetched.status)));
         }
         let json =
-            serde_json::from_slice(&fetched.body).map_err(|_| Fault::new(format!("{what} is not JSON.")))?;
+            jose::parse_json(&fetched.body).ok_or_else(|| Fault::new(format!("{what} is not JSON.")))?;
         Ok(Document { json, max_age: fetched.max_age })
     }
 }
@@ -177,10 +178,9 @@ impl Source {
 /// Such an issuer signs no users in, so its discovery document may have no endpoints.
 fn read_jwks_uri(document: &Value, issuer: &str) -> Result<String, Fault> {
     let text = |name: &str| document.get(name).and_then(Value::as_str);
-    if text("issuer") != Some(issuer) {
-        return Err(Fault::new(
-            "The `issuer` in the discovery document differs from the credential's issuer.",
-        ));
+    let found = text("issuer").ok_or_else(|| Fault::new("The discovery document has no `issuer`."))?;
+    if found != issuer {
+        return Err(Fault::other_issuer(found, issuer));
     }
 
     let url = text("jwks_uri").filter(|url| url.len() <= MAX_URL_BYTES && is_valid_url(url));
@@ -215,5 +215,13 @@ mod tests {
         assert_eq!(discovered.named_by("https://ISSUER.example:6443/jwks"), NamedBy::Administrator);
         assert_eq!(discovered.named_by(url), NamedBy::Stranger);
         assert_eq!(entered.named_by(url), NamedBy::Administrator);
+    }
+
+    #[test]
+    fn a_mismatch_names_both_issuers() {
+        let document = json!({"issuer": format!("other\n{}", "a".repeat(9_000))});
+        let detail = read_jwks_uri(&document, ISSUER).unwrap_err().detail;
+
+        assert!(detail.contains(r"other\na") && detail.contains(ISSUER) && detail.len() < 400, "{detail}");
     }
 }

@@ -85,8 +85,12 @@ pub(in crate::app) fn has_signing_key(jwks: &Value) -> bool {
 
 impl Key {
     fn parse(jwk: &Value) -> Option<Self> {
+        let mut jwk = jwk.clone();
+        jose::normalize_key(&mut jwk);
+
         let text = |name: &str| jwk.get(name)?.as_str().filter(|text| text.len() <= MAX_MEMBER_BYTES);
-        if text("use").is_some_and(|purpose| purpose != "sig") {
+        // A SPIFFE bundle has `jwt-svid`.
+        if text("use").is_some_and(|purpose| !matches!(purpose, "sig" | "jwt-svid")) {
             return None;
         }
         let public = match text("kty")? {
@@ -131,6 +135,14 @@ mod tests {
         }
         for document in [json!(null), json!({"keys": []}), json!({"keys": [shared]})] {
             assert!(KeySet::parse(&document).is_err(), "{document}");
+        }
+    }
+
+    #[test]
+    fn padded_keys_and_those_of_spiffe_are_read() {
+        for (purpose, expected) in [("sig", true), ("jwt-svid", true), ("x509-svid", false), ("enc", false)] {
+            let jwks = json!({"keys": [{"kty": "RSA", "use": purpose, "n": "AP__AQ==", "e": "AQAB"}]});
+            assert_eq!(has_signing_key(&jwks), expected, "{purpose}");
         }
     }
 }

@@ -49,6 +49,16 @@ impl Fault {
     fn new(detail: impl Into<String>) -> Self {
         Self { detail: detail.into(), is_used_code: false, is_unauthorized: false }
     }
+
+    /// The discovery document names another issuer than the administrator.
+    fn other_issuer(found: &str, configured: &str) -> Self {
+        let show = |issuer: &str| issuer.escape_default().take(200).collect::<String>();
+        Self::new(format!(
+            "The `issuer` in the discovery document differs from the configured issuer: it is \"{}\", not \"{}\".",
+            show(found),
+            show(configured)
+        ))
+    }
 }
 
 /// The URL that an administrator registers at the provider with this ID.

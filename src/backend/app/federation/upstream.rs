@@ -21,6 +21,7 @@ use super::health::Recorded;
 use super::issuer::Issuers;
 use super::keys::KeySet;
 use crate::app::App;
+use crate::app::openid::jose;
 use crate::app::outbound::{Fetched, NamedBy, NotFetched, OutboundRequest};
 use crate::app::slots::Slots;
 use crate::domain::federation::{OAuth, Provider};
@@ -166,7 +167,7 @@ impl<'u> Upstream<'u> {
     async fn send(&self, what: &str, request: OutboundRequest<'_>) -> Result<Document, Fault> {
         let fetched = self.fetch(what, request).await?;
         let status = fetched.status;
-        let json = serde_json::from_slice::<Value>(&fetched.body).ok();
+        let json = jose::parse_json(&fetched.body);
         let is_unauthorized = matches!(status, 401 | 403);
 
         // GitHub reports errors with status 200.

@@ -190,13 +190,21 @@ fn claims_of(token: &str) -> Option<Assertion> {
     serde_json::from_slice(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?).ok()
 }
 
+fn parse_keys(text: &str) -> Option<JwkSet> {
+    let mut document = jose::parse_json(text.as_bytes())?;
+    for key in document.get_mut("keys")?.as_array_mut()? {
+        jose::normalize_key(key);
+    }
+    JwkSet::deserialize(&document).ok()
+}
+
 /// Whether one of the keys has signed the token. The caller checks the times, by the clock of the cluster.
 fn is_signed_with(token: &str, keys: &str) -> bool {
     crate::auth::keys::install_provider();
     let Some(header) = jose::header(token).filter(|header| ALGORITHMS.contains(&header.alg)) else {
         return false;
     };
-    let Ok(keys) = serde_json::from_str::<JwkSet>(keys) else { return false };
+    let Some(keys) = parse_keys(keys) else { return false };
     let is_named = |kid: &Option<String>| header.kid.is_none() || kid.is_none() || *kid == header.kid;
     let mut rules = Validation::new(header.alg);
     rules.required_spec_claims.clear();

@@ -20,9 +20,41 @@ pub(in crate::app) fn header(token: &str) -> Option<Header> {
     jsonwebtoken::decode_header(token).ok()
 }
 
+/// Reads a JSON document of another party. Some servers put a BOM before it.
+pub(in crate::app) fn parse_json(bytes: &[u8]) -> Option<Value> {
+    serde_json::from_slice(bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes)).ok()
+}
+
+/// Respells the numbers of a JWK as RFC 7518 requires: in base64url without padding, and those of RSA without leading zeros.
+/// Jenkins, for one, has published keys with a sign byte.
+pub(in crate::app) fn normalize_key(jwk: &mut Value) {
+    for (name, has_fixed_length) in [("n", false), ("e", false), ("x", true), ("y", true)] {
+        let Some(Value::String(text)) = jwk.get_mut(name) else { continue };
+        let url_safe = text.trim_end_matches('=').replace('+', "-").replace('/', "_");
+        let Ok(bytes) = URL_SAFE_NO_PAD.decode(url_safe) else { continue };
+
+        let digits: Vec<u8> = bytes.into_iter().skip_while(|byte| !has_fixed_length && *byte == 0).collect();
+        *text = URL_SAFE_NO_PAD.encode(digits);
+    }
+}
+
 /// Converts a date in seconds, which may have a fraction (RFC 7519, section 2), to milliseconds.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the range is checked")]
 pub(in crate::app) fn milliseconds(seconds: f64) -> Option<u64> {
     let milliseconds = (seconds * 1_000.0) as u64;
     (0.0..1e12).contains(&seconds).then_some(milliseconds)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_are_read_despite_a_bom_padding_and_a_sign_byte() {
+        let text = concat!("\u{feff}", r#"{"n": "AP//AQ==", "e": "AQAB", "x": "AAE=", "y": "?"}"#);
+        let mut key = parse_json(text.as_bytes()).unwrap();
+        normalize_key(&mut key);
+
+        assert_eq!(key, serde_json::json!({"n": "__8B", "e": "AQAB", "x": "AAE", "y": "?"}));
+    }
 }

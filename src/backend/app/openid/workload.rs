@@ -119,7 +119,7 @@ impl App {
             || Rejection::invalid("token", "the cluster has no public URL yet, so it accepts no tokens");
         let expected = self.find_expected(view, account)?.ok_or_else(no_url)?;
 
-        let parsed = WorkloadToken::parse(token.trim());
+        let parsed = WorkloadToken::parse(token);
         let mut verdicts: Vec<Verdict> = credentials
             .iter()
             .map(|row| Verdict {
@@ -157,9 +157,7 @@ impl App {
         if !federated::has_any(view, account, client) {
             return Ok(None);
         }
-        // A file with a token often ends with a line break.
-        let token =
-            WorkloadToken::parse(token.trim()).ok().filter(|token| !token.is_issued_by(client.as_str()));
+        let token = WorkloadToken::parse(token).ok().filter(|token| !token.is_issued_by(client.as_str()));
         let (Some(token), Some(expected)) = (token, self.find_expected(view, account)?) else {
             return Ok(None);
         };

@@ -42,12 +42,12 @@ const MAX_JWKS_BYTES: usize = 16 * 1024;
 /// Claims that say nothing about the workload.
 const GENERIC: [&str; 6] = ["iss", "aud", "exp", "iat", "nbf", "jti"];
 
+const GITHUB_HOST: &str = "token.actions.githubusercontent.com";
+
 /// Hosts that issue tokens to anybody, with the IDs that identify a customer. A name can pass to a stranger when its owner
 /// renames or deletes it. GitLab's `job_project_id` is not among them: merge requests from forks have it too.
-const SHARED_ISSUERS: [(&str, [&str; 2]); 2] = [
-    ("token.actions.githubusercontent.com", ["repository_id", "repository_owner_id"]),
-    ("gitlab.com", ["project_id", "namespace_id"]),
-];
+const SHARED_ISSUERS: [(&str, [&str; 2]); 2] =
+    [(GITHUB_HOST, ["repository_id", "repository_owner_id"]), ("gitlab.com", ["project_id", "namespace_id"])];
 
 impl Trust {
     /// Checks everything that does not depend on the rows.
@@ -69,7 +69,38 @@ impl Trust {
         }
 
         self.check_syntax().map_err(|rule| Rejection::invalid("claims", rule))?;
-        self.check_specificity()
+        self.check_issuer()?;
+        self.check_specificity()?;
+        self.check_ids()
+    }
+
+    /// Rejects an issuer that no token has.
+    fn check_issuer(&self) -> Result<(), Rejection> {
+        let entered = self.issuer.as_str();
+        let expected = correct_issuer(entered);
+        if expected == entered {
+            return Ok(());
+        }
+        Err(Rejection::invalid("issuer", &format!("the issuer must be exactly as in `iss`: use {expected}")))
+    }
+
+    /// Rejects a name in place of an ID of a shared issuer.
+    fn check_ids(&self) -> Result<(), Rejection> {
+        let (host, _) = split_origin(self.issuer.as_str());
+        let Some((_, ids)) = SHARED_ISSUERS.iter().find(|(shared, _)| *shared == host) else { return Ok(()) };
+
+        for (path, values) in &self.claims {
+            let name = path.strip_prefix('/').unwrap_or(path);
+            if ids.contains(&name)
+                && !values.iter().all(|value| value == "*" || is_numeric_id(value.trim_end_matches('*')))
+            {
+                return Err(Rejection::invalid(
+                    "claims",
+                    &format!("`{name}` is the numeric ID, not the name"),
+                ));
+            }
+        }
+        Ok(())
     }
 
     fn check_syntax(&self) -> Result<(), &'static str> {
@@ -128,6 +159,28 @@ impl Trust {
         }
         Ok(())
     }
+}
+
+/// Whether the text can be the ID of a repository, a project or their owner.
+pub fn is_numeric_id(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// The issuer that was meant: not its discovery document, and a shared one in the spelling of its tokens.
+fn correct_issuer(entered: &str) -> String {
+    let issuer =
+        entered.trim_end_matches('/').strip_suffix("/.well-known/openid-configuration").unwrap_or(entered);
+    let (host, _) = split_origin(issuer);
+    if !SHARED_ISSUERS.iter().any(|(shared, _)| *shared == host) {
+        return issuer.to_owned();
+    }
+
+    // A GitHub enterprise can have its name in the issuer.
+    let enterprise = issuer
+        .split('/')
+        .nth(3)
+        .filter(|name| host == GITHUB_HOST && !name.is_empty() && !name.starts_with('.'));
+    enterprise.map_or_else(|| format!("https://{host}"), |name| format!("https://{host}/{name}"))
 }
 
 /// Whether the text of a claim matches a value of [`Trust::claims`].
@@ -218,21 +271,20 @@ mod tests {
     }
 
     #[test]
-    fn a_shared_issuer_requires_an_id_in_every_spelling() {
+    fn a_shared_issuer_requires_a_numeric_id() {
         let github = ["repository_id", "repository_owner_id"];
         let gitlab = ["project_id", "namespace_id"];
         for (issuer, ids, others) in [
             ("https://token.actions.githubusercontent.com", github, gitlab),
-            ("https://TOKEN.actions.githubusercontent.com.:0443/", github, gitlab),
             ("https://token.actions.githubusercontent.com/acme", github, gitlab),
             ("https://gitlab.com", gitlab, github),
-            ("https://GitLab.com:443/", gitlab, github),
         ] {
             let is_valid = |name: &str, values: &[&str]| {
                 trust(issuer, &json!({"sub": ["repo:acme/shop"], name: values})).check().is_ok()
             };
             for id in ids {
                 assert!(is_valid(id, &["1", "2"]) && is_valid(&format!("/{id}"), &["1"]), "{issuer} {id}");
+                assert!(!is_valid(id, &["1", "acme/shop"]), "{issuer} {id}");
                 assert!(!is_valid(id, &["1", "2*"]) && !is_valid(id, &[""]), "{issuer} {id}");
             }
             for name in others.into_iter().chain(["repository", "project_path", "job_project_id"]) {
@@ -258,5 +310,28 @@ mod tests {
             let base = Base::new(Label::parse(cluster).unwrap());
             assert_eq!(is_of_cluster(&url(issuer), &base), expected, "{issuer}");
         }
+    }
+
+    #[test]
+    fn an_issuer_that_no_token_has_is_rejected_with_the_right_one() {
+        let claims = json!({"repository_id": ["1"], "project_id": ["1"]});
+        for (entered, expected) in [
+            (
+                "https://TOKEN.actions.githubusercontent.com.:0443/",
+                "https://token.actions.githubusercontent.com",
+            ),
+            (
+                "https://token.actions.githubusercontent.com/acme/",
+                "https://token.actions.githubusercontent.com/acme",
+            ),
+            ("https://GitLab.com:443/", "https://gitlab.com"),
+            ("https://gitlab.com/acme", "https://gitlab.com"),
+            ("https://ci.example/a/.well-known/openid-configuration", "https://ci.example/a"),
+        ] {
+            assert_eq!(correct_issuer(entered), expected);
+            assert!(trust(entered, &claims).check().is_err(), "{entered}");
+            assert_eq!(trust(expected, &claims).check(), Ok(()));
+        }
+        assert_eq!(trust("https://ci.example/", &claims).check(), Ok(()));
     }
 }

@@ -9,7 +9,7 @@ use crate::api::console::controls::{FLAG, Field, ON, Rejected, Values, entries, 
 use crate::api::console::members::quoted;
 use crate::app::openid::workload::parse_issuer_keys;
 use crate::domain::federation::ProviderUrl;
-use crate::domain::openid::federated::Trust;
+use crate::domain::openid::federated::{Trust, is_numeric_id};
 use crate::domain::{Label, Rejection};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -244,10 +244,10 @@ impl Platform {
 /// The fields `id` and `triggers` have the names of their claims.
 fn parse_pipeline(typed: &Values, id: &Field, ref_claim: &str, triggers: &Field) -> Result<Claims, Rejected> {
     let number = typed.text(id.name).trim();
-    if !number.bytes().all(|byte| byte.is_ascii_digit()) {
+    if !is_numeric_id(number) {
         return Err(typed.invalid(id.name, "Enter the numeric ID, not the name."));
     }
-    let refs: Vec<String> = entries(typed.text(REFS.name)).map(str::to_owned).collect();
+    let refs = parse_names(typed, &REFS)?;
     if let Some(short) = refs.iter().find(|one| !one.starts_with("refs/")) {
         let error =
             format!("{}: Enter the full name, such as refs/heads/main or refs/tags/*.", quoted(short));
@@ -257,13 +257,23 @@ fn parse_pipeline(typed: &Values, id: &Field, ref_claim: &str, triggers: &Field)
     let mut claims = Claims::from([
         (id.name.to_owned(), vec![number.to_owned()]),
         (ref_claim.to_owned(), refs),
-        (triggers.name.to_owned(), entries(typed.text(triggers.name)).map(str::to_owned).collect()),
+        (triggers.name.to_owned(), parse_names(typed, triggers)?),
     ]);
     let environment = typed.text(ENVIRONMENT.name).trim();
     if !environment.is_empty() {
         claims.insert(ENVIRONMENT.name.to_owned(), vec![environment.to_owned()]);
     }
     Ok(claims)
+}
+
+/// People also separate names with commas or spaces.
+fn parse_names(typed: &Values, field: &Field) -> Result<Vec<String>, Rejected> {
+    let parts = typed.text(field.name).split(|c: char| c == ',' || c.is_whitespace());
+    let names: Vec<String> = parts.filter(|name| !name.is_empty()).map(str::to_owned).collect();
+    if names.is_empty() {
+        return Err(typed.invalid(field.name, "Enter at least one name."));
+    }
+    Ok(names)
 }
 
 fn parse_lines(typed: &Values) -> Result<Claims, Rejected> {
@@ -289,7 +299,7 @@ mod tests {
         for (platform, form, issuer, claims) in [
             (
                 Platform::GitHub,
-                "repository_id=7&refs=refs/heads/main%0D%0Arefs/tags/*&event_name=push&environment=production",
+                "repository_id=7&refs=refs/heads/main,+refs/tags/*&event_name=push&environment=production",
                 GITHUB_ISSUER,
                 json!({"repository_id": ["7"], "ref": ["refs/heads/main", "refs/tags/*"], "event_name": ["push"], "environment": ["production"]}),
             ),

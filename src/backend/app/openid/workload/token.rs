@@ -41,6 +41,13 @@ const MAX_SHOWN: usize = 200;
 
 impl<'t> WorkloadToken<'t> {
     pub(super) fn parse(text: &'t str) -> Result<Self, Mismatch> {
+        // A file with a token often ends with a line break, and on Windows begins with a BOM.
+        let text = text.trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
+        if text.starts_with('{') {
+            let reason = "This is JSON, not a JWT. In GitHub's response, the token is the field `value`.";
+            return Err(Mismatch::new(Rule::Format, reason));
+        }
+
         let malformed =
             || Mismatch::new(Rule::Format, "The token is not a JWT with an asymmetric signature.");
         let (signed, _) = text.rsplit_once('.').ok_or_else(malformed)?;
@@ -87,8 +94,13 @@ impl<'t> WorkloadToken<'t> {
         }
 
         let audience = trust.audience.as_ref().map_or(expected.audience.as_str(), Label::as_str);
-        if !self.list_texts("aud").iter().any(|text| text == audience) {
-            let reason = format!("`aud` is \"{}\", but must contain \"{audience}\".", self.show("aud"));
+        let audiences = self.list_texts("aud");
+        if !audiences.iter().any(|text| text == audience) {
+            let reason = if audiences.is_empty() {
+                format!("The token has no `aud`. It must contain \"{audience}\".")
+            } else {
+                format!("`aud` is \"{}\", but must contain \"{audience}\".", self.show("aud"))
+            };
             return Err(Mismatch::new(Rule::Audience, reason));
         }
 
@@ -310,5 +322,15 @@ mod tests {
 
         assert_eq!(subject("a\"\n\u{202e}"), r#"a\"\n\u{202e}"#);
         assert_eq!(subject(&"a".repeat(201)), format!("{}...", "a".repeat(197)));
+    }
+
+    #[test]
+    fn a_bom_and_whitespace_are_dropped_and_json_is_named() {
+        let text = encode("RS256", &json!({}));
+        let from_file = format!("\u{feff}{text}\r\n");
+        assert_eq!(WorkloadToken::parse(&from_file).unwrap().text, text);
+
+        let response = json!({"value": text}).to_string();
+        assert!(WorkloadToken::parse(&response).err().unwrap().reason.contains("`value`"));
     }
 }
