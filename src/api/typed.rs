@@ -14,20 +14,32 @@ use crate::http::query::{decode, encode};
 const HOSTED_FIELDS: [&str; 9] =
     ["login", "email", "name", "first_name", "last_name", "label", "code", "recovery_code", "user_code"];
 
+/// The fields with IDs of resources. `a ` is another resource than `a`, so their handlers trim only an unknown one.
+const RESOURCE_FIELDS: [&str; 5] = ["id", "parents", "resource", "on", "after"];
+
 /// The query and the body of a request to this route, such as `POST /me/{account}/edit`, with typed values trimmed.
 pub(super) fn trim_request(route: &str, query: Option<String>, body: Bytes) -> (Option<String>, Bytes) {
     let path = route.split_once(' ').map_or(route, |(_, path)| path);
-    let is_typed: fn(&str) -> bool =
-        if path == "/" || path == "/setup" || path.starts_with("/console") || path.starts_with("/me/") {
-            // `after` is a stored name, at which a list continues.
-            |name| !name.contains("password") && name != "after"
-        } else if path.starts_with("/oidc/") && !path.ends_with("/token") && !path.ends_with("/register") {
-            |name| HOSTED_FIELDS.contains(&name)
-        } else {
-            return (query, body);
-        };
+    let is_typed: fn(&str) -> bool = if is_about_resources(path) {
+        |name| !RESOURCE_FIELDS.contains(&name)
+    } else if path == "/" || path == "/setup" || path.starts_with("/console") || path.starts_with("/me/") {
+        // `after` is a stored name, at which a list continues.
+        |name| !name.contains("password") && name != "after"
+    } else if path.starts_with("/oidc/") && !path.ends_with("/token") && !path.ends_with("/register") {
+        |name| HOSTED_FIELDS.contains(&name)
+    } else {
+        return (query, body);
+    };
     let trimmed = std::str::from_utf8(&body).ok().map(|form| trim_pairs(form, is_typed));
     (query.map(|query| trim_pairs(&query, is_typed)), trimmed.map_or(body, Bytes::from))
+}
+
+fn is_about_resources(path: &str) -> bool {
+    let Some(page) = path.strip_prefix("/console/{account}/") else { return false };
+    page.starts_with("resource")
+        || page.starts_with("check")
+        || page == "new-resource"
+        || page.ends_with("bind")
 }
 
 /// Leaves malformed pairs to the parser, which rejects them.
@@ -42,7 +54,7 @@ fn trim_pairs(text: &str, is_typed: fn(&str) -> bool) -> String {
     text.split('&').map(|pair| trimmed(pair).unwrap_or_else(|| pair.to_owned())).collect::<Vec<_>>().join("&")
 }
 
-fn trim(text: &str) -> &str {
+pub(super) fn trim(text: &str) -> &str {
     let is_padding = |c: char| c.is_whitespace() || is_invisible(c);
     let text = text.trim_start_matches(is_padding);
     let kept = text.trim_end_matches(is_padding);
@@ -77,6 +89,15 @@ mod tests {
             (" \u{200b}", ""),
         ] {
             assert_eq!(trim(typed), kept);
+        }
+    }
+
+    #[test]
+    fn the_ids_of_resources_stay_as_they_are() {
+        for page in ["resources/delete", "new-resource", "check.csv", "users/{user}/unbind"] {
+            let route = format!("POST /console/{{account}}/{page}");
+            let (query, _) = trim_request(&route, Some("type=+a&id=+b&on=a/b+".to_owned()), Bytes::new());
+            assert_eq!(query.as_deref(), Some("type=a&id=+b&on=a/b+"), "{page}");
         }
     }
 

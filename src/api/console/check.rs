@@ -121,6 +121,7 @@ async fn check(page: &Page<'_>) -> Answer {
     let CheckQuery { who, permission, resource, after } = page.call.query()?;
     let all = known_to(page)?;
     let resolved = who.as_deref().map(|who| find(page, who)).transpose()?.transpose();
+    let resource = resource.filter(|text| !text.trim().is_empty());
     let target = resource.as_deref().map(|text| read_resource(page, text)).transpose();
     let on = target.as_ref().ok().and_then(Option::as_ref);
     let requested = permission.as_deref().map(|text| read(text, on, &all)).transpose();

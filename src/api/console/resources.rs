@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::bindings::list_on;
 use super::page::{Page, page};
-use crate::api::Route;
+use crate::api::{Route, typed};
 use crate::domain::authority::permission;
 use crate::domain::binding::Target;
 use crate::domain::{Rejection, resource};
@@ -69,7 +69,7 @@ impl Selected {
     fn parse_typed(&self, page: &Page<'_>) -> Result<Target, Rejection> {
         let kind = self.kind.trim();
         let is_exact = is_known(page, &format!("{kind}/{}", self.id));
-        let id = if is_exact { self.id.as_str() } else { self.id.trim() };
+        let id = if is_exact { self.id.as_str() } else { typed::trim(&self.id) };
         Self { kind: kind.to_owned(), id: id.to_owned() }.parse()
     }
 }
@@ -102,7 +102,7 @@ pub(super) fn is_inherited(on: &Target, resource: &Target) -> bool {
 
 /// Removes the spaces that a copy adds to `TYPE/ID`, unless they belong to the ID.
 pub(super) fn trim_unless_known<'t>(page: &Page<'_>, text: &'t str) -> &'t str {
-    if is_known(page, text) { text } else { text.trim() }
+    if is_known(page, text) { text } else { typed::trim(text) }
 }
 
 /// Whether exactly this resource is registered, is a parent, or has a binding.
