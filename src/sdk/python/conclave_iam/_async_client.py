@@ -4692,7 +4692,8 @@ class AsyncClient(AsyncBaseClient):
         """Deletes a registered resource.
 
         It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is
-        409 with `resource_has_children` while it is a parent. Permission: `iam:resources:write`.
+        409 with `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`),
+        use the action `delete_resource` of a transaction. Permission: `iam:resources:write`.
 
         `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
 
@@ -4711,7 +4712,8 @@ class AsyncClient(AsyncBaseClient):
     async def get_resource(self, type: str, id: str, **options: Unpack[ReadOptions]) -> types.Resource:
         """Shows a registered resource.
 
-        Permission: `iam:resources:read`.
+        For an ID that no path carries (see `setResource`), use the filter `id` of `listResources`. Permission:
+        `iam:resources:read`.
 
         `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
 
@@ -4794,7 +4796,9 @@ class AsyncClient(AsyncBaseClient):
         A role on a parent also applies to the resource, so this also requires all permissions of its type, such
         as `record:*`. A new parent for a resource that has children requires those of all types below it. The
         status is 409 with `resource_cycle` if the resource would be its own ancestor, and with
-        `too_many_ancestors` if it would have more than 64. Permission: `iam:resources:write`.
+        `too_many_ancestors` if it would have more than 64. No path carries an ID that has a backslash, `//`, a
+        `/` at either end, or `.` or `..` as a segment, such as a URL: the status is 404 with `route_not_found`.
+        Use the action `set_resource` of a transaction for it. Permission: `iam:resources:write`.
 
         `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
 

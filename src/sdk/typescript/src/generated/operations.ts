@@ -2242,7 +2242,8 @@ export abstract class Operations {
    * Deletes a registered resource
    *
    * It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is 409
-   * with `resource_has_children` while it is a parent. Permission: `iam:resources:write`.
+   * with `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`), use the
+   * action `delete_resource` of a transaction. Permission: `iam:resources:write`.
    */
   deleteResource(type: string, id: string, options?: c.ConditionalOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/resources/${type}/${id}`, keyed: true }, options);
@@ -2251,7 +2252,8 @@ export abstract class Operations {
   /**
    * Shows a registered resource
    *
-   * Permission: `iam:resources:read`.
+   * For an ID that no path carries (see `setResource`), use the filter `id` of `listResources`. Permission:
+   * `iam:resources:read`.
    */
   getResource(type: string, id: string, options?: c.ReadOptions): c.Call<t.Resource> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/resources/${type}/${id}`, response: "json" }, options);
@@ -2277,7 +2279,9 @@ export abstract class Operations {
    * A role on a parent also applies to the resource, so this also requires all permissions of its type, such as
    * `record:*`. A new parent for a resource that has children requires those of all types below it. The status is
    * 409 with `resource_cycle` if the resource would be its own ancestor, and with `too_many_ancestors` if it would
-   * have more than 64. Permission: `iam:resources:write`.
+   * have more than 64. No path carries an ID that has a backslash, `//`, a `/` at either end, or `.` or `..` as a
+   * segment, such as a URL: the status is 404 with `route_not_found`. Use the action `set_resource` of a
+   * transaction for it. Permission: `iam:resources:write`.
    */
   setResource(type: string, id: string, body: t.ResourceRequest, options?: c.ConditionalOptions): c.Call<t.Resource> {
     return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/resources/${type}/${id}`, json: body, response: "json", keyed: true }, options);
