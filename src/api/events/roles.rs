@@ -42,7 +42,7 @@ const EVENTS: &[Event] = &[
         .target("record/42")
         .done("{actor} deleted the resource {registered}"),
     Event::new("resource.set", "Resource registered or changed", "file")
-        .target("record/42 in folder/7")
+        .target("record/42 in project/7")
         .done("{actor} saved the resource {registered} in {parents} | {actor} saved the resource {registered} without a parent"),
     Event::new("role.assign", "Role assigned", "role")
         .target("role/editor to user/ID")

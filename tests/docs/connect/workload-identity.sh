@@ -17,7 +17,7 @@ prepare() {
 request_job_token() {
   local url bearer
   read -r url bearer < "$SCRATCH/github"
-  ISSUER=$(api GET clients/iam-github | jq -er .issuer)
+  ISSUER=$(curl -fsS "$URL/oidc/$ACCOUNT/.well-known/openid-configuration" | jq -er .issuer)
   curl -fsS "$url&audience=$ISSUER" -H "Authorization: Bearer $bearer" | jq -er .value > token.jwt
 }
 before client_assertion_type request_job_token
