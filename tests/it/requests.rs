@@ -350,7 +350,7 @@ impl Things {
             ("PUT", "clients/{client}/provisioning") => provisioning_settings(),
             ("PATCH", "clients/{client}/provisioning") => json!({"state": "removals_only"}),
             ("POST", "clients/{client}/federated-credentials") => federated_credential(),
-            ("POST", "clients/{client}/federated-credentials/test") => json!({"token": "none"}),
+            ("POST", "clients/{client}/federated-credentials/test") => json!({"token": "no-jwt"}),
             ("PUT", "resources/{type}/{id}") => json!({"parents": [{"type": "folder", "id": "7"}]}),
             ("POST", "explain") => json!({
                 "subject": {"type": "user", "id": self.user.id},
