@@ -3,11 +3,11 @@
 #
 #   tests/run workload -- -k TEXT    only the tests with this text in their name
 #
-# Programs that are not on PATH are installed from conda-forge. PORT [18060] to PORT + 5, and the ports 1000 above, must be free.
+# Programs that are not on PATH are installed from conda-forge. PORT [17030] to PORT + 5, and the ports 1000 above, must be free.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
 use_binary
-first_port=${PORT:-18060}
+first_port=${PORT:-17030}
 install_python_packages 'PyYAML==6.0.3'
 use_conda etcd etcd=3.4.16
 use_conda kube-apiserver kubernetes-server=1.34.3
