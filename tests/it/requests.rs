@@ -246,8 +246,11 @@ impl Things {
     }
 
     async fn renew_federated_credential(&mut self, client: &Client) {
-        // The default audience is made from it.
-        set_address(client, &self.account).await;
+        // The default audience is made from the URL. A cluster with a key of its own has set it itself.
+        let discovery = format!("/oidc/{}/.well-known/openid-configuration", self.account.id);
+        if client.get(0, discovery).await.status != 200 {
+            set_address(client, &self.account).await;
+        }
         self.application = new_application(client, &self.account).await;
         let path = format!("/clients/{}/federated-credentials", self.application.0);
         self.credential =
