@@ -2,6 +2,10 @@
 //!
 //! [`decide`] is the only place that does. [`explain`] describes its result, and [`search`] confirms each candidate with it.
 //!
+//! # Why only the permissions of the resource's type are inherited
+//! A move requires `TYPE:*`, and cannot walk the bindings of the new parent. If `pay:out` were inherited too, whoever has it on one
+//! invoice could make that the parent of all others.
+//!
 //! # Why too many ancestors do not deny everything
 //! Nothing overrules a binding, so ancestors can only add access. The root user, roles on `*`, and bindings on the resource or its
 //! type hold whatever the ancestors are. Otherwise one move could lock the owner out of a resource.
@@ -10,7 +14,7 @@ mod candidates;
 mod explanation;
 pub mod search;
 
-use crate::authority::permission::is_administrative;
+use crate::authority::permission::{EVERYTHING, is_administrative};
 use crate::binding::{Binding, Target};
 use crate::{AccountId, Permission, Principal, Read, Rejection, Timestamp, effective, resource};
 pub use explanation::{Explanation, MAX_NEAR_MISSES, MAX_REASONS, NearMiss, explain, list_reaching};
@@ -90,7 +94,37 @@ impl Reach {
 
     /// The targets whose bindings can grant this permission: none for an administrative one.
     pub fn targets_for(&self, permission: &Permission) -> &[Target] {
-        if is_administrative(permission.as_str()) { &[] } else { &self.targets }
+        if is_administrative(permission.as_str()) { &[] } else { self.targets_covering(permission) }
+    }
+
+    /// The targets whose bindings grant all that a role's permission covers, apart from administrative permissions.
+    pub fn targets_covering(&self, permission: &Permission) -> &[Target] {
+        if self.inherits(permission) {
+            return &self.targets;
+        }
+
+        // The resource and its type come first.
+        let own = self.targets.iter().take_while(|target| target.is_single()).count() + 1;
+        self.targets.get(..own).unwrap_or_default()
+    }
+
+    /// What a role's permission grants here by a binding on `on`. A `*` that is not inherited stays, and stands for all
+    /// permissions of applications.
+    pub fn narrow(&self, on: &Target, held: Permission) -> Option<Permission> {
+        let is_everything = held.as_str() == EVERYTHING;
+        let targets = if is_everything { self.targets_covering(&held) } else { self.targets_for(&held) };
+        if on.is_all() || targets.contains(on) {
+            return Some(held);
+        }
+
+        let inherited = Permission::parse(&format!("{}:*", self.targets.first()?.kind()?)).ok()?;
+        (held.covers(inherited.as_str()) && self.targets_for(&inherited).contains(on)).then_some(inherited)
+    }
+
+    /// Whether the permission is among `TYPE:*` of the resource.
+    fn inherits(&self, permission: &Permission) -> bool {
+        let kind = self.targets.first().and_then(Target::kind);
+        kind.and_then(|kind| permission.as_str().strip_prefix(kind)).is_some_and(|rest| rest.starts_with(':'))
     }
 
     /// Whether the binding grants `permission` here, provided that its role has it.
@@ -123,5 +157,31 @@ pub fn decide(facts: Facts<'_>, question: Question<'_>) -> Result<Decision, Reje
     if effective::give_on(rows, account, principal, (permission.as_str(), targets), now)? {
         return Ok(Decision::Granted);
     }
-    Ok(if reach.has_too_many_ancestors { Decision::TooManyAncestors } else { Decision::NoRole })
+    let is_cut = reach.has_too_many_ancestors && reach.inherits(permission);
+    Ok(if is_cut { Decision::TooManyAncestors } else { Decision::NoRole })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_permission_is_narrowed_to_what_its_binding_grants() {
+        let targets = ["record/1", "record/*", "project/7"].map(|text| Target::parse(text).unwrap()).to_vec();
+        let reach = Reach { targets, has_too_many_ancestors: false };
+
+        for (on, held, expected) in [
+            ("*", "iam:users:read", Some("iam:users:read")),
+            ("record/1", "iam:users:read", None),
+            ("record/1", "*", Some("*")),
+            ("record/*", "pay:out", Some("pay:out")),
+            ("project/7", "record:read", Some("record:read")),
+            ("project/7", "*", Some("record:*")),
+            ("project/7", "project:*", None),
+            ("project/8", "*", None),
+        ] {
+            let granted = reach.narrow(&Target::parse(on).unwrap(), Permission::parse(held).unwrap());
+            assert_eq!(granted.as_ref().map(Permission::as_str), expected, "{held} on {on}");
+        }
+    }
 }

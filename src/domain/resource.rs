@@ -5,7 +5,7 @@
 //! # Why a move requires more than the resource's own type
 //! A new parent passes its bindings to all descendants. With `folder:*` alone, a caller could move any folder into its own, and
 //! so read the records in it. No command may walk the descendants, so [`nesting`] knows which types can be among them.
-//! Nor may it walk the bindings of the parent. So `TYPE:*` stands for every permission that is checked on that type, even `pay:out`.
+//! A resource inherits nothing beyond its `TYPE:*`, so the mover already has all that a move can grant.
 //!
 //! # Why a resource can have too many ancestors
 //! For the same reason, a command sees only the ancestors of the resource that it sets. A move can push descendants past the

@@ -75,7 +75,7 @@ struct GrantView {
 #[schema(as = NearMiss)]
 struct NearMissView {
     /// `expired`: the binding has expired. `elsewhere`: it is on another resource. `not_inherited`: the permission is
-    /// administrative, so only a role on `*` grants it. `role`: the subject does not have the role.
+    /// administrative, or the binding is on an ancestor and the permission does not begin with the resource's type. `role`: the subject does not have the role.
     kind: &'static str,
     /// The role that has the permission.
     role: String,
@@ -147,7 +147,7 @@ impl NearMissView {
         Self {
             kind: match miss {
                 NearMiss::Expired(_) => "expired",
-                NearMiss::Administrative(_) => "not_inherited",
+                NearMiss::NotInherited(_) => "not_inherited",
                 NearMiss::Elsewhere(_) => "elsewhere",
                 NearMiss::Role(_) => "role",
             },

@@ -30,8 +30,9 @@ pub struct Explanation {
 pub enum NearMiss {
     /// The binding would apply, but has expired.
     Expired(Grant),
-    /// The binding reaches the resource, but the permission is administrative.
-    Administrative(Grant),
+    /// The binding reaches the resource, but the permission is administrative, or the binding is on an ancestor and the
+    /// permission is not of the resource's type.
+    NotInherited(Grant),
     /// The binding is on a target that does not reach the resource.
     Elsewhere(Grant),
     /// No listed binding gives the principal this role.
@@ -41,14 +42,14 @@ pub enum NearMiss {
 impl NearMiss {
     pub const fn grant(&self) -> Option<&Grant> {
         match self {
-            Self::Expired(grant) | Self::Administrative(grant) | Self::Elsewhere(grant) => Some(grant),
+            Self::Expired(grant) | Self::NotInherited(grant) | Self::Elsewhere(grant) => Some(grant),
             Self::Role(_) => None,
         }
     }
 
     pub const fn role(&self) -> &RoleName {
         match self {
-            Self::Expired(grant) | Self::Administrative(grant) | Self::Elsewhere(grant) => {
+            Self::Expired(grant) | Self::NotInherited(grant) | Self::Elsewhere(grant) => {
                 &grant.binding.key.role
             }
             Self::Role(role) => role,
@@ -109,9 +110,11 @@ fn list_near_misses(
     (reach, reaching): (&Reach, Vec<Grant>),
     mut roles: BTreeSet<RoleName>,
 ) -> Result<Vec<NearMiss>, Rejection> {
-    let is_administrative = reach.targets_for(question.permission).is_empty();
-    let miss = if is_administrative { NearMiss::Administrative } else { NearMiss::Expired };
-    let mut misses: Vec<_> = reaching.into_iter().map(miss).collect();
+    let targets = reach.targets_for(question.permission);
+    let (expired, barred): (Vec<_>, Vec<_>) =
+        reaching.into_iter().partition(|grant| targets.contains(&grant.binding.key.on));
+    let mut misses: Vec<_> = expired.into_iter().map(NearMiss::Expired).collect();
+    misses.extend(barred.into_iter().map(NearMiss::NotInherited));
 
     let mut others = effective::grants_of(facts.rows, facts.account, question.principal, MAX_SEARCHED)?;
     others.retain(|Grant { binding, .. }| {

@@ -111,7 +111,8 @@ async fn every_answer_counts_ancestors_and_lists_are_paged() {
         .await
         .says("has no permissions")
         .says("/v1/search/action");
-    ada.get("/check?who=ben&resource=record/apart").await.says("<code>*</code>").says("never grants");
+    ada.get("/check?who=ben&resource=folder/other").await.says("<code>*</code>").says("never grants");
+    ada.get("/check?who=ben&resource=record/apart").await.says("<code>record:*</code>");
 
     let holders = ada.get("/check?permission=read&resource=record/07").await.says("1 role binding grants");
     assert!(

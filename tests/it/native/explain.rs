@@ -30,7 +30,7 @@ async fn an_explanation_names_the_binding_that_grants_or_what_comes_closest() {
     let world = World::new();
     let account = world.account().await;
     let admin = Admin(&world, &account);
-    account.role(&world, "editor", &["record:read", "iam:users:read"]).await;
+    account.role(&world, "editor", &["record:read", "iam:users:read", "pay:out"]).await;
     account.role(&world, "owner", &["record:delete"]).await;
     let ann = create_user(&admin, "ann").await;
     let group = admin.ask("POST", "/groups").json(&json!({"name": "Legal"})).await.is(201).text("id");
@@ -45,9 +45,11 @@ async fn an_explanation_names_the_binding_that_grants_or_what_comes_closest() {
     assert_eq!((&allowed["allowed_by"], &allowed["closest"]), (&json!([grant]), &json!([])));
     assert!(allowed["reason"].as_str().unwrap().contains("“Legal” on “folder/7”"), "{allowed}");
 
-    for (action, resource, kind) in
-        [("read", "record/1", "elsewhere"), ("iam:users:read", "record/42", "not_inherited")]
-    {
+    for (action, resource, kind) in [
+        ("read", "record/1", "elsewhere"),
+        ("iam:users:read", "record/42", "not_inherited"),
+        ("pay:out", "record/42", "not_inherited"),
+    ] {
         let denied = explain(&admin, "user/ann", action, resource).await;
         grant["kind"] = json!(kind);
         assert_eq!((&denied["decision"], &denied["code"]), (&json!(false), &json!("no_role")));

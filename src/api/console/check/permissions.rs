@@ -86,11 +86,7 @@ fn list_granted(
     for grant in grants {
         let found = role::find(facts.rows, facts.account, &grant.binding.key.role)?;
         let all = found.into_iter().flat_map(|row| row.value.permissions);
-        // On a resource, `*` still stands for all permissions of applications.
-        let applies = |one: &Permission| {
-            one.as_str() == permission::EVERYTHING || reach.applies(&grant.binding, one, facts.now)
-        };
-        let permissions = all.filter(applies).collect();
+        let permissions = all.filter_map(|one| reach.narrow(&grant.binding.key.on, one)).collect();
         granted.push((grant, permissions));
     }
     Ok(granted)

@@ -4,7 +4,8 @@ use conclave_cluster::state::View;
 
 use crate::app::permit::{Check, Permit};
 use crate::app::{App, Caller, Failure};
-use crate::domain::authority::permission::{READ_GROUPS, READ_SERVICES, READ_USERS};
+use crate::domain::authority::permission::{READ_GROUPS, READ_SERVICES, READ_USERS, is_administrative};
+use crate::domain::binding::Target;
 use crate::domain::decision::{self, Decision, Explanation, NearMiss, Question};
 use crate::domain::effective::Grant;
 use crate::domain::resource::MAX_ANCESTORS;
@@ -60,7 +61,7 @@ impl App {
 
         let narrator = Narrator { caller, current, permit };
         let summary = narrator.summarize(question, explanation.decision)?;
-        let detail = narrator.describe_cause(&explanation)?;
+        let detail = narrator.describe_cause(question, &explanation)?;
         Ok(Explained { explanation, summary, detail })
     }
 }
@@ -81,15 +82,24 @@ impl Narrator<'_> {
         })
     }
 
-    fn describe_cause(&self, explanation: &Explanation) -> Result<Option<String>, Rejection> {
+    fn describe_cause(
+        &self,
+        question: Question<'_>,
+        explanation: &Explanation,
+    ) -> Result<Option<String>, Rejection> {
         if let Some(grant) = explanation.allowed_by.first() {
             return Ok(Some(format!("{} grants it.", self.describe_grant(grant)?)));
         }
 
         Ok(Some(match explanation.closest.first() {
             Some(NearMiss::Expired(grant)) => format!("{} has expired.", self.describe_grant(grant)?),
-            Some(NearMiss::Administrative(_)) => {
+            Some(NearMiss::NotInherited(_)) if is_administrative(question.permission.as_str()) => {
                 "A role on a resource never grants an administrative permission.".to_owned()
+            }
+            Some(NearMiss::NotInherited(grant)) => {
+                let kind = question.resource.and_then(Target::kind).unwrap_or_default();
+                let role = self.describe_grant(grant)?;
+                format!("{role} has it, but this resource inherits only permissions that begin with {kind}:.")
             }
             // The binding may be on an ancestor, and the summary says why that does not count.
             Some(NearMiss::Elsewhere(_)) if explanation.decision == Decision::TooManyAncestors => {

@@ -209,7 +209,8 @@ impl<'c> Comparison<'c> {
         let Sides { before, after, account, now } = self.sides;
         let has_on = |rows: &dyn Read, on: &Target| {
             let reach = Reach::of(Facts { rows, account, now }, Some(on))?;
-            effective::give_on(rows, account, case.principal, (permission.as_str(), &reach.targets), now)
+            let targets = reach.targets_covering(permission);
+            effective::give_on(rows, account, case.principal, (permission.as_str(), targets), now)
         };
 
         let mut is_gained = false;

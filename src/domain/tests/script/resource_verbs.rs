@@ -66,7 +66,7 @@ fn describe_grant(grant: &Grant) -> String {
 fn describe_miss(miss: &NearMiss) -> String {
     match miss {
         NearMiss::Expired(grant) => format!("expired {}", describe_grant(grant)),
-        NearMiss::Administrative(grant) => format!("administrative {}", describe_grant(grant)),
+        NearMiss::NotInherited(grant) => format!("not-inherited {}", describe_grant(grant)),
         NearMiss::Elsewhere(grant) => format!("elsewhere {}", describe_grant(grant)),
         NearMiss::Role(role) => format!("role {role}"),
     }

@@ -45,19 +45,17 @@ impl<'a> Oracle<'a> {
             return Decision::Granted;
         }
 
-        let is_too_deep =
-            bindable(question).is_some_and(|one| self.list_ancestors(one).len() > MAX_ANCESTORS);
+        let is_too_deep = heir(question).is_some_and(|one| self.list_ancestors(one).len() > MAX_ANCESTORS);
         if is_too_deep { Decision::TooManyAncestors } else { Decision::NoRole }
     }
 
     /// The bindings that give the permission, in the order of their keys.
     pub(super) fn list_granting(&self, question: Question<'_>) -> Vec<&BindingKey> {
         let mut targets = BTreeSet::from([Target::all()]);
-        if let Some(resource) = bindable(question) {
-            let ancestors = Some(self.list_ancestors(resource)).filter(|all| all.len() <= MAX_ANCESTORS);
-            for one in ancestors.into_iter().flatten().chain([resource]) {
-                targets.extend([one.clone(), one.whole_type().unwrap()]);
-            }
+        let ancestors = heir(question).map(|one| self.list_ancestors(one));
+        let ancestors = ancestors.filter(|all| all.len() <= MAX_ANCESTORS);
+        for one in ancestors.into_iter().flatten().chain(bindable(question)) {
+            targets.extend([one.clone(), one.whole_type().unwrap()]);
         }
 
         let is_granting = |Binding { key, validity }: &&Binding| {
@@ -115,6 +113,12 @@ impl<'a> Oracle<'a> {
         let parents = self.parents.get(resource).into_iter().flatten();
         parents.flat_map(|parent| self.list_ancestors(parent).into_iter().chain([parent])).collect()
     }
+}
+
+/// The resource, if the permission is of its type: only those are inherited.
+fn heir(question: Question<'_>) -> Option<&Target> {
+    let kind = question.permission.as_str().split(':').next();
+    bindable(question).filter(|resource| resource.kind() == kind)
 }
 
 /// The resource, unless the permission is administrative: only roles on `*` give those.

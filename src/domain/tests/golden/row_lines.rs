@@ -1,0 +1,309 @@
+//! The lines of `golden.txt` for the rows of each table.
+
+use std::fmt::Write as _;
+
+use super::{
+    access, configuration, console, credentials, directories, end_dates, factors, federation, guards, hex,
+    imports, ldap, ldap_sources, mails, migration, offboarding, openid, provisioning, purges, resources,
+    saml, samples, samples as sample, setup, sms, status_lists, stored, webhooks, workloads,
+};
+use crate::account::AccountState;
+use crate::audit::{Chain, Trail};
+use crate::cluster::SetupOffer;
+use crate::key::KeyState;
+use crate::level::LEVEL;
+use crate::membership::Membership;
+use crate::operator::Rights;
+use crate::restore::{Cursor, Progress, Restore, RestorePart, Terms, WholeRestore};
+use crate::rows::{is_row, prefix_of, tables};
+use crate::testing::MemoryRows;
+
+/// Writes a row of each table of an account, with its key.
+#[expect(clippy::too_many_lines, reason = "one line for each table")]
+pub(super) fn lines(text: &mut String) {
+    let rows = &mut MemoryRows::of_the_first_release();
+    let account = sample::account();
+    let closed = AccountState::Closed { at: sample::at() };
+    macro_rules! rows {
+        ($($table:ident ( $rest:expr ) = $value:expr;)*) => {$(
+            tables::$table.put(rows, account, $rest, &$value).unwrap();
+            put(stringify!($table), rows, text);
+        )*};
+    }
+    rows! {
+        ACCOUNT(&[]) = stored::stored_account(AccountState::Open);
+        ACCOUNT(&[]) = stored::stored_account(closed);
+        USER(b"id") = stored::stored_user();
+        USER_NAME(b"name") = sample::user();
+        USER_EMAIL(b"email") = sample::user();
+        PASSWORD(b"id") = stored::stored_password();
+        HASH_KEY(b"id") = credentials::key();
+        PASSWORD_SOURCE(&[]) = credentials::source();
+        AWAITED_PASSWORD(b"id") = credentials::awaited();
+        PASSWORD_SOURCE_ERROR(&[]) = credentials::error();
+        SMS_GATEWAY(&[]) = sms::gateway();
+        SMS_ERROR(&[]) = sms::error();
+        SMS_USAGE(b"id") = sms::usage();
+        SMS_CODE(b"id") = sms::sent_code();
+        SMS_GATEWAY_SET(&[]) = ();
+        FACTOR_DEMAND(b"id") = ();
+        IMPORT(b"id") = imports::stored();
+        IMPORT_LINE(b"path") = imports::line();
+        IMPORT_AUTHOR(b"id") = imports::author();
+        IMPORT_INVITATION(b"id") = ();
+        IMPORTED_USER(b"hash") = imports::mark();
+        IMPORTED_OTHER(b"hash") = ();
+        IMPORT_ARRIVAL(b"id") = sample::at();
+        IMPORTED_GROUP(b"hash") = imports::mark().groups[0];
+        IMPORTED_USER_ALIAS(b"hash") = [7; 16];
+        IMPORT_LINE_ROW(b"path") = 300;
+        IMPORT_DISABLED(b"id") = 300;
+        ATTEMPTS(b"id") = stored::attempts();
+        FACTOR(b"path") = factors::stored_factor();
+        FAILED_CODES(b"id") = factors::stored_attempts();
+        HOLDER(&[]) = stored::holder();
+        SETTINGS(&[]) = stored::settings();
+        SUBJECT(b"id") = stored::stored_subject();
+        SUBJECT_KEY(b"path") = stored::stored_subject_key();
+        SUBJECT_KEY_HASH(b"hash") = (sample::subject(), sample::api_key());
+        SERVICE(b"id") = stored::stored_service();
+        SERVICE_NAME(b"name") = sample::service();
+        API_KEY(b"path") = stored::stored_api_key();
+        API_KEY_HASH(b"hash") = (sample::service(), sample::api_key());
+        ROLE(b"name") = stored::stored_role();
+        PERMISSION_ROLE(b"key") = ();
+        MEMBERSHIP(b"key") = Membership { since: sample::at() };
+        ROLE_MEMBER(b"key") = ();
+        SESSION(b"id") = stored::stored_session();
+        PRINCIPAL_SESSION(b"key") = ();
+        REFRESH(b"hash") = stored::pointer();
+        SESSION_EXPIRY(b"key") = ();
+        SESSION_REFRESH(b"key") = sample::secret();
+        SIGNING_KEY(b"kid") = stored::stored_key(KeyState::Signing);
+        AUDIT_HEAD(b"trail") = stored::audit_head();
+        AUDIT(b"sequence") = stored::audit_record();
+        AUDIT_RELEASED(b"trail") = stored::released();
+        GROUP(b"id") = stored::stored_group();
+        GROUP_NAME(b"name") = sample::group();
+        GROUP_NAMESAKE(b"key") = ();
+        GRANTED(b"key") = access::granted();
+        VOID(b"path") = purges::void();
+        VOID_KEPT(b"path") = 300;
+        PURGE(b"key") = purges::task();
+        LIVE_KEYS(b"owner") = purges::live_keys();
+        EXPIRY(end_dates::KEY) = sample::at();
+        END_DATE(end_dates::KEY) = sample::at();
+        END_DATE_DUE(b"key") = ();
+        PRINCIPAL_END_DATE(b"key") = ();
+        GROUP_MEMBER(b"key") = Membership { since: sample::at() };
+        MEMBER_GROUP(b"key") = ();
+        WEBHOOK(b"id") = webhooks::stored_webhook();
+        WEBHOOK_STATE(b"id") = webhooks::stored_state();
+        DEAD_LETTER(b"path") = webhooks::stored_letter();
+        WEBHOOK_HEADER(webhooks::webhook().uuid().as_bytes()) = webhooks::stored_header();
+        CLIENT_PROVISIONING(b"id") = provisioning::settings();
+        PROVISIONING_STATUS(b"id") = provisioning::status();
+        USER_LINK(&[7; 32]) = provisioning::user_link();
+        GROUP_LINK(&[7; 32]) = provisioning::group_link();
+        LINK_REMOTE_ID(b"key") = samples::uuid(1);
+        LINK_WAITING(b"key") = ();
+        DELETION(sample::user().uuid().as_bytes()) = console::stored_deletion();
+        OPENID_KEY(b"kid") = openid::stored_key();
+        OPENID_CLIENT(b"id") = openid::stored_client();
+        CLIENT_SECRET(b"path") = openid::stored_secret();
+        CLIENT_SESSION(b"id") = openid::stored_session();
+        SESSION_PROOF(b"id") = openid::stored_proof();
+        OPENID_SETTINGS(b"") = openid::stored_settings();
+        CONSENT(b"key") = openid::stored_consent();
+        DEVICE(b"hash") = openid::stored_device();
+        RESOURCE(b"uri") = openid::stored_owner();
+        LOGOUT_NOTICE(b"key") = ();
+        LOGOUT_TARGET(b"key") = openid::stored_target();
+        LOGOUT_DUE(b"key") = ();
+        LOGOUT_SWEEP(b"scope") = openid::stored_sweep();
+        USED_ASSERTION(b"digest") = openid::stored_assertion();
+        CLIENT_CUTOFF(b"id") = openid::stored_cutoff();
+        OPENID_EXPIRY(b"key") = ();
+        OWN_EMAIL(b"id") = sample::email();
+        SIGN_IN(&[]) = mails::stored_policy();
+        MAIL_LINK(b"path") = mails::stored_link();
+        CONFIRMED_EMAIL(b"id") = mails::stored_confirmed();
+        SELF_SERVICE(&[]) = crate::self_service::SelfService { changes_names: false, changes_email: true };
+        LINK_AUTHOR(b"serial") = crate::Principal::User(sample::user());
+        VOUCHED_EMAIL(b"id") = sample::email();
+        REMEMBERED(b"path") = factors::stored_device();
+        ADDED_FACTOR(b"id") = factors::factor();
+        TRUSTED_EMAIL(b"id") = crate::factor::TrustedEmail::only(Some(sample::email()));
+        MAIL(b"serial") = mails::stored_mail();
+        INVITATION(b"serial") = mails::stored_invitation();
+        MAIL_TEXT(b"path") = mails::stored_text();
+        SUPPORT_ADDRESS(&[]) = sample::email();
+        USER_LANGUAGE(b"id") = sample::label();
+        LINK_WAY_BACK(b"serial") = mails::way_back();
+        USER_WAY_BACK(b"id") = mails::way_back();
+        GROUP_CHILD(b"key") = Membership { since: sample::at() };
+        GROUP_PARENT(b"key") = ();
+        BINDING(b"key") = access::validity();
+        ROLE_BINDING(b"key") = ();
+        TARGET_BINDING(b"key") = ();
+        ROLE_MANAGES(b"name") = access::manages().remove(1);
+        STRICT_DELEGATION(&[]) = true;
+        STATUS_ENABLED(&[]) = true;
+        DELETED_LOGIN(b"id") = console::deleted_login();
+        KEEP_DELETED_LOGINS(&[]) = console::keeping();
+        STATUS_LIST(b"id") = status_lists::LIST;
+        STATUS_NEWEST(&status_lists::LIST.series.key()) = status_lists::ENTRY.list;
+        STATUS_INDEX(&status_lists::ENTRY.key()) = sample::session();
+        SESSION_STATUS(b"id") = status_lists::ENTRY;
+        USER_ATTRIBUTES(b"id") = access::attributes();
+        CLIENT_ACCESS(b"id") = access::access();
+        CLIENT_SHARED_GROUPS(b"id") = access::shared_groups().remove(1);
+        CLIENT_LAUNCHER(b"id") = access::launcher();
+        CLIENT_SAML(b"id") = saml::application();
+        SAML_KEY(&saml::owner().row_key(saml::KEY)) = saml::key();
+        SAML_SESSION(b"ids") = saml::stored_session();
+        CLIENT_PROXY(b"id") = access::proxy();
+        CLIENT_PREFLIGHTS(b"id") = ();
+        CLIENT_LDAP(b"id") = crate::ldap::Ldap { has_posix: true };
+        APP_PASSWORD(b"ids") = ldap::app_password();
+        POSIX_NUMBERING(b"") = ldap::numbering();
+        POSIX_NUMBER(b"id") = 100_300;
+        POSIX_OWNER(&100_300_u32.to_be_bytes()) = samples::uuid(1);
+        CLIENT_CLAIMS(b"id") = access::claims();
+        CLIENT_API_ACCESS(b"id") = access::api_access();
+        CLIENT_INTEGRATION(b"id") = access::integration();
+        OWNERSHIP(b"object") = configuration::ownership();
+        WRONG_GUESSES(b"principal") = configuration::wrong_guesses();
+        CLIENT_PREFIXES(b"id") = migration::prefixes();
+        CLIENT_LEGACY_SUBJECT(b"id") = ();
+        CLIENT_KEYCLOAK(b"id") = migration::keycloak();
+        IMPORTED_CLIENT(b"id") = migration::mark();
+        LEGACY_ID(b"id") = "auth0|42".to_owned();
+        LEGACY_ID_USER(b"auth0|42") = sample::user();
+        SOURCE_ROLE(b"name") = "Release Manager".to_owned();
+        INVITATION_GROUPS(b"serial") = vec![sample::group()];
+        INVITATION_PROFILE(b"serial") = mails::profile();
+        FIRST_PASSWORD_COUNT(&[]) = crate::mail::first_password::DailyCount { since: sample::at(), sent: 3 };
+        API_SESSION(b"id") = access::api_session();
+        LINK_LIMIT(b"serial") = (sample::session(), access::api_session());
+        DIRECTORY(b"id") = directories::directory();
+        DIRECTORY_ACTIVITY(b"id") = directories::activity();
+        DIRECTORY_INDEX(&directories::index_key()) = ();
+        MANAGED_USER(b"id") = directories::managed_user();
+        MANAGED_USER_NAME(b"name") = sample::user();
+        MANAGED_GROUP(b"id") = directories::managed_group();
+        LEAVER(b"id") = directories::leaver();
+        DELETED_LEAVER(b"id") = sample::service();
+        LDAP_SYNC(b"id") = ldap_sources::run();
+        LDAP_PASSWORD_VERSION(b"id") = 300;
+        PROVIDER(b"id") = federation::provider();
+        PROVIDER_STATE(b"id") = federation::state();
+        PROVIDER_SWEEP(b"id") = federation::sweep();
+        PROVIDER_FAILURE(b"id") = federation::failure();
+        IDENTITY(b"id") = federation::identity();
+        IDENTITY_OWNER(b"id") = sample::user();
+        OWN_IDENTITY(b"ids") = ();
+        MAPPED_MEMBER(b"ids") = federation::identity().id;
+        CREDENTIAL_AUTHORS(b"id") = guards::authors();
+        REPAIR_STEP(b"id") = guards::repair_step();
+        LASTING_REVOCATION(b"id") = guards::lasting_revocation();
+        PROVIDER_OPTIONS(b"id") = federation::options();
+        PROVIDER_MFA(b"id") = federation::via().provider;
+        PASSKEYS_ENABLE_MFA(&[]) = true;
+        SESSION_LIMITS(&[]) = mails::session_limits();
+        WAS_DISABLED(b"id") = ();
+        APPLICATION_USE(b"path") = offboarding::application_use();
+        USER_OFFBOARDING(b"id") = offboarding::stored();
+        OPEN_OFFBOARDING(b"id") = ();
+        USER_LOGOUT_DUE(b"path") = ();
+        FAILED_SIGN_INS(b"id") = mails::failed_sign_ins();
+        REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
+        FEDERATED_CREDENTIAL(b"path") = workloads::stored();
+        REGISTERED(b"record/42") = resources::registered();
+        REGISTERED_ATTRIBUTES(b"record/42") = access::attributes();
+        RESOURCE_CHILD(b"folder/7\0record/42") = ();
+        RESOURCE_NESTING(b"folder\0record") = 300;
+    }
+    cluster_rows(rows, text);
+    let chain = Chain { account, trail: Trail::Acts };
+    let hash = chain.hash_of(&stored::audit_record());
+    writeln!(text, "audit-hash {}", hex(&hash)).unwrap();
+    for (name, principal) in ["user", "service", "subject"].iter().zip(sample::principals()) {
+        writeln!(text, "principal-key/{name} {}", hex(&principal.key())).unwrap();
+    }
+}
+
+/// The same for the tables of the whole cluster.
+fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
+    let account = sample::account();
+    tables::ROOT_EMAIL.put(rows, b"email", &account).unwrap();
+    put("ROOT_EMAIL", rows, text);
+    tables::CLUSTER_SECRETS.put(rows, &[], &sample::cluster_secrets()).unwrap();
+    put("CLUSTER_SECRETS", rows, text);
+    tables::HOLDER_KEY.put(rows, b"hash", &account).unwrap();
+    put("HOLDER_KEY", rows, text);
+    tables::HOLDER_RECOVERY.put(rows, b"hash", &account).unwrap();
+    put("HOLDER_RECOVERY", rows, text);
+    tables::NODE.put(rows, &300_u64.to_be_bytes(), &stored::node()).unwrap();
+    put("NODE", rows, text);
+    tables::JOIN_TOKEN.put(rows, b"id", &stored::join_token()).unwrap();
+    put("JOIN_TOKEN", rows, text);
+    tables::NODE_AUTHORITY.put(rows, &[], &sample::node_authority()).unwrap();
+    put("NODE_AUTHORITY", rows, text);
+    let offer = SetupOffer { secret: sample::secret(), expires_at: sample::at() };
+    tables::SETUP_OFFER.put(rows, &[], &offer).unwrap();
+    put("SETUP_OFFER", rows, text);
+    tables::OPENID_BASE.put(rows, &[], &openid::base()).unwrap();
+    put("OPENID_BASE", rows, text);
+    tables::MAIL_SERVER.put(rows, &[], &mails::stored_server()).unwrap();
+    put("MAIL_SERVER", rows, text);
+    tables::MAIL_OAUTH.put(rows, &[], &mails::stored_oauth()).unwrap();
+    put("MAIL_OAUTH", rows, text);
+    tables::MAIL_DUE.put(rows, b"path", &sample::at()).unwrap();
+    put("MAIL_DUE", rows, text);
+    tables::OPERATOR.put(rows, b"id", &Rights::Operate).unwrap();
+    put("OPERATOR", rows, text);
+    tables::LEADER_WORK.put(rows, b"key", &()).unwrap();
+    put("LEADER_WORK", rows, text);
+    let restore = Restore { id: sample::restore(), begun_at: sample::at(), parts: 300, rows: 301 };
+    tables::RESTORE.put(rows, account.as_bytes(), &restore).unwrap();
+    put("RESTORE", rows, text);
+    let part = RestorePart { rows: vec![sample::restored_row()] };
+    tables::RESTORE_PART.put(rows, b"path", &part).unwrap();
+    put("RESTORE_PART", rows, text);
+    let whole = WholeRestore { id: sample::restore(), parts: 300, rows: 301, backup: 302 };
+    let next = Cursor { table: 0x10, after: Some(b"key".to_vec()) };
+    let progress = Progress { whole, origin: sample::origin(), rows_per_step: 303, is_known: true, next };
+    tables::RESTORE_PROGRESS.put(rows, b"account", &progress).unwrap();
+    put("RESTORE_PROGRESS", rows, text);
+    let providers = vec![federation::provider().reference()];
+    let terms = Terms { keeps_disabled: true, providers, is_foreign: false, is_halted: true };
+    tables::RESTORE_TERMS.put(rows, b"account", &terms).unwrap();
+    put("RESTORE_TERMS", rows, text);
+    tables::SIGN_UP.put(rows, &[], &setup::SIGN_UP).unwrap();
+    put("SIGN_UP", rows, text);
+    tables::MAIN_ACCOUNT.put(rows, &[], &account).unwrap();
+    put("MAIN_ACCOUNT", rows, text);
+    tables::SLUG.put(rows, b"slug", &account).unwrap();
+    put("SLUG", rows, text);
+    tables::ACCOUNT_SLUG.put(rows, b"account", &setup::slug()).unwrap();
+    put("ACCOUNT_SLUG", rows, text);
+    tables::LEVEL.put(rows, &[], &300).unwrap();
+    put("LEVEL", rows, text);
+    tables::USES_TRACKED_SINCE.put(rows, &[], &sample::at()).unwrap();
+    put("USES_TRACKED_SINCE", rows, text);
+}
+
+/// Removes the only row and writes it to the text.
+fn put(table: &str, rows: &mut MemoryRows, text: &mut String) {
+    let (key, row) = rows.rows.pop_first().unwrap();
+    assert!(rows.rows.is_empty());
+    let key = match key.strip_prefix(&prefix_of(sample::account())[..]) {
+        Some(rest) => {
+            assert!(is_row(rest, &row.value, LEVEL), "{table} is not among the tables that are restored");
+            format!("a/account/{}", hex(rest))
+        }
+        None => hex(&key),
+    };
+    writeln!(text, "row/{table} {key} {}", hex(&row.value)).unwrap();
+}
