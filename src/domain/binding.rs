@@ -246,6 +246,31 @@ pub(crate) fn roles_on(
     found.iter().map(|(key, row)| Ok((role::name_in(key, prefix.len())?, row.value))).collect()
 }
 
+/// Like [`roles_on`], for several targets.
+pub(crate) fn roles_on_any(
+    rows: &dyn Read,
+    account: AccountId,
+    grantee: &Grantee,
+    targets: &[&Target],
+) -> Result<Vec<(RoleName, Validity)>, Rejection> {
+    /// Most grantees have fewer bindings, so one scan replaces that for each target.
+    const FEW_BINDINGS: usize = 4;
+
+    let mut roles = Vec::new();
+    let first = tables::BINDING.scan(rows, account, &grantee.key(), None, FEW_BINDINGS)?;
+    if first.len() < FEW_BINDINGS {
+        for (key, row) in first {
+            let key = BindingKey::from_bytes(&key).ok_or(Rejection::Damaged)?;
+            roles.extend(targets.contains(&&key.on).then_some((key.role, row.value)));
+        }
+    } else {
+        for on in targets {
+            roles.extend(roles_on(rows, account, grantee, on)?);
+        }
+    }
+    Ok(roles)
+}
+
 /// The groups that have the role on `*`, ordered by ID.
 pub fn groups_with(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<Vec<GroupId>, Rejection> {
     let filter = Filter { grantee: None, role: Some(role.clone()), on: Some(Target::all()) };

@@ -144,20 +144,14 @@ pub fn decide(facts: Facts<'_>, question: Question<'_>) -> Result<Decision, Reje
         Err(Rejection::NotFound(_)) => return Ok(Decision::Inactive),
         Err(other) => return Err(other),
     }
-    if effective::give(rows, account, principal, permission.as_str())? {
-        return Ok(Decision::Granted);
-    }
 
     let reach = Reach::of(facts, resource)?;
     let targets = reach.targets_for(permission);
-    if targets.is_empty() {
-        return Ok(Decision::NoRole);
-    }
-
     if effective::give_on(rows, account, principal, (permission.as_str(), targets), now)? {
         return Ok(Decision::Granted);
     }
-    let is_cut = reach.has_too_many_ancestors && reach.inherits(permission);
+
+    let is_cut = reach.has_too_many_ancestors && reach.inherits(permission) && !targets.is_empty();
     Ok(if is_cut { Decision::TooManyAncestors } else { Decision::NoRole })
 }
 

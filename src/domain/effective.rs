@@ -173,7 +173,7 @@ pub(crate) fn give(
     Ok(roles.iter().any(|role| role::grants(rows, account, role, permission)))
 }
 
-/// Whether a role that is bound on one of `targets` grants `permission` to the principal at `now`.
+/// Whether a role on `*` or on one of `targets` grants `permission` to the principal at `now`.
 pub(crate) fn give_on(
     rows: &dyn Read,
     account: AccountId,
@@ -181,13 +181,20 @@ pub(crate) fn give_on(
     (permission, targets): (&str, &[Target]),
     now: Timestamp,
 ) -> Result<bool, Rejection> {
+    if targets.is_empty() {
+        return give(rows, account, principal, permission);
+    }
+    if membership::give(rows, account, principal, permission)? {
+        return Ok(true);
+    }
+
+    let all = Target::all();
+    let targets: Vec<_> = targets.iter().chain([&all]).collect();
     let groups = nested::all_groups_of(rows, account, principal)?;
-    for grantee in std::iter::once(Grantee::Principal(*principal)).chain(groups.ids().map(Grantee::Group)) {
-        for on in targets {
-            for (role, validity) in binding::roles_on(rows, account, &grantee, on)? {
-                if !validity.has_expired(now) && role::grants(rows, account, &role, permission) {
-                    return Ok(true);
-                }
+    for grantee in groups.ids().map(Grantee::Group).chain([Grantee::Principal(*principal)]) {
+        for (role, validity) in binding::roles_on_any(rows, account, &grantee, &targets)? {
+            if !validity.has_expired(now) && role::grants(rows, account, &role, permission) {
+                return Ok(true);
             }
         }
     }

@@ -179,6 +179,11 @@ impl Rows {
     /// The number of rows whose keys start with `prefix`, counted up to `most`.
     pub(super) fn count(&self, prefix: &[u8], most: usize) -> usize {
         let has_prefix = |row: &RowRef<'_>| row.key().starts_with(prefix);
+        // Nearly every read asks whether a prefix has any row. That takes one search, and the leaves take three.
+        if most == 1 {
+            return self.range(Bound::Included(prefix)).take(1).filter(has_prefix).count();
+        }
+
         let mut count = 0;
         for leaf in self.leaves_with(prefix) {
             let ends = [leaf.get(0), leaf.get(leaf.len().saturating_sub(1))];

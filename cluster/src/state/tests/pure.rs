@@ -95,7 +95,7 @@ proptest! {
     fn a_count_by_leaves_is_that_of_a_scan(
         keys in prop::collection::btree_set((252..=u8::MAX, 230..=u8::MAX), 0..80),
         prefix in prop::collection::vec(251..=u8::MAX, 0..3),
-        most in 0..90_usize,
+        most in prop_oneof![Just(1), 0..90_usize],
     ) {
         let rows = Rows::from_sorted(keys.iter().map(|&key| Row::new(0, &<[u8; 2]>::from(key), b"")));
         let scanned = rows.iter().filter(|row| row.key().starts_with(&prefix));

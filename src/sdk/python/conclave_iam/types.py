@@ -2573,7 +2573,8 @@ class NearMiss(TypedDict):
     """When the binding expires, or has expired (RFC 3339). Missing if it does not."""
     kind: str
     """`expired`: the binding has expired. `elsewhere`: it is on another resource. `not_inherited`: the permission is
-    administrative, so only a role on `*` grants it. `role`: the subject does not have the role.
+    administrative, or the binding is on an ancestor and the permission does not begin with the resource's type.
+    `role`: the subject does not have the role.
     """
     on: NotRequired[str]
     """Where the role is bound. Missing for the kind `role`."""

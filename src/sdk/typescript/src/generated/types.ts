@@ -2514,7 +2514,8 @@ export interface NearMiss {
   expires_at?: string;
   /**
    * `expired`: the binding has expired. `elsewhere`: it is on another resource. `not_inherited`: the permission is
-   * administrative, so only a role on `*` grants it. `role`: the subject does not have the role.
+   * administrative, or the binding is on an ancestor and the permission does not begin with the resource's type.
+   * `role`: the subject does not have the role.
    */
   kind: string;
   /** Where the role is bound. Missing for the kind `role`. */
