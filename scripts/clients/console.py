@@ -4,6 +4,7 @@ and those that need every kind of control also by keyboard alone and without Jav
 
 `console.py FOLDER` saves a picture of each page, light and dark, for a desk and a telephone. Debian's `chromium-headless-shell`
 is enough: Chromium without its windows, which needs a quarter less time. Playwright downloads no other.
+With QUICK=1, it only walks through the administrator's pages.
 """
 
 import functools
@@ -472,7 +473,38 @@ def operator_of(cluster: Cluster) -> str:
     return password.group(1)
 
 
-def main(pictures: Path | None) -> None:
+def check_roles_and_tasks(browser: Browser, administrator: Visitor, sections: list[str]) -> None:
+    """What users, auditors and operators see of the administrator's `sections`, and the tasks of all of them."""
+    cluster, pictures = administrator.cluster, administrator.pictures
+    reader = Visitor(browser, cluster, READER, PASSWORD, pictures=pictures)
+    reader.sign_in()
+    walk(reader)
+    refused(reader, sections)
+    auditor = Visitor(browser, cluster, AUDITOR, PASSWORD, pictures=pictures)
+    auditor.sign_in()
+    # No page leads to one that is forbidden.
+    readable = [section for section in sections if not section.endswith("/imports")]
+    expect(len(walk(auditor)) == len(readable), "an auditor sees other parts of the console than an administrator")
+    operator = Visitor(browser, cluster, "admin", operator_of(cluster), account="default", pictures=pictures)
+    operator.sign_in()
+    walk(operator, "/console/cluster")
+    elsewhere = Visitor(browser, cluster, READER, PASSWORD)
+    elsewhere.sign_in()
+    do(OF_PEOPLE, reader)
+    do(OF_ADMINISTRATORS, administrator)
+    for way in (Way.KEYBOARD, Way.NO_SCRIPT):
+        do_otherwise(browser, cluster, way)
+    # Whoever changes the cluster has shown a second factor.
+    operator.open("/")
+    operator.open_own_page()
+    add_authenticator(operator)
+    do(OF_OPERATORS, operator)
+    operator.sign_out()
+    operator.open("/console/cluster")
+    expect("/console/cluster" not in operator.page.url.split("?")[0], "the operator is still signed in")
+
+
+def main(pictures: Path | None, is_quick: bool) -> None:
     """Starts all that is needed."""
     if pictures:
         pictures.mkdir(parents=True, exist_ok=True)
@@ -485,34 +517,10 @@ def main(pictures: Path | None) -> None:
         sections = walk(administrator)
         use_script(administrator)
         follow(administrator)
-        reader = Visitor(browser, cluster, READER, PASSWORD, pictures=pictures)
-        reader.sign_in()
-        walk(reader)
-        refused(reader, sections)
-        auditor = Visitor(browser, cluster, AUDITOR, PASSWORD, pictures=pictures)
-        auditor.sign_in()
-        # No page leads to one that is forbidden.
-        readable = [section for section in sections if not section.endswith("/imports")]
-        expect(len(walk(auditor)) == len(readable), "an auditor sees other parts of the console than an administrator")
-        operator = Visitor(browser, cluster, "admin", operator_of(cluster), account="default", pictures=pictures)
-        operator.sign_in()
-        walk(operator, "/console/cluster")
-        elsewhere = Visitor(browser, cluster, READER, PASSWORD)
-        elsewhere.sign_in()
-        do(OF_PEOPLE, reader)
-        do(OF_ADMINISTRATORS, administrator)
-        for way in (Way.KEYBOARD, Way.NO_SCRIPT):
-            do_otherwise(browser, cluster, way)
-        # Whoever changes the cluster has shown a second factor.
-        operator.open("/")
-        operator.open_own_page()
-        add_authenticator(operator)
-        do(OF_OPERATORS, operator)
-        operator.sign_out()
-        operator.open("/console/cluster")
-        expect("/console/cluster" not in operator.page.url.split("?")[0], "the operator is still signed in")
+        if not is_quick:
+            check_roles_and_tasks(browser, administrator, sections)
         browser.close()
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]) if len(sys.argv) > 1 else None)
+    main(Path(sys.argv[1]) if len(sys.argv) > 1 else None, is_quick="QUICK" in os.environ)

@@ -13,7 +13,10 @@ export PYTHONDONTWRITEBYTECODE=1
 scripts=$here/scripts/clients
 
 names=("$@")
-[ "${names[*]}" != quick ] || names=(authlib console)
+if [ "${names[*]}" = quick ]; then
+  names=(authlib console)
+  export QUICK=1
+fi
 if [ "$#" = 0 ]; then
   mapfile -t names < <(grep -l '__main__\|with Cluster' "$scripts"/*.py | xargs -n 1 basename | sed 's/\(_client\)\?\.py$//' | grep -v '^cluster$')
 fi
