@@ -115,7 +115,7 @@ fn list_panels(page: &Page<'_>, target: &Target) -> Result<Vec<Panel>, Problem> 
     let hint = "Assigned on this resource or its type. Roles on all resources apply too";
     let mut panels = vec![Panel { title: "Roles", hint, grantees: list(&own)? }];
     if !inherited.is_empty() {
-        let hint = "Assigned on an ancestor or its type";
+        let hint = "Assigned on an ancestor or its type. They grant only permissions of this resource's type";
         panels.push(Panel { title: "Inherited roles", hint, grantees: list(&inherited)? });
     }
     Ok(panels)

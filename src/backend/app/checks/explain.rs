@@ -99,7 +99,7 @@ impl Narrator<'_> {
             Some(NearMiss::NotInherited(grant)) => {
                 let kind = question.resource.and_then(Target::kind).unwrap_or_default();
                 let role = self.describe_grant(grant)?;
-                format!("{role} has it, but this resource inherits only permissions that begin with {kind}:.")
+                format!("{role} has it, but this resource inherits only {kind}:* permissions.")
             }
             // The binding may be on an ancestor, and the summary says why that does not count.
             Some(NearMiss::Elsewhere(_)) if explanation.decision == Decision::TooManyAncestors => {
