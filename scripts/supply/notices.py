@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Prints the license notices of all that is linked into the static binary: crates, Rust's standard library and glibc.
+"""Prints the license notices of all that is in the static binary: crates, and what embedded.py lists.
 
-The texts are those that the crates, the toolchain and the system come with. Identical ones are printed once.
+The texts are those that the crates, the toolchain and the system come with. A component that comes without one gets its
+copyright lines and the standard text of its license. Identical texts are printed once.
 """
 
 import html
 import re
-import subprocess
 import sys
 import zipfile
 from collections.abc import Iterator
@@ -14,6 +14,7 @@ from pathlib import Path, PurePath
 from typing import Any
 
 import crates
+import embedded
 
 HEAD = """\
 Third-party notices
@@ -27,17 +28,22 @@ The binary is linked statically with the GNU C Library, which is under the GNU L
 2.1 or later. Its source code is at https://www.gnu.org/software/libc/. To use another version of the library, build
 Conclave from its source code.
 """
+# Standard texts that the toolchain lacks.
+LICENSES = Path(__file__).with_name("licenses")
+PLACEHOLDER = re.compile(r"^(Copyright \(c\) <year> <.*>|<copyright notice>) *\n", re.MULTILINE)
 RULE = "=" * 100
 NOTICE_NAME = re.compile(r"(un)?licen[cs]e|copying|copyright|notice", re.IGNORECASE)
 SOURCE_SUFFIXES = {".rs", ".c", ".h", ".go", ".py", ".js", ".jsx", ".toml", ".json", ".yml", ".html"}
 
 
 def main() -> None:
-    toolchain = Path(rustc("sysroot")) / "share/doc/rust"
-    graph = crates.load(rustc("host-tuple"))
+    toolchain = Path(crates.rustc("--print", "sysroot")) / "share/doc/rust"
+    graph = crates.load()
     # Crates without a source are Conclave's own.
     packages = sorted((one for one in graph.packages.values() if one["source"]), key=title)
     notices = [(title(package), text) for package in packages for text in texts_of(package, toolchain / "licenses")]
+    for component in embedded.list_components(graph):
+        notices += notices_of(component, toolchain / "licenses")
     notices.append(("The Rust standard library", plain(toolchain / "COPYRIGHT-library.html")))
     notices.append(("The GNU C Library", glibc()))
     sys.stdout.buffer.write(render(notices).encode())
@@ -61,12 +67,32 @@ def texts_of(package: dict[str, Any], standard: Path) -> list[str]:
     directory = Path(package["manifest_path"]).parent
     if own := [content.decode(errors="replace").replace("\r\n", "\n") for content in files_of(directory)]:
         return own
-    names = [name for name in re.findall(r"[\w.-]+", package["license"] or "") if name not in ("OR", "AND", "WITH")]
+    names = license_names(package["license"] or "")
     if not names or not all((standard / f"{name}.txt").is_file() for name in names):
         sys.exit(f"{title(package)} has no license file, and {standard} has no text for its license")
     authors = ", ".join(package["authors"]) or f"the authors of {package['name']}"
     texts = ((standard / f"{name}.txt").read_text("utf-8") for name in names)
     return [text.replace("<year> <copyright holders>", authors) for text in texts]
+
+
+def notices_of(component: embedded.Component, standard: Path) -> list[tuple[str, str]]:
+    if not component.copyright:
+        return []
+
+    name = f"{component.name} {component.version}".strip()
+    heading = "\n    ".join([f"{name} ({component.license})", *component.copyright.splitlines()])
+    texts = {file.stem: file for directory in (standard, LICENSES) for file in directory.glob("*.txt")}
+
+    # Of alternative licenses, one is enough.
+    for alternative in component.license.split(" OR "):
+        names = license_names(alternative)
+        if all(name in texts for name in names):
+            return [(heading, PLACEHOLDER.sub("", texts[name].read_text("utf-8"))) for name in names]
+    sys.exit(f"{name} is under {component.license}: add that text to {LICENSES}")
+
+
+def license_names(expression: str) -> list[str]:
+    return [name for name in re.findall(r"[\w.-]+", expression) if name not in ("OR", "AND", "WITH")]
 
 
 def files_of(directory: Path) -> Iterator[bytes]:
@@ -97,10 +123,6 @@ def glibc() -> str:
     if not texts:
         print("notices.py: this system lacks the license files of glibc, so the notices only name it", file=sys.stderr)
     return "\n".join([GLIBC, *texts])
-
-
-def rustc(item: str) -> str:
-    return subprocess.check_output(["rustc", "--print", item], cwd=crates.ROOT, text=True).strip()
 
 
 if __name__ == "__main__":

@@ -1,54 +1,76 @@
 #!/usr/bin/env python3
-"""The bill of materials of the program, as CycloneDX 1.5: every crate that is built in, with its checksum and licence.
+"""Prints the SBOM of the static binary as CycloneDX 1.5: its crates, and what embedded.py lists.
 
-The same lock file gives the same text: there is no time and no number of chance in it.
+Crates that only run during the build have the scope `excluded`. The output has no time and nothing random, so the same lock
+file and toolchain give the same bytes.
 """
+
 import json
 import tomllib
 import uuid
+from typing import Any
+from urllib.parse import quote
 
 import crates
+import embedded
 
-TARGET = "x86_64-unknown-linux-gnu"
+
+def main() -> None:
+    print(json.dumps(build_sbom(crates.load()), indent=1))
 
 
-def main():
-    graph = crates.load(TARGET)
-    ours, packages, edges = graph.root, graph.packages, graph.dependencies
-    lock = (crates.ROOT / "Cargo.lock").read_bytes()
-    sums = {(one["name"], one["version"]): one.get("checksum") for one in tomllib.loads(lock.decode())["package"]}
+def build_sbom(graph: crates.Graph) -> dict[str, Any]:
+    lock = tomllib.loads((crates.ROOT / "Cargo.lock").read_text("utf-8"))
+    checksums = {f"{package['name']}@{package['version']}": package.get("checksum") for package in lock["package"]}
+    components = {crate: describe_crate(graph, crate, checksums[crate]) for crate in sorted(graph.packages)}
+    edges = {crate: set(graph.dependencies[crate]) for crate in components}
 
-    def reference(id):
-        return f"pkg:cargo/{packages[id]['name']}@{packages[id]['version']}"
+    for component in embedded.list_components(graph):
+        components[component.purl] = describe_embedded(component)
+        edges[component.purl] = set()
+        for parent in component.parents:
+            edges[parent].add(component.purl)
 
-    def component(id):
-        package = packages[id]
-        found = {
-            "type": "application" if id == ours else "library",
-            "bom-ref": reference(id),
-            "name": package["name"],
-            "version": package["version"],
-            "purl": reference(id),
-        }
-        if package.get("license"):
-            found["licenses"] = [{"expression": package["license"].replace("/", " OR ")}]
-        checksum = sums.get((package["name"], package["version"]))
-        if checksum:
-            found["hashes"] = [{"alg": "SHA-256", "content": checksum}]
-        return found
+    references = {key: component["bom-ref"] for key, component in components.items()}
+    content = {
+        "metadata": {"component": components.pop(graph.root) | {"type": "application"}},
+        "components": list(components.values()),
+        "dependencies": [{"ref": references[key], "dependsOn": sorted(references[other] for other in edges[key])} for key in edges],
+    }
+    serial_number = uuid.uuid5(uuid.NAMESPACE_OID, json.dumps(content))
+    return {"bomFormat": "CycloneDX", "specVersion": "1.5", "serialNumber": serial_number.urn, "version": 1} | content
 
-    order = sorted(packages, key=reference)
-    print(json.dumps({
-        "bomFormat": "CycloneDX",
-        "specVersion": "1.5",
-        "serialNumber": f"urn:uuid:{uuid.uuid5(uuid.NAMESPACE_OID, lock.hex())}",
-        "version": 1,
-        "metadata": {"component": component(ours)},
-        "components": [component(id) for id in order if id != ours],
-        "dependencies": [
-            {"ref": reference(id), "dependsOn": sorted({reference(other) for other in edges[id]})} for id in order
-        ],
-    }, indent=1))
+
+def describe_crate(graph: crates.Graph, crate: str, checksum: str | None) -> dict[str, Any]:
+    package = graph.packages[crate]
+    # Conclave's own crates are not in the registry, where their names may belong to others.
+    kind = "cargo" if package["source"] else "generic"
+    purl = f"pkg:{kind}/{package['name']}@{quote(package['version'])}"
+    description = {
+        "type": "library",
+        "bom-ref": purl,
+        "name": package["name"],
+        "version": package["version"],
+        "scope": "required" if crate in graph.linked else "excluded",
+        "purl": purl,
+        "licenses": package["license"] and [{"expression": package["license"].replace("/", " OR ")}],
+        "hashes": checksum and [{"alg": "SHA-256", "content": checksum}],
+    }
+    return {field: value for field, value in description.items() if value}
+
+
+def describe_embedded(component: embedded.Component) -> dict[str, Any]:
+    description = {
+        "type": component.type,
+        "bom-ref": component.purl,
+        "name": component.name,
+        "version": component.version,
+        "scope": "required",
+        "purl": component.purl,
+        "licenses": [{"expression": component.license}],
+        "copyright": component.copyright,
+    }
+    return {field: value for field, value in description.items() if value}
 
 
 if __name__ == "__main__":

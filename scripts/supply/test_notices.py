@@ -1,10 +1,11 @@
-"""Which texts notices.py finds for a crate."""
+"""Which texts notices.py finds for a crate or another component."""
 
 import tempfile
 import unittest
 import zipfile
 from pathlib import Path
 
+import embedded
 import notices
 
 
@@ -35,6 +36,17 @@ class Notices(unittest.TestCase):
         for expression in ("MIT AND Zlib", None):
             with self.assertRaisesRegex(SystemExit, "one 1.0.0"):
                 self.texts(expression)
+
+    def test_an_embedded_component_gets_its_copyright_and_the_standard_texts_or_stops_the_build(self):
+        def find(expression):
+            component = embedded.Component("one", "1.0.0", expression, "pkg:npm/one@1.0.0", (), "Copyright Ada")
+            return notices.notices_of(component, self.directory / "standard")
+
+        self.write({"standard/MIT.txt": "Copyright (c) <year> <copyright holders>\nPermission"})
+        self.assertEqual(find("Zlib OR MIT"), [("one 1.0.0 (Zlib OR MIT)\n    Copyright Ada", "Permission")])
+        self.assertEqual(len(find("MIT AND BSD-3-Clause")), 2)
+        with self.assertRaisesRegex(SystemExit, "one 1.0.0"):
+            find("MIT AND Zlib")
 
     def test_a_text_is_printed_once_below_all_its_crates(self):
         text = notices.render([("one", "Same  text"), ("two", "Other"), ("three", "Same\ntext\n")])

@@ -21,10 +21,10 @@ story() {
   expect 401 GET "$1$api/users/me" "$token" > /dev/null
 }
 
-# has_notices FILE: it has the licenses of a crate, of a C library in one, of Swagger UI, of Rust and of glibc.
+# has_notices FILE: it has the licenses of a crate, of a C library in one, of Swagger UI and a package in it, of Rust and of glibc.
 has_notices() {
   local text
-  for text in 'Tokio Contributors' 'Jason Evans' 'SmartBear' 'Rust Standard Library' 'GNU C Library'; do
+  for text in 'Tokio Contributors' 'Jason Evans' 'SmartBear' 'Ivan Sagalaev' 'Rust Standard Library' 'GNU C Library'; do
     grep -qF "$text" "$1" || die "$1 does not name $text"
   done
 }
