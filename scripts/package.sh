@@ -1,18 +1,20 @@
 #!/usr/bin/env bash
-# Builds the packages of a release for this machine's architecture, with their checksums in SHA256SUMS. Publishes nothing.
+# Builds the packages of a release for this machine's architecture, with the binary's SBOM and SHA256SUMS. Publishes nothing.
 #
 #   scripts/package.sh             all kinds
 #   scripts/package.sh KIND ...    only these: tarball, deb, image, wheel, npm, chart
 #
 #   OUT=DIR            where they go [target/packages/VERSION]
+#   SIGNING_KEY=ID     the fingerprint or email address of a secret key of gpg, which signs SHA256SUMS in SHA256SUMS.asc
 #   BIN=FILE           an existing static binary, instead of the one that scripts/image.sh builds
 #   NOTICES=FILE       the output of `scripts/supply.sh notices` for that binary, on a machine without Rust
+#   SBOM=FILE          the output of `scripts/supply.sh sbom`, likewise
 #   COMPRESSION=1..9   the level of gzip [9]
 #   MAINTAINER=TEXT    of the Debian package, as `Name <email>`
 #
 # `deb` needs dpkg-deb, `image` Docker, `wheel` pip, `npm` apt, and `chart` Helm or micromamba.
 set -euo pipefail
-case ${1:-} in -h | --help) sed -n '2,13s/^# \{0,1\}//p' "$0"; exit ;; esac
+case ${1:-} in -h | --help) sed -n '2,15s/^# \{0,1\}//p' "$0"; exit ;; esac
 source "$(dirname "$0")/lib.sh"
 source "$here/scripts/deploy/helm/tools.sh"
 umask 022
@@ -28,7 +30,7 @@ built=$work/built
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$here" log -1 --format=%ct 2> /dev/null || date +%s)}
 export SOURCE_DATE_EPOCH
 
-# Sets BIN and NOTICES to absolute paths.
+# Sets BIN and NOTICES to absolute paths, and adds the SBOM to the packages.
 need_binary() {
   [ -n "${BIN:-}" ] || "$here/scripts/image.sh" binary
   [[ -f $bin && -x $bin ]] || die "$bin is not an executable file"
@@ -36,11 +38,33 @@ need_binary() {
   [[ $(LC_ALL=C ldd "$BIN" 2>&1) =~ statically\ linked|not\ a\ dynamic ]] ||
     die "$BIN is not static: build it with 'scripts/image.sh binary'"
   [ "$("$BIN" --version)" = "conclave $version" ] || die "$BIN is not Conclave $version"
+
+  [[ -n ${NOTICES:-} && -n ${SBOM:-} ]] || command -v cargo > /dev/null ||
+    die "without Rust, set NOTICES and SBOM: see $0 --help"
   if [ -z "${NOTICES:-}" ]; then
     NOTICES=$work/notices
     "$here/scripts/supply.sh" notices > "$NOTICES"
   fi
   NOTICES=$(realpath -e "$NOTICES")
+
+  if [ -z "${SBOM:-}" ]; then
+    SBOM=$work/sbom
+    "$here/scripts/supply.sh" sbom > "$SBOM"
+  fi
+  grep -qF "/conclave@$version\"" "$SBOM" || die "$SBOM is not an SBOM of Conclave $version"
+  install -m 644 "$SBOM" "$built/conclave-$version-linux-$architecture.cdx.json"
+}
+
+# Prints a detached OpenPGP signature of the standard input.
+sign_input() { gpg --batch --local-user "$SIGNING_KEY" --digest-algo SHA512 --armor --detach-sign; }
+
+check_signing_key() {
+  # An empty value is usually a secret that CI did not pass, so it must not mean "unsigned".
+  [ -n "$SIGNING_KEY" ] || die "SIGNING_KEY is empty: name a key, or unset it to build without a signature"
+  # gpg would print it in its error.
+  [[ $SIGNING_KEY != *'PRIVATE KEY'* ]] || die "SIGNING_KEY must name a key, not contain it: run 'gpg --import' first"
+  command -v gpg > /dev/null || die "SIGNING_KEY requires gpg"
+  sign_input < /dev/null > /dev/null || die "gpg cannot sign with SIGNING_KEY: see 'gpg --list-secret-keys'"
 }
 
 # stage DIR PREFIX ZSH_DIR: fills DIR with the files that will be installed below PREFIX.
@@ -107,13 +131,22 @@ package_chart() {
 for kind; do
   declare -F "package_$kind" > /dev/null || die "unknown kind '$kind': see $0 --help"
 done
+[ ! -v SIGNING_KEY ] || check_signing_key
+
 mkdir -p "$built" "$out"
 for kind; do
   say "building $kind"
   "package_$kind"
 done
+
+rm -f "$out/SHA256SUMS.asc"
 mv "$built"/* "$out"
-cd "$out"
-find . -maxdepth 1 -type f -name 'conclave[-_]*' -printf '%P\n' | LC_ALL=C sort | xargs -d '\n' sha256sum > SHA256SUMS
-say "in $PWD:"
-cat SHA256SUMS
+(cd "$out" && find . -maxdepth 1 -type f -name 'conclave[-_]*' -printf '%P\n' | LC_ALL=C sort | xargs -d '\n' sha256sum > SHA256SUMS)
+say "in $(realpath "$out"):"
+cat "$out/SHA256SUMS"
+
+if [ -v SIGNING_KEY ]; then
+  sign_input < "$out/SHA256SUMS" > "$work/signature" || die "the packages are built, but gpg did not sign them"
+  install -m 644 "$work/signature" "$out/SHA256SUMS.asc"
+  say "signed in SHA256SUMS.asc"
+fi
