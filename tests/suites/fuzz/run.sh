@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Fuzzes decoders and parsers, guided by coverage.
 #
-#   tests/run fuzz                          every target, FUZZ_SECONDS [60] each
-#   tests/run fuzz -- all 3600              every target, an hour each: before a release
+#   tests/run fuzz                          our own parsers for 15 minutes each, and other targets for FUZZ_SECONDS [60]
+#   tests/run fuzz -- all 20                every target for 20 seconds
 #   tests/run fuzz -- command 600           one target
 #   tests/run fuzz -- again command FILE    one input, for a debugger or to see it mended
 #   tests/run fuzz -- list
@@ -20,6 +20,8 @@ cd "$(dirname "$0")/../../.."
 
 VERSION=0.13.2
 FOLDER=$PWD/target/fuzz
+# XML signatures, LDAP, SCIM filters, CSV, LDIF and password hashes: no library's own fuzzing covers these.
+OWN_PARSERS=(saml_forgery saml_xml ldap_request ldap_filter scim_filter import_table import_ldif import_hash)
 export RUSTC_BOOTSTRAP=1 CARGO_TERM_COLOR=never
 
 cargo_fuzz() {
@@ -63,6 +65,19 @@ run() {
     "$(find "$corpus" -type f | wc -l)"
 }
 
+# run_all [SECONDS]: one target on each core. The long ones go first, so that the cores finish together.
+run_all() {
+  local target
+  {
+    for target in "${OWN_PARSERS[@]}"; do echo "$target ${1:-900}"; done
+    for target in $(python3 scripts/fuzz/seeds.py targets); do echo "$target ${1:-${FUZZ_SECONDS:-60}}"; done
+  } | awk '!seen[$1]++' | {
+    export -f run
+    export FOLDER PROGRAM
+    xargs --max-lines=1 --max-procs="$(nproc)" bash -euo pipefail -c 'run "$@"' run
+  }
+}
+
 case ${1:-all} in
   list)
     python3 scripts/fuzz/seeds.py targets
@@ -73,11 +88,7 @@ case ${1:-all} in
     ;;
   all)
     build
-    failed=0
-    for target in $(python3 scripts/fuzz/seeds.py targets); do
-      run "$target" "${2:-${FUZZ_SECONDS:-60}}" || failed=1
-    done
-    exit "$failed"
+    run_all "${2:-}"
     ;;
   *)
     build
