@@ -71,16 +71,19 @@ class Checks:
             self.run_somewhere(probe.run)
 
     def check_credentials_everywhere(self, person: Person) -> None:
-        self.run_everywhere([probe.run for probe in self.list_probes(person)])
+        self.run_at(self.cluster.nodes, [probe.run for probe in self.list_probes(person)])
 
     def check_record(self, node: Node, person: Person) -> None:
         record = self.read_record(node, person)
         require(record == person.record, f"{node.name} shows {record} for {person}")
         tally.count("records read back")
 
+    def check_record_at(self, nodes: list[Node], person: Person) -> None:
+        self.run_at(nodes, [partial(self.check_record, person=person)])
+
     def check_expiry(self, person: Person) -> None:
         """The leader applies an end date within seconds. No credential works meanwhile, but the user is still listed."""
-        self.run_everywhere([probe.run for probe in self.list_probes(person) if probe.name != "LDAP search"])
+        self.run_at(self.cluster.nodes, [probe.run for probe in self.list_probes(person) if probe.name != "LDAP search"])
         wait_until(f"{person} has expired", lambda: self.read_record(self.cluster.pick_node(), person) == person.record)
 
     def check_everybody(self, node: Node, people: list[Person]) -> None:
@@ -98,9 +101,9 @@ class Checks:
     def run_somewhere(self, check: Callable[[Node], None]) -> None:
         retry(lambda: check(self.cluster.pick_node()))
 
-    def run_everywhere(self, checks: list[Callable[[Node], None]]) -> None:
+    def run_at(self, nodes: list[Node], checks: list[Callable[[Node], None]]) -> None:
         """All at once, and without retries: a node may be unavailable, but never wrong."""
-        for future in [self.pool.submit(check, node) for check in checks for node in self.cluster.nodes]:
+        for future in [self.pool.submit(check, node) for check in checks for node in nodes]:
             with suppress(Unknown):
                 future.result()
 

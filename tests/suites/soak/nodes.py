@@ -108,6 +108,10 @@ class Cluster:
         """This node is cut off like the others, but never killed, so that a leak has the whole run to show."""
         return self.nodes[0]
 
+    @property
+    def connected_nodes(self) -> list[Node]:
+        return [node for node in self.nodes if not node.is_cut_off]
+
     def start(self) -> None:
         self.add_node()
         for _ in range(SIZE - 1):
@@ -125,9 +129,10 @@ class Cluster:
         node.start(join_token)
 
     def pick_node(self) -> Node:
-        """Each node in turn, also one that is dead or cut off."""
-        nodes = self.nodes
-        return nodes[next(self.turns) % len(nodes)]
+        """Each node in turn, also a dead one. One that is cut off gets fewer turns, because each takes seconds."""
+        turn = next(self.turns)
+        nodes = self.nodes if turn % 10 == 0 else self.connected_nodes
+        return nodes[turn % len(nodes)]
 
     def find_leader(self) -> Node:
         for node in self.nodes:

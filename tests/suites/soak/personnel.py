@@ -13,6 +13,8 @@ from wire import Response, bearer, send_json
 SCIM_USER = "urn:ietf:params:scim:schemas:core:2.0:User"
 SCIM_PATCH = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
 NOTICE_S = 2
+# A node's time is that of its last applied entry, plus the time since. So it trails the clock by the delay of replication.
+CLUSTER_TIME_LAG_S = 1
 
 
 class Personnel:
@@ -93,7 +95,7 @@ class Personnel:
         person.groups.remove(STAFF)
 
     def pass_end_date(self, method: str, path: str, fields: dict[str, str]) -> None:
-        """Sets a near end date, and returns as soon as it has passed."""
+        """Sets a near end date, and returns as soon as it has passed on every node."""
 
         def set_date() -> int:
             date = math.ceil(time.time()) + NOTICE_S
@@ -105,7 +107,7 @@ class Personnel:
             return date
 
         date = retry(set_date)
-        time.sleep(max(0, date - time.time()))
+        time.sleep(max(0, date + CLUSTER_TIME_LAG_S - time.time()))
 
     def write_by_scim(self, method: str, path: str, body: object, status_if_repeated: int) -> None:
         """SCIM has no idempotency keys, so a retry may find that an earlier attempt took effect."""

@@ -12,7 +12,6 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import astuple, dataclass, fields
 from pathlib import Path
-from statistics import median
 
 from nodes import Cluster, Node
 from outcomes import Unknown, require
@@ -109,16 +108,16 @@ class Resources:
         )
 
     def judge_growth(self) -> Iterator[tuple[str, bool]]:
-        """Compares the survivor's medians in the second and the last quarter of the run. The first is the warm-up."""
+        """Compares the survivor's second quarter of the run with its last. A leak raises the minimum; a burst does not."""
         samples = [sample for sample in self.samples if sample.node == self.cluster.survivor.name]
         quarter = len(samples) // 4
 
-        def read_medians(field: str) -> tuple[float, float]:
+        def read_minimums(field: str) -> tuple[int, int]:
             values = [getattr(sample, field) for sample in samples]
-            return median(values[quarter : 2 * quarter]), median(values[-quarter:])
+            return min(values[quarter : 2 * quarter]), min(values[-quarter:])
 
-        early_entries, late_entries = read_medians("log_entries")
+        early_entries, late_entries = read_minimums("log_entries")
         for limit in LIMITS:
-            early, late = read_medians(limit.field)
+            early, late = read_minimums(limit.field)
             allowed = early + limit.slack + limit.per_entry * (late_entries - early_entries)
-            yield f"{limit.field:36} {late:>12,.0f}   at most {allowed:,.0f}, from {early:,.0f}", late <= allowed
+            yield f"{limit.field:36} {late:>12,}   at most {allowed:,}, from {early:,}", late <= allowed

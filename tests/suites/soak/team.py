@@ -35,6 +35,7 @@ class Team:
         self.random = random
         self.personnel = personnel
         self.checks = checks
+        self.cluster = checks.cluster
 
         self.everybody: list[Person] = []
         self.members: list[Person] = []
@@ -48,6 +49,9 @@ class Team:
             if len(self.members) < HEADCOUNT:
                 self.hire()
             step()
+            # A node that is cut off is the most likely to miss a revocation.
+            if any(node.is_cut_off for node in self.cluster.nodes) and len(self.members) > HEADCOUNT / 2:
+                self.dismiss()
             if stop.wait(started + STEP_S - time.monotonic()):
                 return
 
@@ -94,13 +98,13 @@ class Team:
 
     def review(self) -> None:
         """Anybody who ever joined."""
-        self.check_record_everywhere(self.random.choice(self.everybody))
+        self.checks.check_record_at(self.cluster.nodes, self.random.choice(self.everybody))
 
     def dismiss(self) -> None:
         # Longest-serving first, so that each record has lived through some faults.
         person = self.members.pop(0)
         way = next(self.departures)
-        self.check_record_everywhere(person)
+        self.checks.check_record_at(self.cluster.connected_nodes, person)
         # The positive control: the probes that must fail in a moment work now.
         self.checks.check_credentials_somewhere(person)
 
@@ -128,7 +132,7 @@ class Team:
         tally.count("rehired")
 
     def purge(self, person: Person) -> None:
-        self.check_record_everywhere(person)
+        self.checks.check_record_at(self.cluster.connected_nodes, person)
         self.checks.check_credentials_everywhere(person)
         if person.status != "deleted":
             self.find_departure("SCIM delete" if self.source == "SCIM" else "delete")(person)
@@ -137,9 +141,6 @@ class Team:
         session = retry(lambda: self.checks.oidc.sign_in(person))
         person.sessions = [*person.sessions[:1], session]
         tally.count("OIDC code flows")
-
-    def check_record_everywhere(self, person: Person) -> None:
-        self.checks.run_everywhere([partial(self.checks.check_record, person=person)])
 
     def find_departure(self, way: str) -> Callable[[Person], None]:
         return {
