@@ -1,8 +1,9 @@
 //! The offboarding view says for each application whether a leaver's access has ended.
 
 use serde_json::{Value, json};
+use tokio::net::TcpListener;
 
-use crate::harness::{Account, Member, World};
+use crate::harness::{Account, Member, World, eventually};
 use crate::openid::{Application, Browser};
 
 /// A new user who has signed in to the application "Orders", which nothing notifies, and has an app password for "Mail".
@@ -64,6 +65,30 @@ async fn the_help_desk_sees_what_is_left_and_confirms_it() {
 
     let events = account.ask(&world, 2, "GET", "/audit?action=user.offboarded").await.is(200);
     assert_eq!(events.items().len(), 1, "{}", events.json);
+}
+
+#[tokio::test]
+async fn the_first_failure_of_a_logout_is_in_the_audit_log() {
+    let world = World::new();
+    let account = world.account().await;
+    let orders = create_applications(&world, &account).await;
+    // It never responds.
+    let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let uri = format!("http://{}/logout", server.local_addr().unwrap());
+    let changes = json!({"allow_http": true, "backchannel_logout_uri": uri});
+    account.send(&world, 0, "PATCH", &format!("/clients/{}", orders.id), changes).await.is(200);
+    hire(&world, &account, &orders, "ann").await;
+
+    account.ask(&world, 0, "POST", "/users/ann/disable").await.is(200);
+
+    let record = eventually("the record of the failure", async || {
+        let log = account.ask(&world, 1, "GET", "/audit?action=client.notice-delayed").await.is(200);
+        log.items().first().cloned()
+    })
+    .await;
+    assert!(record["detail"].as_str().is_some_and(|why| !why.is_empty()), "{record}");
+    let view = account.ask(&world, 1, "GET", "/users/ann/offboarding").await.is(200).json;
+    assert_eq!(find_item(&view, "Orders")["reason"], "queued");
 }
 
 #[tokio::test]

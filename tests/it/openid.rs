@@ -117,7 +117,7 @@ pub(crate) fn hidden(page: &str) -> Vec<(String, String)> {
 pub(crate) struct Application {
     client: Client,
     issuer: String,
-    id: String,
+    pub(crate) id: String,
     secret: String,
 }
 

@@ -29,6 +29,9 @@ const EVENTS: &[Event] = &[
     Event::new("client.forget-notices", "Back-channel logouts completed", "apps")
         .target("client/ID")
         .done("{actor} finished the back-channel logout of {client} | {actor} finished back-channel logouts"),
+    Event::new("client.notice-delayed", "Back-channel logout delayed", "apps")
+        .target("client/ID session/ID")
+        .failed("The back-channel logout of {client} failed, and will be retried"),
     Event::new("client.notice-failed", "Back-channel logout failed", "apps")
         .target("client/ID session/ID")
         .failed("The back-channel logout of {client} failed"),

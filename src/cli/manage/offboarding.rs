@@ -161,6 +161,9 @@ fn summarize(offboarding: &Value) -> Vec<String> {
         lines.push(format!(
             "Some applications have not responded yet. To check again: conclave user offboarding {user}"
         ));
+        lines.push(
+            "If a logout stays pending, the audit log has its error as client.notice-delayed.".to_owned(),
+        );
     }
 
     let by_hand = list_clients(offboarding, |item| is_open(item) && !is_queued(item));

@@ -94,7 +94,9 @@ const fn badge_of(state: &State) -> (&'static str, &'static str) {
 const fn advice_for(state: &State) -> Option<&'static str> {
     Some(match state {
         State::Active | State::Ended { .. } => return None,
-        State::Pending(Delay::Queued) => "The request is on its way. Reload this page to see the response.",
+        State::Pending(Delay::Queued) => {
+            "The request is queued, or being retried. Reload this page to see the response. If it stays pending, the audit log has the error."
+        }
         State::Pending(Delay::Paused) => {
             "Provisioning is paused. Resume it, or deactivate the user in the application."
         }

@@ -80,6 +80,10 @@ const TOKEN_SECS: u64 = 120;
 
 const EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 
+/// The audit events of a token's first failure, and of its last.
+const DELAYED: &str = "client.notice-delayed";
+const GIVEN_UP: &str = "client.notice-failed";
+
 impl Undelivered {
     fn without_response(why: &dyn Display) -> Self {
         Self { failure: LogoutFailure::NoResponse, why: why.to_string() }
@@ -173,6 +177,7 @@ impl App {
         });
         let mut sent = sent.buffer_unordered(AT_ONCE);
         let mut settled: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let mut reported = BTreeSet::new();
         while let Some((due, result)) = sent.next().await {
             let count = memory.failed.remove(&due).map_or(0, |tries| tries.count);
             let (account, client) = (due.0, &due.1.target.client);
@@ -181,11 +186,15 @@ impl App {
                 Err(Undelivered { failure, why }) => {
                     if let Some(pause) = AGAIN.get(count) {
                         tracing::info!(%account, %client, why, "a back-channel logout request failed");
+                        // One record for each application, however many users it misses in this round.
+                        if count == 0 && reported.insert((account, client.clone())) {
+                            self.observe(account, describe_failure(DELAYED, &due.1.target, &why));
+                        }
                         memory.failed.insert(due, Tries { count: count + 1, next: Instant::now() + *pause });
                         continue;
                     }
                     tracing::warn!(%account, %client, why, "giving up on a back-channel logout request");
-                    self.observe(account, given_up(&due.1.target, &why));
+                    self.observe(account, describe_failure(GIVEN_UP, &due.1.target, &why));
                     Delivery::GivenUp(failure)
                 }
             };
@@ -290,12 +299,12 @@ fn settling(deliveries: Vec<(Logout, Delivery)>, level: u32) -> OpenIdCommand {
 }
 
 /// A record for the administrators of the application, who do not see the logs of nodes: the user may still be signed in there.
-fn given_up(key: &TargetKey, why: &str) -> Observation {
+fn describe_failure(action: &str, key: &TargetKey, why: &str) -> Observation {
     Observation {
         trail: Trail::Acts,
         by: Actor::System,
         origin: Origin::default(),
-        action: "client.notice-failed".to_owned(),
+        action: action.to_owned(),
         target: format!("client/{} session/{}", key.client, key.browser),
         success: false,
         detail: why.chars().take(200).collect(),
@@ -314,7 +323,7 @@ mod tests {
     fn a_notice_that_is_given_up_is_a_record_of_its_own() {
         let (user, browser) = (UserId::new(uuid::Uuid::nil()), SessionId::new(uuid::Uuid::from_u128(7)));
         let key = TargetKey { user, browser, client: ClientId::parse("orders").unwrap() };
-        let record = given_up(&key, &"x".repeat(300));
+        let record = describe_failure(GIVEN_UP, &key, &"x".repeat(300));
         assert_eq!((record.action.as_str(), record.success), ("client.notice-failed", false));
         assert_eq!(record.target, "client/orders session/00000000-0000-0000-0000-000000000007");
         assert_eq!(record.detail.len(), 200);
