@@ -123,6 +123,7 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
 
 /// For a cluster or an account that knows only what the backup knows.
 const LEFT_TO_DO: &str = "The backup knows nothing of later changes. Left to do:
+  - Create new API keys, client secrets and federated credentials.
   - Create new keys for SCIM directories, and restart provisioning there: they send only changes.
   - Resume the webhooks.
   - Disable and delete again whoever has left since the backup, and recover users who were taken over.

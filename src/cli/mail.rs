@@ -112,22 +112,22 @@ impl MailCliCommand {
 }
 
 pub(super) async fn run(config: &Config, command: &MailCliCommand) -> Result<(), Failure> {
-    let answer = match command {
+    let output = match command {
         MailCliCommand::Show { json, .. } => {
             let answer = operator::ask(config, "GET", PATH).await?;
             if *json {
                 say(&answer);
                 return Ok(());
             }
-            answer
+            text(&serde_json::from_str(&answer)?)
         }
-        MailCliCommand::Set(args) => set(config, args).await?,
+        MailCliCommand::Set(args) => describe_saved(serde_json::from_str(&set(config, args).await?)?),
         MailCliCommand::Remove { .. } => {
             operator::ask(config, "DELETE", PATH).await?;
-            return Ok(writeln!(io::stdout(), "SMTP server removed: email is disabled")?);
+            "SMTP server removed: email is disabled".to_owned()
         }
     };
-    Ok(writeln!(io::stdout(), "{}", text(&serde_json::from_str(&answer)?))?)
+    Ok(writeln!(io::stdout(), "{output}")?)
 }
 
 async fn set(config: &Config, args: &SetArgs) -> Result<String, Failure> {
@@ -171,6 +171,15 @@ fn oauth_secret(path: Option<&Path>) -> Result<Option<Secret<String>>, Failure> 
     Ok(path.map(read).transpose()?.map(Secret::new))
 }
 
+/// The response of a change has the error of the connection test, and not that of an email.
+fn describe_saved(mut mail: ClusterMail) -> String {
+    let test = match mail.answer.take() {
+        Some(error) => format!("saved, but the connection test FAILED: {error}"),
+        None => "the connection test passed".to_owned(),
+    };
+    format!("{}\n{test}", text(&mail))
+}
+
 /// Formats the status for people.
 fn text(mail: &ClusterMail) -> String {
     let Some(server) = &mail.server else {
@@ -206,5 +215,12 @@ mod tests {
         for part in ["openid base", "2 sent, 0 failed; 1 queued", "since 2026-12-24", "451 4.3.0 later"] {
             assert!(told.contains(part), "{part} in {told}");
         }
+    }
+
+    #[test]
+    fn a_change_ends_with_the_result_of_its_test() {
+        let failed = ClusterMail { answer: Some("535 no".to_owned()), ..ClusterMail::default() };
+        assert!(describe_saved(failed).ends_with("\nsaved, but the connection test FAILED: 535 no"));
+        assert!(describe_saved(ClusterMail::default()).ends_with("\nthe connection test passed"));
     }
 }

@@ -34,6 +34,8 @@ pub(super) fn make(folder: &Path) -> Result<(), Failure> {
     let is_there = keys.exists();
     Kek::read_or_create_file(&keys)?;
     say(&format!("{} {}", keys.display(), if is_there { "exists" } else { "was created" }));
-    say("Keep both: a node needs them to start, and the second one decrypts backups.");
+    say(
+        "Keep the key file: nodes and backups need it. Only nodes that find each other automatically need the CA file.",
+    );
     Ok(())
 }

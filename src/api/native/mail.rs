@@ -302,7 +302,7 @@ async fn set_server(api: &Api, call: &Call) -> Answer {
     let done = api.app.set_mail_server_with(server, oauth, &call.request("", "operator")?).await?;
     let fault = api.app.try_mail_server(&done.view, call.context.deadline).await?;
     let view = shown(api, &done.view)?;
-    let view = ClusterMailView { answer: fault.or(view.answer), ..view };
+    let view = ClusterMailView { answer: fault, ..view };
     Ok(reply::at(done.view.revision(), StatusCode::OK, &view))
 }
 

@@ -76,22 +76,29 @@ fn folder(data: &Path) -> Check {
     }
 }
 
+const RIGHTS: &str = "rights on it";
+
 fn rights(data: &Path) -> Check {
-    const NAME: &str = "rights on it";
-    let found = match fs::metadata(data) {
-        Ok(found) => found,
-        Err(error) => return Check::is(NAME, Health::Fail, error.to_string(), "run this as the node's user"),
-    };
-    let (owner, own, mode) = (found.uid(), rustix::process::geteuid().as_raw(), found.mode() & 0o777);
+    match fs::metadata(data) {
+        Ok(found) => {
+            judge_rights(data, (found.uid(), found.mode() & 0o777), rustix::process::geteuid().as_raw())
+        }
+        Err(error) => Check::is(RIGHTS, Health::Fail, error.to_string(), "run this as the node's user"),
+    }
+}
+
+fn judge_rights(data: &Path, (owner, mode): (u32, u32), own: u32) -> Check {
     let figure = format!("user {owner}, mode {mode:03o}");
     let path = data.display();
-    if owner != own {
+    // Under the systemd unit, only root can reach the directory from outside the service.
+    if owner != own && own != 0 {
         let remedy = format!("run this as user {owner}, as the node does; this is user {own}");
-        return Check::is(NAME, Health::Warn, figure, remedy);
+        return Check::is(RIGHTS, Health::Warn, figure, remedy);
     }
+
     let of_others = mode & 0o077;
     let health = if of_others == 0 { Health::Ok } else { Health::Warn };
-    Check::is(NAME, health, figure, format!("chmod 700 {path}: no other user needs access"))
+    Check::is(RIGHTS, health, figure, format!("chmod 700 {path}: no other user needs access"))
 }
 
 fn room(data: &Path) -> Check {
@@ -289,6 +296,18 @@ const WARN_DAYS: u64 = 14;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn root_may_check_the_directory_of_a_service() {
+        for (mode, own, health) in [
+            (0o700, 0, Health::Ok),
+            (0o700, 7, Health::Ok),
+            (0o700, 8, Health::Warn),
+            (0o750, 0, Health::Warn),
+        ] {
+            assert_eq!(judge_rights(Path::new("data"), (7, mode), own).health, health, "{mode:o} {own}");
+        }
+    }
 
     #[test]
     fn the_limits_are_where_they_are_said_to_be() {
