@@ -121,7 +121,7 @@ pub(super) async fn run(config: &Config, command: &MailCliCommand) -> Result<(),
             }
             text(&serde_json::from_str(&answer)?)
         }
-        MailCliCommand::Set(args) => describe_saved(serde_json::from_str(&set(config, args).await?)?),
+        MailCliCommand::Set(args) => describe_saved(&serde_json::from_str(&set(config, args).await?)?),
         MailCliCommand::Remove { .. } => {
             operator::ask(config, "DELETE", PATH).await?;
             "SMTP server removed: email is disabled".to_owned()
@@ -172,12 +172,11 @@ fn oauth_secret(path: Option<&Path>) -> Result<Option<Secret<String>>, Failure> 
 }
 
 /// The response of a change has the error of the connection test, and not that of an email.
-fn describe_saved(mut mail: ClusterMail) -> String {
-    let test = match mail.answer.take() {
-        Some(error) => format!("saved, but the connection test FAILED: {error}"),
-        None => "the connection test passed".to_owned(),
-    };
-    format!("{}\n{test}", text(&mail))
+fn describe_saved(mail: &ClusterMail) -> String {
+    let has_failed = mail.answer.is_some();
+    let test =
+        if has_failed { "saved, but the connection test FAILED" } else { "the connection test passed" };
+    format!("{}\n{test}", text(mail))
 }
 
 /// Formats the status for people.
@@ -219,8 +218,12 @@ mod tests {
 
     #[test]
     fn a_change_ends_with_the_result_of_its_test() {
-        let failed = ClusterMail { answer: Some("535 no".to_owned()), ..ClusterMail::default() };
-        assert!(describe_saved(failed).ends_with("\nsaved, but the connection test FAILED: 535 no"));
-        assert!(describe_saved(ClusterMail::default()).ends_with("\nthe connection test passed"));
+        let server = json!({"url": "smtps://mail.example.com", "from": "login@example.com", "rate": 10});
+        let failed = serde_json::from_value(json!({"server": server, "answer": "535 no"})).unwrap();
+        // Scripts look for `last error`, because the exit code is 0.
+        assert!(
+            describe_saved(&failed).ends_with("\nlast error: 535 no\nsaved, but the connection test FAILED")
+        );
+        assert!(describe_saved(&ClusterMail::default()).ends_with("\nthe connection test passed"));
     }
 }
