@@ -48,6 +48,10 @@ fn judge(mail: &ClusterMail, now: LogTime) -> Option<Check> {
         let remedy = "correct the sender with `conclave mail set`, or the addresses of these users";
         return Some(Check::is(NAME, Health::Warn, figure, remedy));
     }
+    if mail.sent == 0 && mail.answer.is_some() {
+        let remedy = "correct the settings with `conclave mail set`, which tests them again";
+        return Some(Check::is(NAME, Health::Warn, format!("{server} cannot be used: {answer}"), remedy));
+    }
     let plain = if server.starts_with("smtp+private") { ", without TLS" } else { "" };
     Some(Check::ok(NAME, format!("{} sent in the last day through {server}{plain}", mail.sent)))
 }
@@ -68,7 +72,7 @@ mod tests {
     #[test]
     fn a_relay_without_tls_and_the_token_endpoint_are_named() {
         let server = json!({"url": "smtp+private://relay", "from": "a@b", "rate": 1, "oauth_token_url": "https://t.example"});
-        assert!(judged(&json!({"server": server})).unwrap().figure.ends_with("without TLS"));
+        assert!(judged(&json!({"server": server, "sent": 1})).unwrap().figure.ends_with("without TLS"));
         assert!(
             judged(&json!({"server": server, "queued": 1}))
                 .unwrap()
@@ -84,6 +88,7 @@ mod tests {
         let server = json!({"url": "smtps://mail.example.com", "from": "login@example.com", "rate": 10});
         for (more, health, told) in [
             (json!({"sent": 19, "failed": 1}), Health::Ok, "19 sent"),
+            (json!({}), Health::Warn, "cannot be used: 451"),
             (json!({"sent": 2, "failed": 1}), Health::Warn, "1 failed in the last day, 2 were sent: 451"),
             (
                 json!({"sent": 1, "queued": 1, "oldest_queued_at": "2026-12-24T05:56:00Z"}),

@@ -4,17 +4,20 @@ use std::sync::{Arc, Mutex};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use conclave::app::Request;
 use conclave::auth::kek::Kek;
+use conclave::domain::Origin;
 use conclave::http::query::all_pairs;
 use conclave_client::native::{NewMailOAuth, NewMailServer};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
+use tokio::time::Instant;
 
 use crate::client::Reply;
 
 use crate::harness::sending::send_mails_to;
-use crate::harness::{Account, Own, eventually};
+use crate::harness::{Account, Own, TEST_TIMEOUT, eventually};
 use crate::mailbox::Mailbox;
 
 /// A token endpoint that knows the client secret `s3cr+t`, numbers its tokens, and rotates the refresh token.
@@ -114,6 +117,22 @@ async fn a_private_relay_gets_emails_and_the_token_endpoint_must_be_allowed() {
         json!({"oauth_token_url": tokens.url, "oauth_client_id": "c", "oauth_client_secret": "s3cr+t"});
     let answer = cluster.set(&[&oauth]).await.is(200).text("answer");
     assert!(answer.contains("outbound_allow") && tokens.forms().is_empty(), "{answer}");
+}
+
+#[tokio::test]
+async fn the_connection_is_tested_before_the_cluster_has_a_url_and_a_failure_is_remembered() {
+    let cluster = Cluster::start("").await;
+    let ask = |method| cluster.own.ask(0, method, "/v1/cluster/mail").by(&cluster.operator);
+    let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
+    cluster.own.nodes[0].app().set_openid_base(None, &request).await.unwrap();
+
+    cluster.mailbox.answer_next("AUTH 535 5.7.3 wrong");
+    let answer = cluster.set(&[&json!({"password": "wrong"})]).await.is(200).text("answer");
+    assert!(answer.contains("535"), "{answer}");
+    assert_eq!(ask("GET").await.is(200).text("answer"), answer);
+
+    assert_eq!(cluster.set(&[&json!({"password": "right"})]).await.is(200).json.get("answer"), None);
+    assert_eq!(ask("GET").await.is(200).json.get("answer"), None);
 }
 
 #[tokio::test]

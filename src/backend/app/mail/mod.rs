@@ -37,6 +37,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use arc_swap::ArcSwapOption;
 use conclave_cluster::Role;
 use conclave_cluster::state::View;
 use futures_util::future::join_all;
@@ -66,6 +67,7 @@ pub(super) struct Mailer {
     sent: AtomicU64,
     failed: AtomicU64,
     token: oauth::TokenCache,
+    failed_test: ArcSwapOption<status::FailedTest>,
 }
 
 /// A mail that is ready to be handed over.

@@ -12,6 +12,7 @@ use super::message::Sender;
 use super::oauth::NewOAuthClient;
 use super::render::host_of;
 use super::smtp::{Login, SmtpAddress, SmtpClient};
+use super::status::FailedTest;
 use crate::app::{App, Done, Failure, Request};
 use crate::auth::seal::AssociatedData;
 use crate::domain::mail::outbox::MailCommand;
@@ -135,6 +136,7 @@ impl App {
     }
 
     /// Tests the connection from this node to the mail server. Returns the error; `None` if there is none, or no server.
+    /// [`Self::mail_status`] repeats the error until the settings change or an email is sent.
     ///
     /// # Errors
     /// If a row does not decode, or the stored settings cannot be used.
@@ -143,7 +145,20 @@ impl App {
         rows: &View,
         deadline: Instant,
     ) -> Result<Option<String>, Failure> {
-        let Some(settings) = MailServerSettings::find(rows)? else { return Ok(None) };
+        let Some(settings) = MailServerSettings::find_for_test(rows)? else { return Ok(None) };
+        let (server, at) = (settings.server.clone(), self.now(rows));
+        let error = self.try_connection(settings, deadline).await?;
+
+        let failed = error.clone().map(|error| FailedTest { server, at, error });
+        self.mails.failed_test.store(failed.map(Arc::new));
+        Ok(error)
+    }
+
+    async fn try_connection(
+        self: &Arc<Self>,
+        settings: MailServerSettings,
+        deadline: Instant,
+    ) -> Result<Option<String>, Failure> {
         let left = || deadline.saturating_duration_since(Instant::now()).saturating_sub(FOR_THE_REPLY);
         let transport = self.transport(settings)?;
         // The task continues after the timeout, so that a rotated refresh token is stored.
@@ -206,13 +221,23 @@ impl App {
 impl MailServerSettings {
     /// The current settings; `None` if the cluster sends no mails.
     pub(super) fn find(rows: &View) -> Result<Option<Self>, Failure> {
-        let (server, base) = (server::find(rows)?, openid::base(rows)?);
+        let Some(base) = openid::base(rows)? else { return Ok(None) };
+        let host = host_of(base.address.as_str());
+        let host = host.rsplit_once(':').filter(|_| !host.ends_with(']')).map_or(host, |(host, _)| host);
+        Self::find_with_host(rows, host)
+    }
+
+    /// Also before the cluster has a URL, because operators set the server during the installation.
+    fn find_for_test(rows: &View) -> Result<Option<Self>, Failure> {
+        match Self::find(rows)? {
+            None => Self::find_with_host(rows, "localhost"),
+            found => Ok(found),
+        }
+    }
+
+    fn find_with_host(rows: &View, host: &str) -> Result<Option<Self>, Failure> {
         let oauth = server::find_oauth(rows)?;
-        Ok(server.zip(base).map(|(server, base)| {
-            let host = host_of(base.address.as_str());
-            let host = host.rsplit_once(':').filter(|_| !host.ends_with(']')).map_or(host, |(host, _)| host);
-            Self { server, oauth, host: host.to_owned() }
-        }))
+        Ok(server::find(rows)?.map(|server| Self { server, oauth, host: host.to_owned() }))
     }
 }
 
