@@ -135,6 +135,8 @@ pub const END_DATES: u32 = 7;
 pub const RESOURCES: u32 = 7;
 /// Federated credentials, with which workloads sign in as clients.
 pub const WORKLOADS: u32 = 7;
+/// The recovery codes that come with a new factor have no notice of their own.
+pub const FIRST_RECOVERY_CODES: u32 = 7;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

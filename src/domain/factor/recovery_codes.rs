@@ -44,8 +44,13 @@ pub(super) fn renew(context: &mut Context<'_>, user: UserId, id: FactorId) -> Re
         let rule = "recovery codes are for users who have an authenticator app, a passkey or a security key";
         return Err(Rejection::invalid("user", rule));
     }
+
+    // The factor has had its notice, and there are no old codes to warn of.
+    let comes_with_factor = context.level >= level::FIRST_RECOVERY_CODES && are_awaited(context, user)?;
     forget(context, user)?;
-    notify(context, user, Notice::NewRecoveryCodes)?;
+    if !comes_with_factor {
+        notify(context, user, Notice::NewRecoveryCodes)?;
+    }
     put_new(context, user, id, Label::parse("")?, FactorKind::RecoveryCodes(RecoveryCodes::default()))
 }
 
