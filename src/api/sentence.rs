@@ -6,6 +6,8 @@ pub(super) mod phrases;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
+
 use askama::Template;
 use askama::filters::HtmlSafe;
 
@@ -137,7 +139,12 @@ impl Values<'_> {
             "role" => list(&|name| name.kind == Kind::Role),
             "webhook" => list(&|name| name.kind == Kind::Webhook),
             "node" => list(&|name| name.kind == Kind::Node),
-            "recipient" => list(&|name| name.kind == Kind::Recipient && name.text.is_some()),
+            "recipient" => {
+                let mut seen = BTreeSet::new();
+                let is_new = |name: &&Name| name.text.clone().is_some_and(|address| seen.insert(address));
+                let recipients = targets.iter().filter(|name| name.kind == Kind::Recipient).filter(is_new);
+                self.list(&recipients.collect::<Vec<_>>(), has_noun)
+            }
             _ => match self.quoted(placeholder) {
                 Some(text) => Some(vec![Part { text, is_name: true }]),
                 None => self.words(placeholder).map(|text| vec![plain(text)]),

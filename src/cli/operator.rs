@@ -1,5 +1,7 @@
 //! Sends requests to the node on this machine as its operator: access to the key file makes an operator.
 
+use std::path::Path;
+
 use super::Failure;
 use super::ask::{Answer, ask_with_token};
 use crate::auth::key_file::KeySource;
@@ -14,6 +16,8 @@ pub(super) fn keys(config: &Config) -> Result<Sealer, Failure> {
     KeySource::of(config).read().map_err(|error| {
         let way_out = if config.data_dir.try_exists().unwrap_or(true) {
             ""
+        } else if Path::new("/etc/conclave/conclave.toml").exists() {
+            "; no node has its data here. For the packaged service: export CONCLAVE_CONFIG=/etc/conclave/conclave.toml"
         } else {
             "; no node has its data here: specify its configuration file with --config"
         };

@@ -190,6 +190,7 @@ fn sentences_say_what_happened() {
         ("group.update", "group/1", "scim", known, "Ben Novak changed the group On-call"),
         ("mail.settle", "mail/1-0 refused", "", known, "The SMTP server rejected an email to elif@example.com"),
         ("mail.settle", "mail/1-0 sent,mail/1-1 sent", "", hidden, "The SMTP server accepted 2 emails"),
+        ("mail.settle", "mail/1-0 sent,mail/1-1 sent", "", known, "The SMTP server accepted 2 emails to elif@example.com"),
         ("new.thing", "thing/1", "", known, "Ben Novak: new.thing"),
     ];
     for (action, target, detail, name, expected) in cases {

@@ -52,7 +52,8 @@ pub(super) const EXAMPLES: &str = "Examples:
   conclave user offboarding";
 
 const ITEM_COLUMNS: Columns = &[
-    ("APPLICATION", |item| text(item, "client")),
+    ("APPLICATION", |item| text(item, "name")),
+    ("CLIENT ID", |item| text(item, "client")),
     ("ENDED BY", |item| text(item, "by")),
     ("STATE", |item| text(item, "state")),
     ("TIME", |item| local_time(item, "at")),
@@ -200,7 +201,7 @@ fn describe_item(item: &Value) -> String {
         (_, "no_channel") if text(item, "assumed") == "true" => {
             "Had access, but no use is known; check there"
         }
-        (_, "no_channel") => "Nothing reaches this application",
+        (_, "no_channel") => "Nothing reaches its sessions; end them there",
         (_, other) => other,
     };
     details.to_owned()

@@ -177,7 +177,7 @@ pub(super) const BACKCHANNEL_LOGOUT_URI: Field = Field::new(
     "backchannel_logout_uri",
     "Back-channel logout URL",
     Code(""),
-    "Receives a logout token when a user’s session ends.",
+    "Receives a logout token when a user’s session ends. An internal host must be in the node setting outbound_allow.",
 );
 pub(super) const PKCE: Field = Field::new(
     "pkce",

@@ -9,6 +9,7 @@ use crate::domain::authority::permission;
 use crate::domain::offboarding::OffboardingCommand;
 use crate::domain::offboarding::items::{Channel, Delay, Failure, State};
 use crate::domain::offboarding::record::Report;
+use crate::domain::openid::client::ClientId;
 use crate::http::problem::Problem;
 
 pub(in crate::api::console) struct ItemRow {
@@ -45,10 +46,12 @@ impl ItemRow {
                 State::Ended { at, confirmed_by } => (Some(*at), confirmed_by.as_ref()),
             };
             let advice = advice_for(&item.state);
+            let is_second_row =
+                item.state == State::Pending(Delay::NoChannel) && has_logout(report, &item.client);
             rows.push(Self {
                 client: item.client.to_string(),
                 name: item.name.clone(),
-                how: describe_channel(item.channel),
+                how: if is_second_row { UNTRACKED } else { describe_channel(item.channel) },
                 tone,
                 label,
                 at: at.map(|at| Moment::new(at, page.now())),
@@ -61,6 +64,13 @@ impl ItemRow {
         }
         Ok(rows)
     }
+}
+
+/// Why an application with back-channel logout has a second row.
+const UNTRACKED: &str = "A session that the logout does not reach, such as one from before it was set up";
+
+fn has_logout(report: &Report, client: &ClientId) -> bool {
+    report.items.iter().any(|item| item.client == *client && item.channel == Channel::BackchannelLogout)
 }
 
 /// The answer is the same for every application.
