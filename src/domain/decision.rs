@@ -158,6 +158,24 @@ pub fn decide(facts: Facts<'_>, question: Question<'_>) -> Result<Decision, Reje
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::binding::{BindingKey, Grantee, Validity};
+    use crate::{GroupId, RoleName};
+
+    #[test]
+    fn a_binding_applies_where_it_reaches_until_it_expires() {
+        let reach =
+            Reach { targets: vec![Target::parse("record/1").unwrap()], has_too_many_ancestors: false };
+        let permission = Permission::parse("iam:users:read").unwrap();
+        let applies = |on: &str, now: u64| {
+            let grantee = Grantee::Group(GroupId::new(uuid::Uuid::nil()));
+            let key =
+                BindingKey { grantee, on: Target::parse(on).unwrap(), role: RoleName::parse("r").unwrap() };
+            let validity = Validity { created_at: Timestamp(0), expires_at: Some(Timestamp(5)) };
+            reach.applies(&Binding { key, validity }, &permission, Timestamp(now))
+        };
+
+        assert_eq!([applies("*", 4), applies("*", 5), applies("record/1", 4)], [true, false, false]);
+    }
 
     #[test]
     fn a_permission_is_narrowed_to_what_its_binding_grants() {

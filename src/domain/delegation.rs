@@ -250,3 +250,29 @@ fn save(context: &mut Context<'_>, name: &RoleName, manages: Option<&Manages>) -
     tables::ROLE_MANAGES.set(context.rows, context.account, name.as_str().as_bytes(), manages)?;
     role::touch(context, name)
 }
+
+#[cfg(test)]
+mod tests {
+    use uuid::Uuid;
+
+    use super::*;
+
+    #[test]
+    fn only_what_is_managed_by_name_replaces_a_permission() {
+        let team = GroupId::new(Uuid::from_u128(1));
+        let all = Managed { is_all: true, ..Managed::default() };
+        let role = Managed { roles: [RoleName::parse("editor").unwrap()].into(), ..Managed::default() };
+        let group = Managed { groups: [team].into(), ..Managed::default() };
+        let of_roles = [permission::READ_ROLES, permission::ASSIGN_ROLES];
+        let of_groups = [permission::READ_GROUPS, permission::WRITE_GROUPS];
+
+        for (managed, replaced) in [(all, &[][..]), (role, &of_roles), (group, &of_groups)] {
+            for one in permission::ALL {
+                let is_replaced = replaced.contains(&one);
+                assert_eq!(managed.replaces(one, "editor", &team.to_string()), is_replaced, "{one}");
+                assert_eq!(managed.replaces_for_some(one), is_replaced, "{one}");
+                assert!(!managed.replaces(one, "other", &Uuid::nil().to_string()), "{one}");
+            }
+        }
+    }
+}

@@ -6,6 +6,9 @@
 //! # Why the revocation does not run again
 //! It would delete the credentials that the owner has set since.
 
+#[cfg(test)]
+mod tests;
+
 use uuid::Uuid;
 
 use super::merge::{Value, Versions, decode};

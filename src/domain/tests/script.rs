@@ -17,7 +17,7 @@
 //! for webhooks, [`binding_verbs`] for role bindings, [`delegation_verbs`] for managers,
 //! [`directory_verbs`] for SCIM directories, [`federation_verbs`] for identity providers,
 //! [`end_date_verbs`] for end dates, [`resource_verbs`] for resources, [`workload_verbs`] for federated credentials,
-//! and [`console_verbs`] for the rest of the console.
+//! [`guard_verbs`] for the state of the guards, and [`console_verbs`] for the rest of the console.
 
 mod binding_verbs;
 mod console_verbs;
@@ -27,6 +27,8 @@ mod end_date_verbs;
 mod factor_verbs;
 mod federation_verbs;
 mod group_verbs;
+mod guard_verbs;
+mod guards;
 mod hosted_verbs;
 mod mail_verbs;
 mod purges;
@@ -77,6 +79,7 @@ scripts!(
     accounts,
     addresses,
     authority,
+    authors,
     bindings,
     cluster,
     defaults,
@@ -87,6 +90,7 @@ scripts!(
     directory_groups,
     directory_restores,
     directory_users,
+    earlier_levels,
     end_dates,
     expectations,
     factors,
@@ -100,12 +104,14 @@ scripts!(
     invitation_profiles,
     invitations,
     keys,
+    last_administrator,
     link_authors,
     linking,
     lockout,
     mail_codes,
     mail_options,
     mails,
+    managers,
     new_rights,
     operators,
     passkey_mfa,
@@ -123,6 +129,7 @@ scripts!(
     step_up,
     subjects,
     transactions,
+    trusted_addresses,
     users,
     webhooks,
     workloads

@@ -1,80 +1,31 @@
 #!/usr/bin/env bash
-# Changes src/domain and src/backend/auth one small thing at a time, and sees whether a fast test fails.
+# Mutation tests: changes the central guards in one small place at a time, and expects a unit test to fail.
 #
-#   tests/run mutants                                        all files: about 1700 mutants, an hour and a half on two cores
-#   tests/run mutants -- src/backend/auth/token.rs ...       these files
-#   AGAIN=1 tests/run mutants -- src/backend/auth/token.rs   only what survived the last time
+#   tests/run mutants                                 the guards
+#   tests/run mutants -- src/scim/filter.rs ...       other files of one crate
+#   AGAIN=1 tests/run mutants                         only the mutants that survived the last time
+#   QUICK=1 tests/run mutants                         only with tests of under half a second, so more mutants survive
 #
-# Works on copies of the repository, as many at once as JOBS says (default: the cores), and builds only what is mutated.
-# The tests of the same folder judge a mutant, and the first that fails ends it. Survivors that change nothing anybody
-# could see are listed, each with its reason, in tests/suites/mutants/equivalent.toml; any other needs a test.
-#
-# Installs cargo-mutants and cargo-nextest where they are missing.
+# A mutant that survives needs a test, or a reason in equivalent.toml. cargo-mutants lists the mutants, and is installed if it
+# is missing. It would build the tests once for each, which takes minutes, so weave.py compiles them all into one binary.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
-FOLDER=$PWD/target/mutants
-JOBS=${JOBS:-$(nproc)}
+GUARDS=(
+  src/domain/{authority,decision,delegation,guard}.rs
+  src/domain/{authority,credential,guard}/*.rs
+  src/domain/factor/{provider_mfa,recent,required,sensitive,step_up}.rs
+  src/domain/restore/revoked.rs
+)
+suite=$PWD/tests/suites/mutants
+work=$PWD/target/mutants
 export CARGO_TERM_COLOR=never
-declare -A PACKAGE=([auth]=conclave-backend [domain]=conclave-domain)
 
-cargo mutants --version > /dev/null 2>&1 || cargo install --locked cargo-mutants@27.1.0
-cargo nextest --version > /dev/null 2>&1 || cargo install --locked cargo-nextest@0.9.143
+cargo mutants --version > /dev/null 2>&1 || cargo install --debug --locked cargo-mutants@27.1.0
 
-domain=() auth=()
-for file in "$@"; do
-  case $file in
-    src/backend/auth/*) auth+=(--file "$file") ;;
-    src/domain/*) domain+=(--file "$file") ;;
-    *) echo "$file is not in src/backend/auth or src/domain" >&2; exit 2 ;;
-  esac
-done
-if [ $# -eq 0 ]; then auth=(--file 'src/backend/auth/**') domain=(--file 'src/domain/**'); fi
+[ $# -gt 0 ] || set -- "${GUARDS[@]}"
+mkdir -p "$work/sources"
+cargo mutants --workspace --list --json --config "$suite/equivalent.toml" "${@/#/--file=}" > "$work/mutants.json"
+git ls-files -z | xargs -0 cp --preserve=timestamps --parents -t "$work/sources"
 
-# Copies of one layer, each with its build.
-prepare() {
-  local layer=$1 job place
-  for ((job = 0; job < JOBS; job++)); do
-    place=$FOLDER/$layer-$job
-    mkdir -p "$place/judge/.config"
-    git ls-files -z | xargs -0 cp --parents -t "$place/judge"
-    # auth needs none of these, and they would be built for each mutant.
-    sed -i -E '/^pub mod (app|leader|replica|telemetry|tenants);/d' "$place/judge/src/backend/lib.rs"
-    cp tests/suites/mutants/equivalent.toml "$place/judge/"
-    cp tests/suites/mutants/nextest.toml "$place/judge/.config/"
-    # What the first has built of others' crates serves all.
-    [ -d "$place/target" ] || [ "$job" = 0 ] || cp -a "$FOLDER/$layer-0/target" "$place/target"
-    # Must pass as it is, or every mutant would be taken for killed.
-    (cd "$place/judge" && CARGO_TARGET_DIR=$place/target cargo nextest run -p "${PACKAGE[$layer]}" --lib --cargo-quiet)
-  done
-}
-
-# The mutants of one layer that are the share of one job. In place: the copy is ours, and so its build is used again.
-# A copy of it for each mutant would be built anew.
-judge() {
-  local layer=$1 job=$2
-  local place=$FOLDER/$layer-$job
-  shift 2
-  cd "$place/judge"
-  CARGO_TARGET_DIR=$place/target cargo mutants --in-place --config equivalent.toml --baseline=skip --timeout 60 \
-    --test-tool nextest --cargo-arg=--lib --shard "$job/$JOBS" --sharding round-robin ${AGAIN:+--iterate} --no-times \
-    --package "${PACKAGE[$layer]}" --output "$place" "$@"
-}
-
-# All mutants of one layer.
-layer() {
-  local layer=$1 job jobs=() failed=0
-  shift
-  prepare "$layer"
-  for ((job = 0; job < JOBS; job++)); do
-    judge "$layer" "$job" "$@" &
-    jobs+=($!)
-  done
-  for job in "${jobs[@]}"; do wait "$job" || failed=$?; done
-  return "$failed"
-}
-
-failed=0
-[ ${#auth[@]} -eq 0 ] || layer auth "${auth[@]}" || failed=$?
-[ ${#domain[@]} -eq 0 ] || layer domain "${domain[@]}" || failed=$?
-exit "$failed"
+CARGO_TARGET_DIR=$work/target exec python3 -B "$suite/judge.py" "$work"

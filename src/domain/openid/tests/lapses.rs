@@ -13,10 +13,11 @@ use crate::openid::mapping::{Mapping, Source};
 use crate::openid::options::ClientOption;
 use crate::openid::proxy::ProxyChanges;
 use crate::role::NewRole;
+use crate::rows::tables;
 use crate::sign_in::SignInSetting;
 use crate::user::UserCommand;
 use crate::user::attributes::Attributes;
-use crate::{AppPasswordId, FactorId, RoleName};
+use crate::{AppPasswordId, FactorId, RoleName, level};
 
 const OFFLINE: &[&str] = &["openid", session::OFFLINE_ACCESS];
 const WIKI: &str = "https://wiki.example.com";
@@ -52,6 +53,32 @@ impl World {
         let issued = (WIKI, Timestamp(issued_at));
         proxy::accepts_cookie(&self.rows, account(), (&orders(), &settings), issued, Timestamp(self.now))
             .unwrap()
+    }
+
+    fn set_level(&mut self, level: u32) {
+        tables::LEVEL.put(&mut self.rows, &[], &level).unwrap();
+    }
+
+    /// User 2 creates one in a new session without MFA.
+    fn with_app_password() -> (Self, AppPasswordId) {
+        let ldap = ClientOption::Ldap(Some(LdapChanges::default()));
+        let mut world = Self::new([everyone(), ldap].map(ClientSetting::Option).into());
+        world.sign_in(2, 1);
+
+        let id = AppPasswordId::new(Uuid::from_u128(1));
+        let new =
+            NewAppPassword { user: user(2), id, client: orders(), label: label("Phone"), hash: hash(9) };
+        world.execute(signed(2, 1), Action::Ldap(LdapCommand::CreateAppPassword(new))).unwrap();
+        (world, id)
+    }
+
+    fn add_authenticator_app(&mut self, who: u128, browser: u128) {
+        let (user, factor) = (user(who), FactorId::new(Uuid::from_u128(1)));
+        let add =
+            FactorCommand::AddTotp { user, factor, label: label("App"), secret: TotpSecret::new([7; 20]) };
+        for command in [add, FactorCommand::ConfirmTotp { user, factor, step: 1 }] {
+            self.execute(signed(who, browser), Action::Factor(command)).unwrap();
+        }
     }
 
     /// User 3 has `iam:users:write`, and the browser session 3.
@@ -146,12 +173,7 @@ fn a_higher_assurance_sends_a_logout_token_after_our_session_has_expired() {
 
 #[test]
 fn an_app_password_from_a_session_without_mfa_stops_when_mfa_is_required() {
-    let ldap = ClientOption::Ldap(Some(LdapChanges::default()));
-    let mut world = World::new([everyone(), ldap].map(ClientSetting::Option).into());
-    world.sign_in(2, 1);
-    let id = AppPasswordId::new(Uuid::from_u128(1));
-    let new = NewAppPassword { user: user(2), id, client: orders(), label: label("Phone"), hash: hash(9) };
-    world.execute(signed(2, 1), Action::Ldap(LdapCommand::CreateAppPassword(new))).unwrap();
+    let (mut world, id) = World::with_app_password();
     let lapse = |world: &World| {
         let password = app_password::find(&world.rows, account(), user(2), id).unwrap().unwrap();
         let basis = Basis::of_app_password(&world.rows, account(), user(2), &password).unwrap();
@@ -168,6 +190,29 @@ fn an_app_password_from_a_session_without_mfa_stops_when_mfa_is_required() {
 }
 
 #[test]
+fn turning_on_mfa_deletes_an_app_password_from_a_session_without_it() {
+    let (mut world, id) = World::with_app_password();
+    world.add_authenticator_app(2, 1);
+    assert!(!tables::APP_PASSWORD.has(
+        &world.rows,
+        account(),
+        &[*user(2).uuid().as_bytes(), *id.uuid().as_bytes()].concat()
+    ));
+}
+
+#[test]
+fn a_session_with_mfa_outlasts_a_higher_assurance() {
+    let mut world = World::new(vec![ClientSetting::Option(everyone())]);
+    world.sign_in(2, 1);
+    world.add_authenticator_app(2, 1);
+    world.redeem(&world.code(10, 1, OFFLINE)).unwrap();
+
+    let assurance = Some(Assurance::TwoFactors);
+    world.set_option(ClientOption::Access(Some(AccessChanges { assurance, ..AccessChanges::default() })));
+    assert!(world.is_live(10));
+}
+
+#[test]
 fn in_strict_mode_an_entry_in_an_access_rule_counts_like_a_group() {
     let named = |users: &[u128]| {
         let users = Some(users.iter().copied().map(user).collect());
@@ -179,6 +224,10 @@ fn in_strict_mode_an_entry_in_an_access_rule_counts_like_a_group() {
 
     world.act(Action::Delegation(DelegationCommand::SetStrict(true)));
     assert!(matches!(world.set_password_as_help_desk(), Err(Rejection::Forbidden(_))));
+
+    world.set_level(level::GUARDS - 1);
+    assert_eq!(world.set_password_as_help_desk(), Ok(Reply::Done));
+    world.set_level(level::GUARDS);
 
     world.set_option(named(&[2, 3]));
     assert_eq!(world.set_password_as_help_desk(), Ok(Reply::Done));
@@ -209,16 +258,7 @@ fn in_strict_mode_an_attribute_that_a_claim_reads_counts_like_a_group() {
 fn a_rename_needs_step_up_while_an_application_trusts_names() {
     let mut world = World::new(Vec::new());
     world.add_help_desk();
-    let factor = FactorId::new(Uuid::from_u128(1));
-    let add = FactorCommand::AddTotp {
-        user: user(3),
-        factor,
-        label: label("App"),
-        secret: TotpSecret::new([7; 20]),
-    };
-    for command in [add, FactorCommand::ConfirmTotp { user: user(3), factor, step: 1 }] {
-        world.execute(signed(3, 3), Action::Factor(command)).unwrap();
-    }
+    world.add_authenticator_app(3, 3);
     world.now += 601 * SECOND;
     let rename = |world: &mut World, name: &str| {
         let changes = UserChanges { name: Some(UserName::parse(name).unwrap()), ..UserChanges::default() };
@@ -230,4 +270,7 @@ fn a_rename_needs_step_up_while_an_application_trusts_names() {
     world.set_option(proxy(&[WIKI], 600));
     assert_eq!(rename(&mut world, "ceo"), Ok(Reply::Changed(false)));
     assert_eq!(rename(&mut world, "former-ceo"), Err(Rejection::ProofTooOld));
+
+    world.set_level(level::GUARDS - 1);
+    assert_eq!(rename(&mut world, "former-ceo"), Ok(Reply::Changed(true)));
 }

@@ -26,7 +26,7 @@ const START: &str = "
     open r1 root -> SessionOpened";
 
 impl Runner {
-    fn start(script: &str) -> Self {
+    pub(super) fn start(script: &str) -> Self {
         let mut runner = Self::default();
         runner.play(START);
         runner.play(script);
@@ -221,6 +221,22 @@ fn rights_do_not_come_back_to_credentials_that_a_lesser_administrator_has_set_si
     runner.rows = rows;
 
     runner.play("holds cy * -> yes\nfactors cy -> none\nstored-password di -> first");
+}
+
+#[test]
+fn a_restore_leaves_credentials_whose_author_has_the_same_rights() {
+    let mut runner = Runner::start(
+        "[root r1] create-role desk has=iam:users:* -> Done
+        [root r1] create-user hal roles=desk -> Done
+        [root r1] create-user cy roles=desk -> Done
+        open h1 hal -> SessionOpened",
+    );
+    let saved = runner.save();
+    runner.play("[hal h1] set-password cy known -> Done");
+
+    runner.restore(&saved);
+
+    runner.play("stored-password cy -> first\nauthors cy -> hal Trusted secret");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use super::federation_verbs::{self, Assertions};
 use super::words::{Labels, Words, refresh_token, secret, session_id};
 use super::{
     binding_verbs, console_verbs, delegation_verbs, directory_verbs, end_date_verbs, group_verbs,
-    hosted_verbs, mail_verbs, resource_verbs, webhook_verbs, workload_verbs,
+    guard_verbs, hosted_verbs, mail_verbs, resource_verbs, webhook_verbs, workload_verbs,
 };
 use crate::decision::Facts;
 use crate::reseal::{self, SealedSecret};
@@ -85,6 +85,10 @@ impl Runner {
                 delegation_verbs::limit(&words, &mut self.rows, self.account);
                 None
             }
+            "level" => {
+                guard_verbs::set_level(&words, &mut self.rows);
+                None
+            }
             "back-up" => {
                 self.backup = restores::backup(&self.rows, self.account);
                 None
@@ -134,7 +138,7 @@ impl Runner {
         if let Some(action) = binding_verbs::action(words, &mut self.labels) {
             return Some(action);
         }
-        if let Some(action) = resource_verbs::action(words) {
+        if let Some(action) = resource_verbs::action(words).or_else(|| guard_verbs::action(words)) {
             return Some(action);
         }
         if let Some(action) = workload_verbs::action(words, &mut self.labels, &self.rows, self.account) {
@@ -376,6 +380,7 @@ impl Runner {
             .or_else(|| mail_verbs::answer(words, &mut self.labels, rows, account, at))
             .or_else(|| hosted_verbs::answer(words, &mut self.labels, rows, account))
             .or_else(|| console_verbs::answer(words, &mut self.labels, rows, account))
+            .or_else(|| guard_verbs::answer(words, &mut self.labels, rows, account, at))
             .or_else(|| workload_verbs::answer(words, rows, account))
             .or_else(|| webhook_verbs::answer(words, &mut self.labels, rows, account))
             .unwrap_or_else(|| self.answer_of_subjects(words))
