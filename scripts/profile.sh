@@ -3,7 +3,7 @@
 # goes. A record fits one version of the program, one of the compiler and one set of crates, as the names of functions do:
 # take a new one with each release. What was changed since, in between, is only built without it.
 #
-# Takes half an hour on two cores. Needs what scripts/bench.sh needs, and llvm-profdata of the compiler's LLVM:
+# Takes about 45 minutes on two cores. Needs what scripts/bench.sh needs, and llvm-profdata of the compiler's LLVM:
 # `rustup component add llvm-tools`, or the package llvm-<version> of a distribution.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -19,7 +19,13 @@ into=$(scripts/image.sh record)
 work=$PWD/target/profile
 scripts/image.sh counting "$work/conclave"
 rm -f "$work"/*.profraw
-BIN=$work/conclave LLVM_PROFILE_FILE=$work/%m-%p.profraw scripts/bench.sh training
+
+# Code that never runs here is optimized for size, so small runs of these benchmarks join the training.
+benchmarks=(company decisions import_rate scim credentials)
+SPAN=1 ROUNDS=1 SIZES=2000,20000 USERS=30000 BINDINGS=20000 RESOURCES=2000 MEMBERS=2000 LIVE=5000 \
+  BIN=$work/conclave LLVM_PROFILE_FILE=$work/%m-%p.profraw scripts/bench.sh training "${benchmarks[@]}"
+for name in "${benchmarks[@]}"; do rm "target/bench/$name.json"; done
+
 mkdir -p "${into%/*}"
 rm -f "${into%/*}"/*.profdata
 "$merge" merge --sparse -o "$into" "$work"/*.profraw

@@ -1,4 +1,4 @@
-"""No figures: the work that `scripts/profile.sh` takes its profile from. All that the benchmarks measure, in a few
+"""No figures: the work that `scripts/profile.sh` takes its profile from. The frequent requests, in a few
 minutes, with most time for what takes most at each request."""
 
 import json
@@ -7,6 +7,7 @@ import uuid
 import oauth
 import openid
 import permissions
+import saml
 import seed
 import tokens
 from checks import asking
@@ -45,6 +46,7 @@ def training(bench):
         wrk(lead, oauth.refreshing(bench, lead, account), 32, READ_S)
         wrk(lead, new, 64, 1)
         openid.train(bench, lead, account, READ_S)
+        wrk(lead, saml.signing_in(lead, account), openid.CONNECTIONS, READ_S)
         # A start reads what was written.
         for node in cluster.nodes:
             node.end()
