@@ -256,3 +256,27 @@ pub fn added_in(
         None => Ok(None),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use uuid::Uuid;
+
+    use super::*;
+    use crate::Rows;
+    use crate::testing::MemoryRows;
+
+    #[test]
+    fn a_session_predates_only_an_address_of_a_later_command() {
+        let (account, id) = (AccountId::DEFAULT, Uuid::nil());
+        for (requested, predates) in [(1, false), (2, false), (3, true)] {
+            let mut rows = MemoryRows::default();
+            rows.put(&tables::PROVIDER_MFA.key(account, id.as_bytes()), b"");
+            rows.revision = 2;
+            rows.put(&tables::SESSION_PROOF.key(account, id.as_bytes()), b"");
+            rows.revision = requested;
+            rows.put(&tables::TRUSTED_EMAIL.key(account, id.as_bytes()), b"");
+
+            assert_eq!(predates_address(&rows, account, UserId::new(id), SessionId::new(id)), Ok(predates));
+        }
+    }
+}

@@ -12,7 +12,7 @@
 # the line to the target's seeds, where the tests find it from then on.
 #
 # Needs a stable toolchain with a C++ compiler, and Python 3; installs cargo-fuzz where it is missing. Builds once,
-# 10 minutes or so. Coverage comes from flags that the stable compiler keeps for itself, hence RUSTC_BOOTSTRAP;
+# 20 minutes or so. Coverage comes from flags that the stable compiler keeps for itself, hence RUSTC_BOOTSTRAP;
 # without a sanitizer, because there is no unsafe code of ours to watch. `--no-cfg-fuzzing`: some crates would
 # weaken their checks under it.
 set -euo pipefail
@@ -32,7 +32,7 @@ cargo_fuzz() {
 
 build() {
   if ! cargo fuzz --version > /dev/null 2>&1; then
-    (unset RUSTC_BOOTSTRAP && cargo install --locked "cargo-fuzz@$VERSION")
+    (unset RUSTC_BOOTSTRAP && cargo install --debug --locked "cargo-fuzz@$VERSION")
   fi
   # The same versions as in the program; cargo adds what only fuzzing needs.
   cp Cargo.lock tests/fuzz/Cargo.lock

@@ -196,6 +196,7 @@ fn a_marked_user_gets_back_only_an_identity_that_a_directory_has_given() {
     let key = identity::key(ANN, id);
     let mut world = World::new(true);
     assert_eq!(world.correct((IDENTITY, &key), None, saved.clone()), None);
+    assert_eq!(world.correct((IDENTITY, &key), saved.clone(), saved.clone()), saved);
 
     world.backup.put(&tables::DIRECTORY.key(ACCOUNT, provider.uuid().as_bytes()), b"");
     assert_eq!(world.correct((IDENTITY, &key), None, saved.clone()), saved);

@@ -1,14 +1,23 @@
 //! Tests of the guards that need more than the verbs of scripts.
 
 use super::runner::Runner;
-use crate::authority::Caller;
+use crate::audit::{self, Trail};
+use crate::authority::{Caller, Me};
 use crate::credential::origin::{Address, Authors};
-use crate::credential::{self, Cause, promotion};
+use crate::credential::{self, Basis, Cause, Lapse, promotion};
 use crate::delegation::MAX_MANAGED;
+use crate::directory::MAX_MEMBER_CHANGES;
 use crate::effective::Grantor;
+use crate::ldap::app_password::AppPassword;
+use crate::openid::assurance::Assurance;
+use crate::openid::client::ClientId;
+use crate::openid::consent::Consent;
 use crate::password_source::AwaitedPassword;
 use crate::rows::tables;
-use crate::{Context, IdentityId, Origin, Principal, Rejection, Timestamp, guard, level, membership};
+use crate::{
+    AppPasswordId, Context, IdentityId, Label, Origin, Principal, Rejection, RoleName, Timestamp, guard,
+    level, membership,
+};
 
 impl Runner {
     /// Calls a function of the domain as a command of this user would.
@@ -124,12 +133,119 @@ fn a_part_of_a_command_keeps_the_last_administrator_from_its_level_on() {
         let mut runner = Runner::start_default();
         runner.play(&format!("level {level}"));
         let boss = Principal::User(runner.labels.user("boss"));
-        let admin = crate::RoleName::parse("admin").unwrap();
+        let admin = RoleName::parse("admin").unwrap();
 
         let removed = runner.call("ann", |context| {
             guard::keep_administrator(context, |context| membership::remove(context, &boss, &admin))
         });
 
         assert_eq!(matches!(removed, Err(Rejection::Misplaced(_))), is_rejected, "{removed:?}");
+    }
+}
+
+#[test]
+fn a_part_of_a_command_stores_its_grantor_from_its_level_on() {
+    for (level, is_stored) in [(level::GRANTORS - 1, false), (level::GRANTORS, true)] {
+        let mut runner = Runner::start("[root r1] create-role staff -> Done");
+        runner.play(&format!("level {level}"));
+        let root = runner.labels.principal("root");
+        let staff = RoleName::parse("staff").unwrap();
+        let count = |runner: &Runner| {
+            tables::GRANTED.scan(&runner.rows, runner.account, &[], None, 99).unwrap().len()
+        };
+        let before = count(&runner);
+
+        let added = runner.call("root", |context| {
+            guard::attribute(context, &Grantor::of_caller(context), |context| {
+                membership::add(context, &root, &staff)
+            })
+        });
+
+        assert_eq!(added, Ok(true));
+        assert_eq!(count(&runner) > before, is_stored);
+    }
+}
+
+#[test]
+fn the_rights_of_a_command_are_those_of_its_caller() {
+    let mut runner = Runner::start("");
+    let caller = runner.call("root", |context| Me::of_caller(context).unwrap().map(|me| *me.principal()));
+    assert_eq!(caller, Some(runner.labels.principal("root")));
+}
+
+#[test]
+fn only_the_end_of_a_user_revokes_consents_before_the_level_of_the_guards() {
+    for (level, cause, remains) in [
+        (level::GUARDS - 1, Cause::EmailRestored, true),
+        (level::GUARDS - 1, Cause::UserDeleted, false),
+        (level::GUARDS, Cause::EmailRestored, false),
+    ] {
+        let mut runner = Runner::start("[root r1] create-user ann -> Done");
+        runner.play(&format!("level {level}"));
+        let ann = runner.labels.user("ann");
+        let key = [ann.uuid().as_bytes().as_slice(), b"wiki"].concat();
+        let consent = Consent {
+            client_name: Label::parse("Wiki").unwrap(),
+            scopes: Vec::new(),
+            resources: Vec::new(),
+            given_at: runner.at,
+            together: Vec::new(),
+        };
+        tables::CONSENT.put(&mut runner.rows, runner.account, &key, &consent).unwrap();
+
+        runner.call("root", |context| credential::revoke(context, ann, cause)).unwrap();
+
+        assert_eq!(tables::CONSENT.has(&runner.rows, runner.account, &key), remains, "{level} {cause:?}");
+    }
+}
+
+#[test]
+fn an_app_password_ends_30_days_after_the_sign_in_at_an_exclusive_provider() {
+    let mut runner = Runner::start(
+        "[root r1] create-provider only domains=y -> Done
+        [root r1] create-user di email=di@y -> Done
+        [root r1] add-identity di only di -> Changed
+        [root r1] update-provider only exclusive=yes -> Changed
+        via d1 only di -> SessionOpened",
+    );
+    let di = runner.labels.user("di");
+    let password = AppPassword {
+        id: AppPasswordId::new(uuid::Uuid::nil()),
+        client: ClientId::parse("mail").unwrap(),
+        label: Label::parse("Phone").unwrap(),
+        hash: super::words::secret("phone"),
+        assurance: Assurance::Password,
+        created_at: runner.at,
+        via: None,
+        is_by_provider_mfa: None,
+    };
+    let basis = Basis::of_app_password(&runner.rows, runner.account, di, &password).unwrap();
+    let end = runner.at.plus(crate::Lifetime::from_secs(30 * 86_400));
+
+    assert_eq!(basis.lapse(&runner.rows, runner.account, Timestamp(end.0 - 1)), Ok(None));
+    assert_eq!(basis.lapse(&runner.rows, runner.account, end), Ok(Some(Lapse::NeedsProvider)));
+}
+
+#[test]
+fn each_changed_membership_gets_an_audit_record_up_to_a_limit() {
+    for (changes, records) in [(MAX_MEMBER_CHANGES, MAX_MEMBER_CHANGES), (MAX_MEMBER_CHANGES + 1, 0)] {
+        let mut runner = Runner::start("");
+        let root = runner.labels.principal("root");
+        let count =
+            |runner: &Runner| audit::head(&runner.rows, runner.account, Trail::Acts).unwrap().sequence;
+        let before = count(&runner);
+
+        let written = runner.call("root", |context| {
+            guard::run(context, &Grantor::of_caller(context), |context| {
+                let since = membership::Membership { since: context.at };
+                (0..changes).try_for_each(|number| {
+                    let key = membership::key(&root, &RoleName::parse(&format!("r{number}")).unwrap());
+                    tables::MEMBERSHIP.put(context.rows, context.account, &key, &since)
+                })
+            })
+        });
+
+        assert_eq!(written, Ok(()));
+        assert_eq!(count(&runner) - before, records as u64);
     }
 }
