@@ -1,7 +1,9 @@
 //! Tests of the guards that need more than the verbs of scripts.
 
 use super::runner::Runner;
+use super::words::{secret, session_id};
 use crate::audit::{self, Trail};
+use crate::authority::administrators::{self, Administrators};
 use crate::authority::{Caller, Me};
 use crate::credential::origin::{Address, Authors};
 use crate::credential::{self, Basis, Cause, Lapse, promotion};
@@ -9,20 +11,21 @@ use crate::delegation::MAX_MANAGED;
 use crate::directory::MAX_MEMBER_CHANGES;
 use crate::effective::Grantor;
 use crate::ldap::app_password::AppPassword;
+use crate::openid::api_access;
 use crate::openid::assurance::Assurance;
 use crate::openid::client::ClientId;
 use crate::openid::consent::Consent;
 use crate::password_source::AwaitedPassword;
 use crate::rows::tables;
 use crate::{
-    AppPasswordId, Context, IdentityId, Label, Origin, Principal, Rejection, RoleName, Timestamp, guard,
-    level, membership,
+    AppPasswordId, Context, IdentityId, Label, Lifetime, Origin, Principal, Rejection, RoleName, Timestamp,
+    guard, level, membership,
 };
 
 impl Runner {
     /// Calls a function of the domain as a command of this user would.
     fn call<T>(&mut self, user: &str, function: impl FnOnce(&mut Context<'_>) -> T) -> T {
-        let (principal, session) = (self.labels.principal(user), super::words::session_id(user));
+        let (principal, session) = (self.labels.principal(user), session_id(user));
         let caller = Caller::SignedIn { principal, session, is_root: false };
         let level = level::of(&self.rows).unwrap();
         self.rows.revision += 1;
@@ -213,14 +216,14 @@ fn an_app_password_ends_30_days_after_the_sign_in_at_an_exclusive_provider() {
         id: AppPasswordId::new(uuid::Uuid::nil()),
         client: ClientId::parse("mail").unwrap(),
         label: Label::parse("Phone").unwrap(),
-        hash: super::words::secret("phone"),
+        hash: secret("phone"),
         assurance: Assurance::Password,
         created_at: runner.at,
         via: None,
         is_by_provider_mfa: None,
     };
     let basis = Basis::of_app_password(&runner.rows, runner.account, di, &password).unwrap();
-    let end = runner.at.plus(crate::Lifetime::from_secs(30 * 86_400));
+    let end = runner.at.plus(Lifetime::from_secs(30 * 86_400));
 
     assert_eq!(basis.lapse(&runner.rows, runner.account, Timestamp(end.0 - 1)), Ok(None));
     assert_eq!(basis.lapse(&runner.rows, runner.account, end), Ok(Some(Lapse::NeedsProvider)));
@@ -248,4 +251,35 @@ fn each_changed_membership_gets_an_audit_record_up_to_a_limit() {
         assert_eq!(written, Ok(()));
         assert_eq!(count(&runner) - before, records as u64);
     }
+}
+
+#[test]
+fn an_administrator_is_found_behind_a_page_of_disabled_ones() {
+    let mut runner = Runner::start_default();
+    runner.run("repeat 60 [system] create-user u% roles=admin");
+    let mut users: Vec<_> = (1..=60).map(|number| format!("u{number}")).chain(["boss".to_owned()]).collect();
+    users.sort_by_cached_key(|user| runner.labels.principal(user).key());
+
+    for user in &users[..60] {
+        runner.play(&format!("[system] disable-user {user} -> Changed"));
+    }
+
+    assert_eq!(administrators::find(&runner.rows), Ok(Administrators::People));
+}
+
+#[test]
+fn a_limit_ends_what_the_principal_was_known_to_manage() {
+    let mut runner = Runner::start(
+        "[root r1] create-role chief -> Done
+        [root r1] manage chief all -> Changed
+        [root r1] create-user cy roles=chief -> Done
+        open c1 cy -> SessionOpened
+        limit c1 iam:users:*",
+    );
+    let cy = runner.labels.principal("cy");
+    let limit = api_access::limit_of(&runner.rows, runner.account, session_id("c1")).unwrap();
+    let me = Me::of(&runner.rows, runner.account, &cy).unwrap();
+
+    assert!(me.managed().unwrap().is_all);
+    assert!(!me.limited(limit).managed().unwrap().is_all);
 }
