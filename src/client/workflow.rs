@@ -229,6 +229,15 @@ const LOOK_AT_CLOCK: Duration = Duration::from_secs(30);
 
 /// Returns the first match of the expression after this time, in milliseconds since 1970.
 fn following<Z: TimeZone>(cron: &Cron, zone: &Z, after_ms: u64) -> Option<u64> {
+    // croner accepts `,` as an empty list, and would then try every minute until its last year.
+    let pattern = &cron.pattern;
+    let has_time_of_day = (0..24).any(|hour| matches!(pattern.hour_match(hour), Ok(true)))
+        && (0..60).any(|minute| matches!(pattern.minute_match(minute), Ok(true)))
+        && (0..60).any(|second| matches!(pattern.second_match(second), Ok(true)));
+    if !has_time_of_day {
+        return None;
+    }
+
     let after = zone.timestamp_millis_opt(i64::try_from(after_ms).ok()?).single()?;
     let next = cron.find_next_occurrence(&after, false).ok()?;
     u64::try_from(next.timestamp_millis()).ok()

@@ -99,7 +99,7 @@ async fn a_clock_that_is_set_back_during_a_look_gives_its_moment_once() {
 
 #[test]
 fn what_is_no_expression_or_never_comes_is_refused() {
-    for bad in ["", "* * *", "61 * * * *", "every minute", "0 0 30 2 *"] {
+    for bad in ["", "* * *", "61 * * * *", "every minute", "0 0 30 2 *", ", * * * *", ", * * * * *"] {
         assert!(matches!(Watch::cron(bad), Err(Error::Invalid(_))), "{bad}");
     }
     let when = Watch::cron("@daily").unwrap().when;
@@ -156,7 +156,7 @@ fn cron_utc_has_the_weekdays_of_unix_cron() {
         assert!(matches!(watch.when, When::Cron { is_utc: true, .. }));
         assert_eq!(weekdays_of(watch), days, "{expression}");
     }
-    for bad in ["", "0 3 * * 8", "0 0 30 2 *"] {
+    for bad in ["", "0 3 * * 8", "0 0 30 2 *", "* , * * *"] {
         assert!(matches!(Watch::cron_utc(bad), Err(Error::Invalid(_))), "{bad}");
     }
 }
