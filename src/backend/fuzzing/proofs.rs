@@ -91,7 +91,8 @@ fn good_claims() -> Claims {
 pub(super) fn access_token(data: &[u8]) {
     let tokens = &*TOKENS;
     if let Some(text) = utf8(data) {
-        assert!(tokens.verify(text).is_err(), "a forged token is taken: {text}");
+        let is_good = tokens.good.iter().any(|good| good == text);
+        assert!(is_good || tokens.verify(text).is_err(), "a forged token is taken: {text}");
         let _ = Presented::from(text).unverified_account();
         drop(refresh::undress(text));
     }
@@ -123,15 +124,17 @@ pub(super) fn returned(data: &[u8]) {
     let (key, account) = (MintKey::new(Secret::new([7; 32])), must(AccountId::parse(ACCOUNT), "an account"));
     let open = |text: &str| sealed_value::open::<String>(&key, sealed_value::Purpose::Flow, ACCOUNT, text);
     let read = |text: &str| LinkName::read(&key, account, text);
-    if let Some(text) = utf8(data) {
-        assert!(open(text).is_err() && read(text).is_none(), "a forged one is taken: {text}");
-    }
     let (user, link) = (UserId::new(Uuid::nil()), ItemId { revision: 1, number: 0 });
     let name = LinkName { purpose: Purpose::NewPassword, user, link };
     let link = name.text(&key, account);
     let flow = sealed_value::seal(&key, sealed_value::Purpose::Flow, ACCOUNT, &"flow");
     let flow = must(flow, "a value is sealed");
     assert!(open(&flow).is_ok() && read(link.expose()) == Some(name), "a good one is refused");
+    // The comparisons below show the fuzzer the good link, and the good flows of earlier runs, each with its own salt.
+    if let Some(text) = utf8(data).filter(|text| text != link.expose()) {
+        let is_forged_flow = open(text).is_ok_and(|value| value != "flow");
+        assert!(!is_forged_flow && read(text).is_none(), "a forged one is taken: {text}");
+    }
     if let Some(changed) = altered(&flow, data) {
         assert!(open(&changed).is_ok() == (changed == flow), "another spelling of a flow: {changed}");
     }
