@@ -71,6 +71,26 @@ fn check_unavailable(rows: &mut MemoryRows, at: Timestamp, of: AccountId, whole:
     assert!(reseal::list(rows, of).is_ok() && accounts::list(rows, None, 9).is_ok());
 }
 
+/// A step merges at most `limit` rows. Each may bring three derived rows, such as a user's two logins and deletion.
+fn check_step_size(before: &MemoryRows, after: &MemoryRows, of: AccountId, limit: usize) {
+    let derived = [
+        tables::USER_NAME.tag(),
+        tables::USER_EMAIL.tag(),
+        tables::DELETION.tag(),
+        tables::END_DATE_DUE.tag(),
+        tables::PRINCIPAL_END_DATE.tag(),
+    ];
+    let prefix = prefix_of(of);
+
+    let written = after.rows.iter().filter(|(_, row)| row.revision > before.revision).map(|(key, _)| key);
+    let deleted = before.rows.keys().filter(|key| !after.rows.contains_key(*key));
+    let changed = written.chain(deleted).filter(|key| key.starts_with(&prefix));
+    let tags: Vec<u8> = changed.map(|key| key[prefix.len()]).collect();
+
+    let merged = tags.iter().filter(|tag| !derived.contains(tag)).count();
+    assert!(merged <= limit && tags.len() <= 4 * limit, "a step of {limit} changed rows of {tags:x?}");
+}
+
 /// Restores `saved` in both ways, with `others` between the steps.
 fn compare(mut world: World, of: AccountId, saved: &[RestoredRow], rows_per_step: u32, others: &[Step]) {
     let at = world.at;
@@ -91,16 +111,9 @@ fn compare(mut world: World, of: AccountId, saved: &[RestoredRow], rows_per_step
         }
         let before = world.rows.clone();
         world.rows.apply(at, &execute(of, CONTINUE)).unwrap();
-        let prefix = prefix_of(of);
-        let written = world
-            .rows
-            .rows
-            .iter()
-            .filter(|(key, row)| key.starts_with(&prefix) && row.revision > before.revision);
-        let deleted =
-            before.rows.keys().filter(|key| key.starts_with(&prefix) && !world.rows.rows.contains_key(*key));
-        let is_last = check_available(&world.rows, of).is_ok();
-        assert!(is_last || written.count() + deleted.count() <= rows_per_step as usize);
+        if check_available(&world.rows, of).is_err() {
+            check_step_size(&before, &world.rows, of, rows_per_step as usize);
+        }
     }
     // Audit records contain the revision of their command.
     expected.revision = world.rows.revision - 1;
