@@ -302,7 +302,7 @@ def _body(schemas: _Schemas, message: Json, name: str) -> Body | None:
         return Body("json", schemas.type(content["schema"], name), message.get("required", True))
     if media_type == "text/event-stream":
         return Body("events", ANY)
-    return Body("bytes" if media_type == "application/octet-stream" else "text", ANY)
+    return Body("bytes" if media_type in ("application/octet-stream", "*/*") else "text", ANY)
 
 
 def _page_item(schemas: _Schemas, response: Body | None, items_field: str, next_field: str) -> Type | None:

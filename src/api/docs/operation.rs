@@ -216,10 +216,10 @@ impl Operation {
         self.succeeds(200, Some((format, json!({"type": "string"}))), REVISION)
     }
 
-    /// 200 with bytes, in parts.
-    pub(in crate::api) fn gives_bytes(self) -> Self {
+    /// 200 with a streamed file. `media_type` is `*/*` if the request chooses the format.
+    pub(in crate::api) fn gives_bytes(self, media_type: &'static str) -> Self {
         let schema = json!({"type": "string", "format": "binary"});
-        self.succeeds(200, Some(("application/octet-stream", schema)), REVISION)
+        self.succeeds(200, Some((media_type, schema)), REVISION)
     }
 
     /// Takes bytes, in parts.

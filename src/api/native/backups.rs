@@ -27,7 +27,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .stamped()
             .query::<BackupQuery>()
             .refuses(&[400, 404, 409, 429, 503])
-            .gives_bytes(),
+            .gives_bytes("application/octet-stream"),
         route!(POST "/v1/cluster/accounts/{account}/restore", operator => restore, account)
             .local("restoreAccount", "Restores an account from a backup")
             .about(

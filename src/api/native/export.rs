@@ -32,7 +32,7 @@ pub(super) fn operations() -> Vec<Operation> {
             )
             .query::<ExportQuery>()
             .refuses(&[429])
-            .gives_bytes(),
+            .gives_bytes("*/*"),
     ]
 }
 
