@@ -10,15 +10,10 @@
 # slow     1000 slow connections for SPAN seconds (40): /health, and when each is cut
 # swaps    ten thousand requests of one account that name things of another (takes minutes, builds the tests)
 # races    ten thousand times nine uses of one refresh token at once, on three nodes (the same)
-# schema   requests made up from /openapi.json by schemathesis; CASES (20) a route
+# schema   requests made up from /openapi.json by schemathesis; CASES (20) a route, from SEED (1)
 #
 # For figures, use an optimized build on an idle machine: tests/run --release attacks
 set -euo pipefail
-if [ "$*" = full ]; then
-  # Generated requests get a cluster of their own.
-  "$0"
-  exec "$0" schema
-fi
 source "$(dirname "$0")/../../../scripts/lib.sh"
 
 # What is attacked is the work, not the limits on it.
@@ -72,13 +67,21 @@ swaps() { (cd "$here" && CONCLAVE_SWAPS=${SWAPS:-10000} cargo test --locked --te
 races() { (cd "$here" && CONCLAVE_RACES=${RACES:-10000} cargo test --locked --test it races::a_rotating); }
 
 schema() {
-  prepare
+  use_binary
   install_python_packages 'schemathesis==4.32.5'
+  # Generated requests store arbitrary URLs, which nodes would call. So they get a cluster that has only loopback.
+  if [ -z "${IS_ISOLATED:-}" ]; then
+    IS_ISOLATED=1 unshare --map-root-user --net "$0" schema
+    return
+  fi
+
+  ip link set lo up
+  prepare
   known
   # Not those that stop a node, change who votes, have no end, or end what this is done with.
   # It leaves what it saw in the folder where it runs.
   cd "$work" && "$venv/bin/python3" -m schemathesis.cli run "${urls[0]}/openapi.json" --url "${urls[0]}" \
-    --max-examples "${CASES:-20}" --workers 1 --no-color \
+    --max-examples "${CASES:-20}" --workers 1 --no-color --seed "${SEED:-1}" \
     --checks not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance \
     --exclude-path-regex '^/v1/cluster/|/events$|/sessions|/auth/(logout|revoke)$|/tokens/revoke$|/keys/rotate$|password$' --suppress-health-check=all
 }
@@ -98,6 +101,8 @@ known() {
   cat > "$work/schemathesis.toml" << END
 headers = { Authorization = "Bearer $token" }
 parameters = { "path.account" = "$account" }
+# Its other algorithm crashes if a response repeats a generated text like "http://[".
+phases.stateful.inference.algorithms = ["dependency-analysis"]
 
 [[operations]]
 include-path-regex = "^/api/(?!v1/)"
@@ -120,6 +125,7 @@ END
 }
 
 [ $# -gt 0 ] || set -- timing storm slow swaps races
+[ "$*" != full ] || set -- timing storm slow swaps races schema
 for what in "$@"; do
   case $what in
     timing | storm | slow | swaps | races | schema) say "$what"; "$what" ;;
