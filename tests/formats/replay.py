@@ -125,6 +125,9 @@ class Player:
         leaves = dict(walk(reply.data)) | dict(walk(redirect, "redirect"))
         if any(leaves.get(at) == value for at, value in step.get("while", {}).items()):
             return None
+        # Emails are sent in the background, and a queued one lacks the fields of its result.
+        if urlsplit(step["path"]).path.endswith("/mail") and (".items[].state", "queued") in walk(reply.data):
+            return None
 
         sources = leaves | {"cookie": cookie, "location": reply.headers.get("location", "unsaved")}
         for name, source in step.get("save", {}).items():
