@@ -83,7 +83,11 @@ schema() {
   cd "$work" && "$venv/bin/python3" -m schemathesis.cli run "${urls[0]}/openapi.json" --url "${urls[0]}" \
     --max-examples "${CASES:-20}" --workers 1 --no-color --seed "${SEED:-1}" \
     --checks not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance \
-    --exclude-path-regex '^/v1/cluster/|/events$|/sessions|/auth/(logout|revoke)$|/tokens/revoke$|/keys/rotate$|password$' --suppress-health-check=all
+    --exclude-path-regex '^/v1/cluster/|/events$|/sessions|/auth/(logout|revoke)$|/tokens/revoke$|/keys/rotate$|/signing-keys$|password$' \
+    --suppress-health-check=all
+
+  # With a revoked token, the requests would have tested nothing but authentication.
+  expect 200 GET "${urls[0]}/v1/accounts/$account" "$token" > /dev/null
 }
 
 # What requests that are made up need to get past the front door: things that there are, and who may see them on each
@@ -128,8 +132,8 @@ END
 [ "$*" != full ] || set -- timing storm slow swaps races schema
 for what in "$@"; do
   case $what in
-    timing | storm | slow | swaps | races | schema) say "$what"; "$what" ;;
+    timing | storm | slow | swaps | races | schema) [ -n "${IS_ISOLATED:-}" ] || say "$what"; "$what" ;;
     *) die "no such attack: $what" ;;
   esac
 done
-say "done"
+[ -n "${IS_ISOLATED:-}" ] || say "done"
