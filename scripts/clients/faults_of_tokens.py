@@ -166,31 +166,49 @@ def introspection_tells_only_whom_a_token_concerns(cluster: Cluster) -> None:
 
 # Each setting of a client that only an administrator has. Most would make a sign-in fail if they counted.
 PRIVILEGES: dict[str, object] = {
+    "access": {"users": ["me"]},
     "access_token_seconds": 86400,
     "algorithm": "ES256",
+    "allow_http": True,
+    "always_scopes": ["groups"],
+    "api_access": {"service": True},
     "assertion_audience": "token_endpoint",
     "assertion_reuse": "until_expiry",
     "backchannel_logout_uri": "https://rp.example/signed-out",
+    "claims": [{"name": "role", "from": "attributes.role"}],
     "consent": "never",
     "default_resource": "https://api.example",
     "default_scopes": ["iam:users:write"],
     "dpop_bound_access_tokens": True,
     "enabled": True,
     "exchange_to": ["https://api.example"],
+    "federated_credentials": [{"label": "Deploy", "issuer": "https://ci.example", "claims": {"sub": "deploy"}}],
     "groups_claim": "groups",
     "home_page": "https://rp.example/",
     "id": "mine",
     "id_token_claims": "minimal",
     "jwks": {"keys": []},
     "jwks_uri": "https://rp.example/keys",
+    "keycloak": {"scopes": ["roles"]},
+    "launcher": {"hidden": False},
+    "ldap": {"posix": True},
+    "logout_prefixes": ["https://rp.example/"],
     "logout_uris": [CALLBACK],
     "open_scopes": ["iam:users:write"],
     "pkce": "optional",
+    "proxy": {"origins": ["https://rp.example"]},
+    "recipe": "argo-cd",
+    "redirect_prefixes": ["https://rp.example/"],
+    "refresh_idle_seconds": 60,
     "refresh_token_seconds": 60,
     "require_pushed_authorization_requests": True,
     "resources": ["https://api.example"],
+    "saml": {"entity_id": "https://rp.example"},
     "scopes": ["iam:users:write"],
     "service_account": "me",
+    "shared_groups": "all",
+    "subject": "legacy_id",
+    "token_format": "keycloak",
     "type": "public",
 }
 
@@ -198,9 +216,11 @@ PRIVILEGES: dict[str, object] = {
 def registered_clients_have_no_privileges(cluster: Cluster) -> None:
     """What only an administrator may give is ignored, and the secret opens nothing but tokens of users."""
     known = cluster.ask("GET", "/openapi.json")["components"]["schemas"]["NewClient"]["properties"].keys()
-    missing = known - PRIVILEGES.keys() - {"name", "redirect_uris", "grant_types"}
+    missing = known - PRIVILEGES.keys() - {"name", "redirect_uris", "grant_types", "client_secret"}
     expect(not missing, f"nobody has tried to register with {missing}")
-    made = register(cluster, **PRIVILEGES, grant_types=["client_credentials"]).json()
+    chosen = secrets.token_urlsafe(32)
+    made = register(cluster, **PRIVILEGES, grant_types=["client_credentials"], client_secret=chosen).json()
+    expect(made["client_secret"] != chosen, "the client chose its own secret")
     expect(not made.keys() & PRIVILEGES.keys() and "client_credentials" not in made["grant_types"], made)
     app, person = Application(cluster, made, **PKCE), ada(cluster)
     # Whoever registered may have chosen any address: people see it first.
