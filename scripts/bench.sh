@@ -4,7 +4,7 @@
 #
 #   scripts/bench.sh              lists the benchmarks
 #   scripts/bench.sh NAME...      runs them; figures also go to target/bench/NAME.json
-#   scripts/bench.sh plot         puts those into docs/internals/performance.md (without plots: python3 scripts/bench/docs.py)
+#   scripts/bench.sh plot         puts those into docs/internals/performance.md, if all of that page are of one binary
 #
 # BIN is the program; without that it is built as for the image. What is missing is installed: wrk, argon2, etcd,
 # openssl and faketime by apt-get, the server that has_permission is compared with by pip, below target/bench. Only what

@@ -7,7 +7,7 @@
 #   NOTICES=FILE                with BIN, the output of `scripts/supply.sh notices`: then only Docker is needed
 #
 # It is built as a whole (profile `shipped`), by a record of what a busy node does, which scripts/profile.sh made for
-# this version and this compiler: two thirds of the processor time of `cargo build --release`, see docs/internals/performance.md.
+# this version and this compiler. See docs/internals/performance.md.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -1,25 +1,15 @@
-"""Puts the last figures into the table of docs/internals/performance.md. Run alone, it does so without the plots."""
+"""Puts the last figures into the table of docs/internals/performance.md."""
 
 import json
-import re
+from typing import Any
 
+from processes import Failed
 from table import FOLDER, HERE, shown
 
 PAGE = HERE / "docs" / "internals" / "performance.md"
 RATE = "{throughput}/s, p99 {p99_ms} ms"
 VALUE = "{ratio} {unit}"
 BARE, ETCD, SMALL = RATE + "; {ratio} × a bare route", RATE + "; {ratio} × etcd", "{ratio} × a small cluster's"
-
-
-def scale(what):
-    return {
-        f"{what}: memory": ("memory", VALUE),
-        f"{what}: disk": ("disk", VALUE),
-        f"{what}: start": ("from start to ready", VALUE),
-        f"{what}: idle CPU": ("idle node", VALUE),
-        **{f"{what}: p99 of {kind}s": (f"{kind}: p99 to the small cluster's", SMALL)
-           for kind in ("check", "sign-in", "write")}}
-
 
 # benchmark: {what the page calls a figure: (the label of its row in the benchmark, how it is shown)}
 FIGURES = {
@@ -45,7 +35,10 @@ FIGURES = {
         "the same for the role of all": ("delete the role of all: others wait", VALUE),
         "until the group's rows are deleted": ("delete the group of all: until all rows are deleted", VALUE)},
     "join": {
-        "start with 3,000,000 users": ("start", VALUE),
+        "memory with 3,000,000 users": ("memory 12 s later", VALUE),
+        "memory right after they were created": ("memory after filling", VALUE),
+        "disk": ("disk", VALUE),
+        "start": ("start", VALUE),
         "its peak memory": ("peak over resting memory", "{ratio} × that at rest"),
         "until a new node votes": ("join: until the node votes", VALUE),
         "peak memory of the new node": ("join: peak memory of the new node", VALUE),
@@ -55,15 +48,11 @@ FIGURES = {
         "bounded, leader": ("bounded, leader", BARE),
         "linearizable, leader": ("linearizable, leader", BARE),
         "linearizable, follower": ("linearizable, follower", BARE)},
-    "introspect": {
-        "known token, linearizable": ("a known token, linearizable", BARE),
-        "new tokens, bounded": ("new tokens, bounded", RATE)},
     "writes": {
         "1 connection, leader": ("ours, leader, 1", ETCD),
         "64 connections, leader": ("ours, leader, 64", ETCD),
         "64 connections, follower": ("ours, follower, 64", ETCD)},
     "passwords": {"sign-ins": ("sign-ins", RATE + "; {ratio} × the bare hashes")},
-    "factors": {"sign-ins with TOTP": ("password and code: CPU", "{ratio} × the CPU time of a password alone")},
     "credentials": {
         "client credentials, ES256": ("ours: ES256 to a confidential refresh", RATE + "; {ratio} × a refresh"),
         "client credentials, RS256": ("ours: RS256 to the bare signatures", RATE + "; {ratio} × OpenSSL's signatures"),
@@ -81,52 +70,29 @@ FIGURES = {
         "search by `uid` among 100,000 users": ("search by uid", RATE + "; {ratio} × slapd"),
         "search by `member`": ("search by member", RATE + "; {ratio} × slapd"),
         "bind with a password": ("binds with a password: time of one", "{ratio} × the time of a sign-in")},
-    "has_permission": {"check of RODMENA auth": ("three nodes, leader", RATE + "; {ratio} × auth 3.7.1")},
-    "storm": {
-        "checks while 500 clients sign in":
-            ("checks on the leader, storm: p99", "p99 {p99_ms} ms, {ratio} × that without them")},
-    "revocation": {"until all nodes have applied it": ("until all nodes have applied it", "p99 {p99_ms} ms")},
-    "gap": {"no writes after `kill -9` of the leader": ("until the next write, longest", "at most " + VALUE)},
     "rolling": {"no writes in a rolling restart": ("longest time without an answer", "at most " + VALUE)},
     "idle": {
         "memory of an empty node": ("a node of three: memory", VALUE),
         "its start": ("first answer with a folder that is there", VALUE)},
-    "growth": {"memory per user": ("memory of each user", VALUE)},
-    "scale_users": scale("10,000,000 users"),
-    "scale_accounts": scale("100,000 accounts"),
-    "burst": {
-        "memory after 470,000 writes": ("memory after the burst", VALUE),
-        "two days later, above that before": ("memory above that before", VALUE),
-        "disk after the next start": ("disk after the next start", VALUE)},
-    "history": {
-        "memory with 10,000,000 audit records": ("memory", VALUE),
-        "disk per audit record": ("disk for each record", VALUE)},
-    "cli": {
-        "`user list` of 100 users": ("conclave user list, 100 users", VALUE),
-        "the same over TLS": ("the same over TLS", VALUE)},
-    "config": {
-        "`config diff` of 500 new objects": ("diff, all new", VALUE),
-        "`config apply` of them": ("apply, all new", VALUE),
-        "`config apply` that changes all": ("apply, all changed", VALUE)},
+    "scale_accounts": {
+        "memory with 100,000 accounts": ("memory", VALUE),
+        "disk": ("disk", VALUE),
+        "start": ("from start to ready", VALUE),
+        "idle CPU": ("idle node", VALUE),
+        **{f"p99 of {kind}s": (f"{kind}: p99 to the small cluster's", SMALL) for kind in ("check", "sign-in", "write")}},
+    "history": {"disk per audit record": ("disk for each record", VALUE)},
     "status_list": {
         "until an SDK rejects a token of `/v1`, among 10,000": ("/v1: until rejected, p99", "p99 " + VALUE),
         "the same for OIDC": ("OIDC: until rejected, p99", "p99 " + VALUE),
         "checks meanwhile, `/v1`": ("/v1: checks during polling", "{ratio} × those without polling"),
         "checks meanwhile, OIDC": ("OIDC: checks during polling", "{ratio} × those without polling")},
-    "access": {
-        "first page of a group of 300,000 users": ("first page: group of all", VALUE),
-        "first page through 10,000 nested groups": ("first page: application for 10,000 nested teams", VALUE),
-        "CSV of 300,000 users": ("CSV, all 300,000 rows", VALUE),
-        "memory that exports add": ("memory that the exports add at their peak", VALUE)},
     "import_rate": {
         "1,000,000 users with two groups and a role each": ("users a second", "{ratio}/s"),
         "the last tenth of them": ("the last tenth against the first", "{ratio} × the rate of the first"),
         "100,000 with UUIDs in the file": ("a tenth as many, with UUIDs in the file", "{ratio}/s"),
         "memory per user": ("memory per user", VALUE),
         "peak memory": ("peak memory", VALUE)},
-    "console": {
-        "search among 1,000,000 users": ("slowest search: p99", "p99 " + VALUE),
-        "memory per event feed": ("memory of each feed, with its connection", VALUE)},
+    "console": {"memory per event feed": ("memory of each feed, with its connection", VALUE)},
     "provisioning": {
         "from disabling to the SCIM request, p50": ("idle: p50", VALUE),
         "the same, p99": ("idle: p99", VALUE),
@@ -136,9 +102,7 @@ FIGURES = {
     "end_dates": {
         "longest write of others while 100,000 memberships expire": ("longest write of others", VALUE),
         "longest check of others meanwhile": ("longest check of others", VALUE),
-        "until all have expired": ("until all have expired", VALUE),
-        "allowed checks in an account without dates": ("allowed: ours", "{ratio} × the previous release"),
-        "denied checks there": ("denied: ours", "{ratio} × the previous release")},
+        "until all have expired": ("until all have expired", VALUE)},
     "decisions": {
         "AuthZEN evaluations, one node": ("one node", RATE + "; {ratio} × OPA"),
         "the same on the leader of three": ("three nodes, leader", RATE + "; {ratio} × OPA"),
@@ -147,32 +111,34 @@ FIGURES = {
         "subject search, first 200 among 100,000 users": ("subject search", VALUE),
         "resource search, first 200 among 100,000 records": ("resource search", VALUE)},
 }
-# A run without OLD lacks these rows, and the page keeps its figures.
-REQUIRE_OLD = {"allowed: ours", "denied: ours"}
+HEAD = "| Benchmark | What | Result |\n|---|---|---|\n"
 
 
-def publish():
-    """Replaces the figures of every benchmark that has a result in target/bench. Says which."""
-    page, names = PAGE.read_text(), []
-    for name, figures in FIGURES.items():
-        file = FOLDER / f"{name}.json"
-        if not file.exists():
-            continue
-        told = json.loads(file.read_text())
-        rows = {row["label"]: row for row in told["rows"]}
-        for text, (label, template) in figures.items():
-            if label in REQUIRE_OLD and label not in rows:
-                continue
+def read_results() -> dict[str, Any]:
+    """The results of all benchmarks on the page. They must be of one binary."""
+    files = {name: FOLDER / f"{name}.json" for name in FIGURES}
+    missing = [name for name, file in files.items() if not file.exists()]
+    if missing:
+        raise Failed(f"run these benchmarks first: {' '.join(missing)}")
+
+    results = {name: json.loads(file.read_text()) for name, file in files.items()}
+    newest = max(files, key=lambda name: files[name].stat().st_mtime)
+    binary = results[newest]["machine"].get("sha256")
+    stale = [name for name, result in results.items() if result["machine"].get("sha256") != binary]
+    if stale:
+        raise Failed(f"these benchmarks measured another binary than {newest}: {' '.join(stale)}")
+    return results
+
+
+def publish() -> None:
+    """Replaces the whole table."""
+    table = HEAD
+    for name, result in read_results().items():
+        rows = {row["label"]: row for row in result["rows"]}
+        for text, (label, template) in FIGURES[name].items():
             values = {key: shown(rows[label][key]) for key in ("throughput", "p99_ms", "ratio", "unit")}
-            head = f"| `{name}` | {text} |"
-            line = f"{head} {template.format(**values)} | {told['machine']['version']} |"
-            page, count = re.subn(rf"^{re.escape(head)}.*$", line, page, flags=re.MULTILINE)
-            if count != 1:
-                raise LookupError(f"{PAGE} has {count} lines that begin with {head}")
-        names.append(name)
-    PAGE.write_text(page)
-    return names
+            table += f"| `{name}` | {text} | {template.format(**values)} |\n"
 
-
-if __name__ == "__main__":
-    print("figures:", *publish())
+    before, rest = PAGE.read_text().split(HEAD)
+    after = rest.partition("\n\n")[2]
+    PAGE.write_text(f"{before}{table}\n{after}")

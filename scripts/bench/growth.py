@@ -84,7 +84,7 @@ def compare(bench, table, small, big, sign_in, of):
         table.add(f"{what}, {small.size:,} {of}", seen["small"])
         table.add(f"{what}, {big.size:,} {of}: p99", seen["big"], slower(seen["small"], seen["big"]),
                   # Where both are as large, the ratio is what the noise is.
-                  at_most=1.3 if big.size > small.size else None, size=big.size, series=what if of == "users" else None)
+                  at_most=1.3 if big.size > small.size else None)
 
 
 def by_users(bench, table):

@@ -54,8 +54,8 @@ from table import FOLDER, HERE
 
 
 def plot(bench):
+    docs.publish()
     say(run(bench.example("plot"), FOLDER, HERE / "docs" / "internals" / "performance").strip())
-    say("figures: " + " ".join(docs.publish()))
 
 
 # name: what is run, and what it measures
@@ -105,7 +105,7 @@ RUNS = {
     "rolling": (faults.rolling, "writes while each node is started again"),
     "large": (faults.large, "starts, a new node and a backup with USERS (100000) users"),
     "training": (training.training, "nothing: the work for scripts/profile.sh"),
-    "plot": (plot, "nothing: puts the figures of target/bench into docs/internals/performance.md, as plots and a table"),
+    "plot": (plot, "nothing: puts the figures of target/bench into docs/internals/performance.md, as a table and a plot"),
 }
 
 

@@ -1,4 +1,4 @@
-//! Draws what scripts/bench.sh has measured: reads target/bench/*.json, writes docs/internals/performance/*.svg.
+//! Draws the result of `scripts/bench.sh writes`: reads writes.json, and writes writes.svg.
 //!
 //!     plot FROM TO      the two folders
 
@@ -13,24 +13,18 @@ use serde::Deserialize;
 type Outcome<T = ()> = Result<T, Box<dyn Error>>;
 type Area<'a> = DrawingArea<SVGBackend<'a>, Shift>;
 
-/// What one benchmark wrote.
+/// What the benchmark wrote.
 #[derive(Deserialize)]
 struct Figures {
-    name: String,
     rows: Vec<Row>,
 }
 
 #[derive(Deserialize)]
 struct Row {
     throughput: Option<f64>,
-    p99_ms: Option<f64>,
-    /// Of writes.
     system: Option<String>,
     r#where: Option<String>,
     connections: Option<f64>,
-    /// Of growth.
-    series: Option<String>,
-    size: Option<f64>,
 }
 
 /// One line of a plot.
@@ -56,28 +50,15 @@ fn main() -> Outcome {
     let mut arguments = std::env::args().skip(1);
     let from = arguments.next().ok_or("no folder to read from")?;
     let to = arguments.next().ok_or("no folder to write to")?;
-    let mut all = Vec::new();
-    for entry in fs::read_dir(&from)? {
-        let path = entry?.path();
-        if path.extension().is_some_and(|end| end == "json") {
-            all.push(serde_json::from_str::<Figures>(&fs::read_to_string(path)?)?);
-        }
-    }
+
+    let json = fs::read_to_string(Path::new(&from).join("writes.json"))?;
+    let lines = lines(&serde_json::from_str(&json)?, |row| {
+        let label = format!("{}, {}", row.system.as_deref()?, row.r#where.as_deref()?);
+        Some((label, (row.connections?, row.throughput?)))
+    });
+
     fs::create_dir_all(&to)?;
-    let to = Path::new(&to);
-    let named = |name: &str| all.iter().find(|figures| figures.name == name);
-    if let Some(writes) = named("writes") {
-        let lines = lines(writes, |row| {
-            let label = format!("{}, {}", row.system.as_deref()?, row.r#where.as_deref()?);
-            Some((label, (row.connections?, row.throughput?)))
-        });
-        curves("Replicated writes a second", "connections", &lines, &to.join("writes.svg"))?;
-    }
-    if let Some(growth) = named("growth") {
-        let lines = lines(growth, |row| Some((row.series.clone()?, (row.size?, row.p99_ms?))));
-        curves("p99 in ms", "users", &lines, &to.join("growth.svg"))?;
-    }
-    Ok(())
+    curves("Replicated writes a second", "connections", &lines, &Path::new(&to).join("writes.svg"))
 }
 
 /// The points of all rows that have one, in lines by their labels.

@@ -1,5 +1,6 @@
 """Figures as a table for people and as JSON for the plots."""
 
+import hashlib
 import json
 import os
 import platform
@@ -25,6 +26,7 @@ def machine():
     commit = subprocess.run(["git", "-C", HERE, "rev-parse", "--short", "HEAD"], capture_output=True, text=True)
     return {"cores": os.cpu_count(), "kernel": platform.release(), "cpu": models[0] if models else platform.machine(),
             "version": version(FOLDER / "conclave"), "commit": commit.stdout.strip(),
+            "sha256": hashlib.sha256((FOLDER / "conclave").read_bytes()).hexdigest(),
             "date": time.strftime("%Y-%m-%d %H:%M"), "load": os.getloadavg()[0],
             "command": " ".join(["scripts/bench.sh", *sys.argv[1:]]), "span_s": SPAN, "rounds": ROUNDS}
 

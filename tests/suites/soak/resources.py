@@ -47,7 +47,6 @@ class Limit:
     per_entry: int
 
 
-# The figures in the comments are those of docs/operate/capacity.md.
 LIMITS = (
     # A write takes about 0.7 KB. The slack is for the time between snapshots.
     Limit("data_bytes", 2 * MB, 1000),
