@@ -3,11 +3,13 @@
 //! # Why the user is not looked up before a mail is written
 //! The client must not learn which users exist, not even from the response time. So the command carries the login that was
 //! typed, and `apply` looks for the user: each request costs one entry in the log, whether the user exists or not.
+//! `apply` still takes measurably longer if it writes an email, so the response time is also padded.
 
 use std::iter;
+use std::time::Duration;
 
 use conclave_cluster::state::View;
-use tokio::time::Instant;
+use tokio::time::{Instant, Sleep, sleep};
 use uuid::Uuid;
 
 use super::accounts::Person;
@@ -80,6 +82,14 @@ pub struct NewPerson {
 
 /// The step of a request that records a wrong code.
 const WRONG_CODE: u32 = 103;
+
+/// Far longer than a write usually takes, and too short for a person to notice.
+const PADDED_RESPONSE_TIME: Duration = Duration::from_millis(50);
+
+/// Starts a timer before work that depends on whether a user exists. Awaiting it afterwards hides how long that work took.
+pub(super) fn start_padding() -> Sleep {
+    sleep(PADDED_RESPONSE_TIME)
+}
 
 impl App {
     /// What a link offers now; `None` if the link was used, is too old, or was never sent.
@@ -206,6 +216,8 @@ impl App {
         if !mail::is_configured(&view)? {
             return Err(Rejection::NoMail.into());
         }
+
+        let padding = start_padding();
         let login = as_stored(login);
         let known = match (account, Email::parse(&login)) {
             (Some(account), _) => account::find(&view, account)?.map(|_| account),
@@ -216,7 +228,10 @@ impl App {
         let known = known.unwrap_or(AccountId::CLUSTER);
         let others = user::other_spellings(&login);
         let command = LinkCommand::AskNewPassword { login, others, language: label(language)? };
-        match self.execute_anonymously(known, command, request).await {
+        let outcome = self.execute_anonymously(known, command, request).await;
+        padding.await;
+
+        match outcome {
             Ok(_) | Err(Failure::Rejected(Rejection::NotFound(Noun::Account))) => Ok(()),
             Err(failure) => Err(failure),
         }
@@ -378,8 +393,13 @@ impl App {
         if !mail::is_configured(&self.rows_for(request).await?)? {
             return Err(Rejection::NoMail.into());
         }
+
+        let padding = start_padding();
         let command = LinkCommand::AskRegistration { email, language: label(language)? };
-        self.execute_anonymously(account, command, request).await.map(drop).map_err(closed_if_missing)
+        let outcome = self.execute_anonymously(account, command, request).await;
+        padding.await;
+
+        outcome.map(drop).map_err(closed_if_missing)
     }
 
     /// Creates the user who was invited or has registered.

@@ -9,7 +9,7 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::links::{as_stored, label};
+use super::links::{as_stored, label, start_padding};
 use super::sign_in::Opening;
 use super::terms::Terms;
 use super::tokens::Tokens;
@@ -62,6 +62,8 @@ impl App {
     ) -> Result<String, Failure> {
         self.admit(gate, None, request).await?;
         sign_in::must_be_offered(&self.rows_for(request).await?, account)?;
+
+        let padding = start_padding();
         let login = as_stored(login);
         let others = user::other_spellings(&login);
         let command = LinkCommand::AskSignIn { login: login.clone(), others, language: label(language)? };
@@ -75,6 +77,8 @@ impl App {
         let mail =
             earlier.filter(|earlier| !is_sent && earlier.login == login).map_or(mail, |earlier| earlier.mail);
         let begun = Begun { login, mail, asked_at: done.at };
+        padding.await;
+
         Ok(sealed_value::seal(key, purpose, account.as_str(), &begun)?)
     }
 
@@ -113,6 +117,7 @@ impl App {
         (code, terms): (&str, &Terms),
         request: &Request,
     ) -> Result<Tokens, Failure> {
+        let padding = start_padding();
         let (found, link) = (user::find_by_login(view, account, &begun.login)?, begun.mail);
         let user = found.unwrap_or(UserId::new(Uuid::nil()));
         let name = LinkName { purpose: Purpose::SignIn, user, link };
@@ -120,7 +125,9 @@ impl App {
         if !name.has_code(self.sealing_key()?, account, code) || found.is_none() {
             let why = if found.is_some() { Why::WrongMailCode(link) } else { Why::Unknown };
             let refused = RefusedSignIn::new(found, &begun.login, why);
-            return Err(self.refuse(view, Some(account), refused, request).await);
+            let failure = self.refuse(view, Some(account), refused, request).await;
+            padding.await;
+            return Err(failure);
         }
         // The log decides whether there is such a mail, and whether its code is still valid.
         let proof = Proof::MailCode { user, link, wants_more: terms.wants_more };

@@ -1,5 +1,7 @@
 //! People who have forgotten their passwords.
 
+use std::time::{Duration, Instant};
+
 use conclave::auth::authenticator::Authenticator;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
@@ -154,4 +156,20 @@ async fn make_passkey(post: &Post, account: &Account, token: &str) -> Authentica
     let (device, made) = Authenticator::create(OPENID_BASE, &asked["publicKey"]).unwrap();
     post.post(1, path).by(token).json(&json!({"flow": asked["flow"], "credential": made})).await.is(201);
     device
+}
+
+#[tokio::test]
+async fn the_response_time_is_padded_whether_or_not_the_user_exists() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    post.user(&account, "ann").await;
+    account.send(&post, 0, "PATCH", "/settings", json!({"sign_in_by_mail": true})).await.is(200);
+
+    for path in ["/password-reset", "/sign-in/email"] {
+        for login in ["ann", "nobody"] {
+            let started = Instant::now();
+            post.post(0, account.at(path)).json(&json!({"login": login})).await.is(202);
+            assert!(started.elapsed() >= Duration::from_millis(50), "{path} for {login}");
+        }
+    }
 }
