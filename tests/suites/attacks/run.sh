@@ -4,7 +4,7 @@
 #
 #   tests/run attacks -- [timing|storm|slow|swaps|races|schema]...    all but schema without arguments; `full` is all
 #
-# timing   500 sign-ins of users that exist and 500 of others, in turns: can the time tell them apart? The same for mails with
+# timing   1000 sign-ins of users that exist and 1000 of others, in turns: can the time tell them apart? The same for mails with
 #          a new password, and with a code to sign in
 # storm    500 sign-ins at once for MINUTES (1): memory, /health, and who leads
 # slow     1000 slow connections for SPAN seconds (40): /health, and when each is cut
@@ -39,7 +39,7 @@ attack() { python3 "$here/scripts/attacks/$1.py" "${@:2}"; }
 
 timing() {
   prepare
-  local samples=${SAMPLES:-500} users=${urls[1]}/v1/accounts/$account/users number path
+  local samples=${SAMPLES:-1000} users=${urls[1]}/v1/accounts/$account/users number path
   for ((number = 0; number <= (samples + 20) / 3; number++)); do
     expect 201 POST "$users" "$token" \
       "{\"name\":\"known-$number\",\"email\":\"known-$number@attacks.test\",\"password\":\"correct horse battery staple\"}" > /dev/null
