@@ -4,7 +4,7 @@
 //!
 //! # Why a move requires more than the resource's own type
 //! A new parent passes its bindings to all descendants. With `folder:*` alone, a caller could move any folder into its own, and
-//! so read the records in it. No command may walk the descendants, so [`nesting`] knows which types can be among them.
+//! so read the records in it. No command may walk the descendants, so `nesting` knows which types can be among them.
 //! A resource inherits nothing beyond its `TYPE:*`, so the mover already has all that a move can grant.
 //!
 //! # Why a resource can have too many ancestors
