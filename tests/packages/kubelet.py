@@ -21,6 +21,9 @@ def environment(container, fields):
     variables = {}
     for variable in container["env"]:
         match variable:
+            case {"valueFrom": {"fieldRef": {"fieldPath": path}}} if path.startswith("metadata.labels["):
+                # Kubernetes sets the variable of a missing label to the empty string.
+                value = fields.get(path, "")
             case {"valueFrom": {"fieldRef": {"fieldPath": path}}}:
                 value = fields[path]
             case {"valueFrom": {"secretKeyRef": source}}:
@@ -39,7 +42,8 @@ def files_of(volume):
         return secret(volume["secret"]["secretName"]), volume["secret"]["defaultMode"]
     source = volume["configMap"]
     data = get(f"configmap/{source['name']}")["data"]
-    return {item["path"]: data[item["key"]] for item in source["items"]}, source["defaultMode"]
+    files = {item["path"]: data[item["key"]] for item in source["items"]} if "items" in source else data
+    return files, source["defaultMode"]
 
 
 class Kubelet:

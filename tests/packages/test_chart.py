@@ -1,13 +1,26 @@
-"""What the chart renders. Needs no server; tests/run deploy runs it."""
+"""What the chart renders, and what nodes make of it. Needs no API server; tests/run deploy runs it."""
 
+import os
 import re
+import socket
+import subprocess
+import tempfile
+import time
 import tomllib
 import unittest
+import urllib.request
+from contextlib import ExitStack, suppress
+from pathlib import Path
 
 import yaml
-from chart import CHART, EXAMPLE, PROJECT, REQUIRED, SOURCE, CommandError, helm
+from chart import CHART, EXAMPLE, PROJECT, REQUIRED, SOURCE, CommandError, helm, run
+from kubelet import environment
 
+# Its pods refer to no Secret in their environment.
+NO_BOOTSTRAP = REQUIRED | {"bootstrap": {"enabled": False}}
 RELEASE_FIELDS = {"namespace", "helm.sh/chart", *(f"app.kubernetes.io/{name}" for name in ("instance", "version", "managed-by"))}
+ZONE_LABEL = "topology.kubernetes.io/zone"
+ZONE_FIELD = f"metadata.labels['{ZONE_LABEL}']"
 
 
 def parse(text):
@@ -20,6 +33,20 @@ def render(values, release="conclave"):
 
 def pod(objects):
     return objects["StatefulSet/conclave"]["spec"]["template"]["spec"]
+
+
+def pod_file(objects, ordinal):
+    """The text of the file that CONCLAVE_CONFIG names in this pod, found through its mount, volume and ConfigMap."""
+    [container] = pod(objects)["containers"]
+    path = Path(pod_environment(objects, ordinal)["CONCLAVE_CONFIG"])
+    [mount] = [each for each in container["volumeMounts"] if Path(each["mountPath"]) == path.parent]
+    [volume] = [each for each in pod(objects)["volumes"] if each["name"] == mount["name"]]
+    return objects[f"ConfigMap/{volume['configMap']['name']}"]["data"][path.name]
+
+
+def pod_environment(objects, ordinal, zone=None):
+    fields = {"metadata.name": f"conclave-{ordinal}", "metadata.namespace": "identity"} | ({ZONE_FIELD: zone} if zone else {})
+    return environment(pod(objects)["containers"][0], fields)
 
 
 def normalized(value):
@@ -54,7 +81,7 @@ class Chart(unittest.TestCase):
         # The defaults of Kubernetes.
         container["imagePullPolicy"] = "IfNotPresent"
         plain["Service/conclave"]["spec"]["type"] = "ClusterIP"
-        rendered = normalized(render(REQUIRED | {"bootstrap": {"enabled": False}}))
+        rendered = normalized(render(NO_BOOTSTRAP))
         self.assertEqual(yaml.safe_dump(rendered), yaml.safe_dump(plain))
 
     def test_generates_nothing(self):
@@ -142,6 +169,124 @@ class Chart(unittest.TestCase):
         routes |= set(re.findall(r'PREFIX: &str = "(/[^/"]+)"', (PROJECT / "src/api/forward_auth/mod.rs").read_text()))
         paths = {each["path"] for each in render(EXAMPLE)["Ingress/conclave"]["spec"]["rules"][0]["http"]["paths"]}
         self.assertEqual(routes - paths, {"/forward-auth", "/metrics", "/ready", "/readyz"})
+
+
+class Zones(unittest.TestCase):
+    def test_the_examples_of_the_manual_render(self):
+        examples = re.findall(r"```yaml\n(.*?)```", (PROJECT / "docs/operate/kubernetes.md").read_text(), re.DOTALL)[1:]
+        self.assertTrue(examples)
+        for example in examples:
+            helm("lint", "--strict", CHART, values=EXAMPLE | yaml.safe_load(example))
+
+    def test_the_zone_comes_from_a_pod_label(self):
+        objects = render(NO_BOOTSTRAP | {"zoneLabel": ZONE_LABEL})
+        self.assertEqual(pod_environment(objects, 0, "eu-west-1a")["CONCLAVE_ZONE"], "eu-west-1a")
+        self.assertEqual(objects.keys(), render(NO_BOOTSTRAP).keys())
+
+    def test_each_pod_has_its_own_file(self):
+        odd = 'Köln "1" \\ <$(POD_NAME)> #'
+        pods = [{"zone": "a", "leaderPriority": 100}, {"zone": odd}, {"leaderPriority": 0}, None, {"zone": ""}]
+        objects = render(NO_BOOTSTRAP | {"pods": pods})
+        files = [tomllib.loads(pod_file(objects, ordinal)) for ordinal in range(5)]
+        self.assertEqual(files, [{"zone": "a", "leader_priority": 100}, {"zone": odd}, {"leader_priority": 0}, {}, {}])
+
+    def test_pods_beyond_the_list_have_the_defaults(self):
+        most = yaml.safe_load((SOURCE / "values.schema.json").read_text())["properties"]["replicas"]["maximum"]
+        objects = render(NO_BOOTSTRAP | {"pods": [{"zone": "a"}]})
+        self.assertEqual({pod_file(objects, ordinal) for ordinal in range(1, most)}, {""})
+
+    def test_a_flag_sets_one_pod(self):
+        objects = parse(helm("template", "conclave", CHART, "--set", "pods[2].leaderPriority=0", values=NO_BOOTSTRAP))
+        self.assertEqual([pod_file(objects, ordinal) for ordinal in range(3)], ["", "", "leader_priority = 0\n"])
+
+    def test_a_change_restarts_the_pods(self):
+        def template(priority, **values):
+            return render(REQUIRED | values | {"pods": [{"leaderPriority": priority}]})["StatefulSet/conclave"]["spec"]["template"]
+
+        self.assertEqual(template(1), template(1))
+        self.assertNotEqual(template(1), template(2))
+        self.assertNotEqual(template(1, podAnnotations=None), template(2, podAnnotations=None))
+        self.assertIn("prometheus.io/scrape", template(1)["metadata"]["annotations"])
+
+    def test_mistakes_are_named(self):
+        zones, priorities = {"pods": [{}, {"zone": "a"}]}, {"pods": [{"leaderPriority": 0}]}
+        for values, message in [
+            ({"pods": [{"leaderPriority": 101}]}, "leaderPriority"),
+            ({"pods": [{"leaderPriority": -1}]}, "leaderPriority"),
+            ({"pods": [{"leader_priority": 1}]}, "leader_priority"),
+            ({"pods": [{"zone": "a" * 64}]}, "zone"),
+            ({"pods": [{}] * 10}, "pods"),
+            ({"zoneLabel": "zone']"}, "zoneLabel"),
+            ({"zoneLabel": ZONE_LABEL, "settings": {"zone": "a"}}, "settings.zone conflicts"),
+            ({"zoneLabel": ZONE_LABEL, "extraEnv": [{"name": "CONCLAVE_ZONE", "value": "a"}]}, "repeats CONCLAVE_ZONE"),
+            (zones | {"zoneLabel": ZONE_LABEL}, r"pods\[1\].zone has no effect"),
+            (zones | {"settings": {"zone": ""}}, r"pods\[1\].zone has no effect"),
+            (zones | {"extraEnv": [{"name": "CONCLAVE_CONFIG", "value": "/a"}]}, "repeats CONCLAVE_CONFIG"),
+            (zones | {"settings": {"config": "/a"}}, "settings.config conflicts"),
+            (priorities | {"settings": {"leader_priority": 1}}, r"pods\[0\].leaderPriority has no effect"),
+            (priorities | {"extraEnv": [{"name": "CONCLAVE_LEADER_PRIORITY", "value": "1"}]}, "leaderPriority has no effect"),
+        ]:
+            with self.subTest(values), self.assertRaisesRegex(CommandError, message):
+                render(REQUIRED | values)
+
+
+@unittest.skipUnless(os.environ.get("BIN"), "BIN names no binary")
+class Nodes(unittest.TestCase):
+    """Runs the pods as processes on loopback, with the variables and files that the chart gives them."""
+
+    def test_zones_from_the_list(self):
+        self.start({"pods": [{"zone": "a", "leaderPriority": 100}, {"zone": "b", "leaderPriority": 0}]})
+        self.expect(0, 'conclave_zone_info{zone="a"} 1', "conclave_leader_priority 100")
+        self.expect(1, 'conclave_zone_info{zone="b"} 1', "conclave_leader_priority 0")
+        self.assertNotIn("conclave_zone_info{", self.expect(2, "conclave_leader_priority 50"))
+
+    def test_zones_from_labels(self):
+        self.start({"zoneLabel": ZONE_LABEL, "pods": [{"leaderPriority": 100}]}, zones="abc")
+        self.expect(0, 'conclave_zone_info{zone="a"} 1', "conclave_leader_priority 100")
+        self.expect(2, 'conclave_zone_info{zone="c"} 1', "conclave_leader_priority 50")
+        # scripts/deploy/check.py relies on this: its single node has neither series.
+        self.expect(1, 'conclave_member_round_trip_seconds{node="')
+        self.expect(None, "conclave_raft_zone_tolerance 1")
+
+    def start(self, values, zones=(None, None, None)):
+        objects, binary = render(NO_BOOTSTRAP | values), os.environ["BIN"]
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        run(binary, "init-secrets", self.directory / "keys")
+        with ExitStack() as stack:
+            listeners = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(6)]
+            addresses = [f"127.0.0.1:{each.getsockname()[1]}" for each in listeners]
+        self.http, peers, self.processes = addresses[:3], addresses[3:], []
+
+        for ordinal, zone in enumerate(zones):
+            config = self.directory / f"{ordinal}.toml"
+            config.write_text(pod_file(objects, ordinal))
+            variables = pod_environment(objects, ordinal, zone) | {
+                "CONCLAVE_CONFIG": config,
+                "CONCLAVE_DATA_DIR": self.directory / f"data-{ordinal}",
+                "CONCLAVE_AUTHORITY_FILE": self.directory / "keys/authority.pem",
+                "CONCLAVE_KEY_FILE": self.directory / "keys/conclave.kek",
+                "CONCLAVE_HTTP_LISTEN": self.http[ordinal],
+                "CONCLAVE_PEER_LISTEN": peers[ordinal],
+                "CONCLAVE_ADVERTISE_ADDRESS": peers[ordinal],
+                "CONCLAVE_DISCOVER": ",".join(peers),
+            }
+            log = self.enterContext((self.directory / f"{ordinal}.log").open("w"))
+            process = self.enterContext(subprocess.Popen([binary, "start"], env=variables, stdout=log, stderr=log))
+            self.addCleanup(process.kill)
+            self.processes.append(process)
+
+    def expect(self, ordinal, *samples):
+        """Waits until a node's metrics, or those of any node for None, have a line that begins with each sample."""
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        deadline = time.monotonic() + 60
+        while time.monotonic() < deadline and all(process.poll() is None for process in self.processes):
+            for address in self.http if ordinal is None else [self.http[ordinal]]:
+                with suppress(OSError), opener.open(f"http://{address}/metrics", timeout=5) as response:
+                    text = response.read().decode()
+                    if all(f"\n{sample}" in text for sample in samples):
+                        return text
+            time.sleep(0.2)
+        self.fail(f"no {samples}\n" + "\n".join(log.read_text()[-1000:] for log in sorted(self.directory.glob("*.log"))))
 
 
 if __name__ == "__main__":

@@ -88,6 +88,11 @@ spec:
             # The pod network of the ingress controller. Without it, all users share one rate limit.
             # - name: CONCLAVE_TRUSTED_PROXIES
             #   value: 10.42.0.0/16
+            # The node's zone. Kubernetes 1.35 and later copy this label from the pod's Kubernetes node.
+            # - name: CONCLAVE_ZONE
+            #   valueFrom:
+            #     fieldRef:
+            #       fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: CONCLAVE_LOG_FORMAT
               value: json
           ports:
@@ -103,7 +108,8 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 150
-          # Ready: a linearizable read is answered, so this node hears from a majority. Its own deadline is 5 s.
+          # Ready: the node reaches a quorum that can commit, and its disk and log output work. During an election, /ready
+          # can wait for `request_timeout`, which is 5 s.
           readinessProbe:
             httpGet:
               path: /ready

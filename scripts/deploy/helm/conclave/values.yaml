@@ -43,6 +43,17 @@ settings:
   # The pod network of the ingress controller. Without it, all users share one rate limit.
   # trusted_proxies: [10.42.0.0/16]
 
+# The pod label whose value is each node's `zone`. Kubernetes 1.35 and later copy topology.kubernetes.io/zone and
+# topology.kubernetes.io/region from a pod's Kubernetes node. A pod without the label has no zone.
+zoneLabel: ""
+
+# `zone` and `leaderPriority` (0 to 100) of each pod, by ordinal. Pods beyond the list have no zone and the priority 50.
+# The list does not affect scheduling: name the zone in which each pod runs. A change restarts the pods, one at a time.
+pods: []
+# - {zone: eu-west-1a, leaderPriority: 100}
+# - {zone: eu-west-1b}
+# - {zone: eu-west-1c, leaderPriority: 0}
+
 # The image has no CA certificates. SMTP, webhooks and identity providers need them.
 caBundle:
   configMap: ""

@@ -40,6 +40,24 @@ labels:
 {{- $text | replace "$" "$$" | quote -}}
 {{- end }}
 
+{{/*
+A configuration file for each pod. A node does not start without its file, so there are as many as the schema allows replicas:
+`kubectl scale` renders nothing.
+*/}}
+{{- define "conclave.podFiles" -}}
+{{- $files := dict -}}
+{{- range $ordinal := until 9 -}}
+  {{- $pod := dict -}}
+  {{- if lt $ordinal (len $.Values.pods) }}{{ $pod = index $.Values.pods $ordinal | default dict }}{{ end -}}
+  {{- $text := "" -}}
+  {{- /* A JSON string is also a TOML string. */ -}}
+  {{- if $pod.zone }}{{ $text = printf "zone = %s\n" (toJson $pod.zone) }}{{ end -}}
+  {{- if hasKey $pod "leaderPriority" }}{{ $text = printf "%sleader_priority = %d\n" $text (int $pod.leaderPriority) }}{{ end -}}
+  {{- $_ := set $files (printf "%s-%d.toml" (include "conclave.name" $) $ordinal) $text -}}
+{{- end -}}
+{{- toYaml $files -}}
+{{- end }}
+
 {{/* The variables that the chart sets. */}}
 {{- define "conclave.env" -}}
 {{- $name := include "conclave.name" . -}}
@@ -84,6 +102,16 @@ labels:
   value: /run/secrets/ldap-tls/tls.crt
 - name: CONCLAVE_LDAP_TLS_KEY
   value: /run/secrets/ldap-tls/tls.key
+{{- end }}
+{{- with .Values.zoneLabel }}
+- name: CONCLAVE_ZONE
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.labels['{{ . }}']
+{{- end }}
+{{- if .Values.pods }}
+- name: CONCLAVE_CONFIG
+  value: /run/pod-settings/$(POD_NAME).toml
 {{- end }}
 {{- range $setting, $value := .Values.settings }}
 {{- if not (kindIs "invalid" $value) }}

@@ -1,6 +1,11 @@
 {{- /* scripts/deploy/kubernetes explains the fixed fields. tests/packages/test_chart.py keeps both the same. */ -}}
 {{- $name := include "conclave.name" . }}
 {{- $selector := include "conclave.selector" . | fromYaml }}
+{{- $annotations := .Values.podAnnotations | default dict }}
+{{- if .Values.pods }}
+  {{- /* A node reads these settings only at its start, and a changed ConfigMap restarts no pod. */}}
+  {{- $annotations = merge (dict "checksum/pod-settings" (include "conclave.podFiles" . | sha256sum)) $annotations }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -23,7 +28,7 @@ spec:
     metadata:
       labels:
         {{- merge (dict) $selector (.Values.podLabels | default dict) | toYaml | nindent 8 }}
-      {{- with .Values.podAnnotations }}
+      {{- with $annotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -112,6 +117,11 @@ spec:
               mountPath: /run/ca-bundle
               readOnly: true
             {{- end }}
+            {{- if .Values.pods }}
+            - name: pod-settings
+              mountPath: /run/pod-settings
+              readOnly: true
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -134,6 +144,11 @@ spec:
             items:
               - key: {{ quote .Values.caBundle.key }}
                 path: ca-certificates.crt
+        {{- end }}
+        {{- if .Values.pods }}
+        - name: pod-settings
+          configMap:
+            name: {{ $name }}-pods
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -31,6 +31,9 @@
 
 {{- $variables := dict }}
 {{- range include "conclave.env" . | fromYamlArray }}
+  {{- if hasKey $variables .name }}
+    {{- $errors = append $errors (printf "settings.%s conflicts with zoneLabel, pods or another value that sets %s: remove one of them" (trimPrefix "CONCLAVE_" .name | lower) .name) }}
+  {{- end }}
   {{- $_ := set $variables .name "the chart sets it from its values, such as url or settings" }}
 {{- end }}
 {{- range .Values.extraEnv }}
@@ -38,6 +41,16 @@
     {{- $errors = append $errors (printf "extraEnv repeats %s: %s" .name (get $variables .name)) }}
   {{- end }}
   {{- $_ := set $variables .name "remove one of its entries" }}
+{{- end }}
+
+{{- /* A variable takes precedence over the configuration file, even if it is empty. */ -}}
+{{- range $ordinal, $pod := .Values.pods }}
+  {{- if and (get ($pod | default dict) "zone") (hasKey $variables "CONCLAVE_ZONE") }}
+    {{- $errors = append $errors (printf "pods[%d].zone has no effect: remove it, or the zone in zoneLabel, settings or extraEnv" $ordinal) }}
+  {{- end }}
+  {{- if and (hasKey ($pod | default dict) "leaderPriority") (hasKey $variables "CONCLAVE_LEADER_PRIORITY") }}
+    {{- $errors = append $errors (printf "pods[%d].leaderPriority has no effect: remove it, or the priority in settings or extraEnv" $ordinal) }}
+  {{- end }}
 {{- end }}
 
 {{- if .Values.ingress.enabled }}
