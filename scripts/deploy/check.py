@@ -35,7 +35,9 @@ SUFFIXES = {"counter": ["_total"], "gauge": [""], "histogram": ["_bucket", "_sum
 # first look at files of audit records brings, or an HTTP port with a certificate.
 LATER = {"conclave_backup_age_seconds", "conclave_history_lost_files", "conclave_history_waiting_trails",
          "conclave_http_certificate_expiry_seconds", "conclave_rate_limited_total"}
-METRICS = LATER | {
+# The suite's node is alone and has no zone. tests/packages/test_chart.py finds these on a cluster with zones.
+CLUSTER_ONLY = {"conclave_member_round_trip_seconds", "conclave_raft_zone_tolerance", "conclave_zone_info"}
+METRICS = LATER | CLUSTER_ONLY | {
     name + suffix for name, kind in re.findall(r"^# TYPE (\S+) (\S+)$", TEXT, re.M) for suffix in SUFFIXES[kind]
 }
 LABELS = {}

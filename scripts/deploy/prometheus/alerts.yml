@@ -27,8 +27,43 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is running but not ready"
-          description: It has not caught up, or cannot reach a leader.
-          runbook: docs/operate/monitoring.md#node-down
+          description: The response of its /ready names the cause.
+          runbook: docs/operate/monitoring.md#node-not-ready
+
+      - alert: ConclaveQuorumLost
+        expr: conclave_quorum_lost{job="conclave"} == 1
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has no contact with a quorum"
+          description: It rejects requests, and serves discovery and JWKS for at most 5 minutes.
+          runbook: docs/operate/monitoring.md#lost-quorum
+
+      - alert: ConclaveDiskStalled
+        expr: conclave_disk_stalled{job="conclave"} == 1
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: The disk of {{ $labels.instance }} is stalled
+          description: Syncs of the Raft log hang or take seconds. The node is not ready, and counts as unhealthy.
+          runbook: docs/operate/monitoring.md#stalled-disk
+
+      - alert: ConclaveLogOutputBlocked
+        # If that keeps the node from being ready, ConclaveNodeNotReady pages.
+        expr: conclave_log_output_blocked{job="conclave"} == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: The log output of {{ $labels.instance }} is blocked
+          description: Nothing reads its standard error. It queues 4 MiB of lines, and drops further ones.
+          runbook: docs/operate/monitoring.md#blocked-log-output
+
+      - alert: ConclaveLogLinesDropped
+        expr: increase(conclave_log_lines_dropped_total{job="conclave"}[15m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} dropped {{ $value | humanize }} log lines in 15 minutes"
+          runbook: docs/operate/monitoring.md#blocked-log-output
 
       - alert: ConclaveNoTolerance
         expr: >-
@@ -39,6 +74,26 @@ groups:
         annotations:
           summary: The loss of one more voter stops the cluster
           runbook: docs/operate/monitoring.md#no-fault-tolerance
+
+      - alert: ConclaveNoZoneTolerance
+        # Only the leader has the series, and only if a voter has a zone.
+        expr: >-
+          max by (job) (conclave_raft_zone_tolerance{job="conclave"}) == 0
+          and max by (job) (conclave_raft_members{job="conclave", kind="voter"}) > 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: The loss of one zone can stop the cluster
+          runbook: docs/operate/monitoring.md#no-zone-tolerance
+
+      - alert: ConclaveRoundTripHigh
+        expr: conclave_member_round_trip_seconds{job="conclave"} > 0.3
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: A round trip from {{ $labels.instance }} to node {{ $labels.node }} takes {{ $value | humanizeDuration }}
+          description: The default settings support up to 300 ms.
+          runbook: docs/operate/monitoring.md#high-round-trip-time
 
       - alert: ConclaveLeaderChangesOften
         expr: max by (job) (changes(conclave_raft_term{job="conclave"}[15m])) > 5

@@ -12,6 +12,12 @@ tests:
       - {series: 'conclave_raft_leader_known{job="conclave", instance="a"}', values: '1x300'}
       - {series: 'conclave_raft_tolerance{job="conclave", instance="a"}', values: '1x300'}
       - {series: 'conclave_raft_members{job="conclave", instance="a", kind="voter"}', values: '3x300'}
+      - {series: 'conclave_quorum_lost{job="conclave", instance="a"}', values: '0x300'}
+      - {series: 'conclave_disk_stalled{job="conclave", instance="a"}', values: '0x300'}
+      - {series: 'conclave_log_output_blocked{job="conclave", instance="a"}', values: '0x300'}
+      - {series: 'conclave_log_lines_dropped_total{job="conclave", instance="a"}', values: '7x300'}
+      - {series: 'conclave_raft_zone_tolerance{job="conclave", instance="a"}', values: '1x300'}
+      - {series: 'conclave_member_round_trip_seconds{job="conclave", instance="a", node="2"}', values: '0.15x300'}
       - {series: 'conclave_raft_term{job="conclave", instance="a"}', values: '4x300'}
       - {series: 'conclave_raft_lag_max{job="conclave", instance="a"}', values: '20x300'}
       - {series: 'conclave_raft_revision{job="conclave", instance="a"}', values: '0+100x300'}
@@ -48,9 +54,123 @@ tests:
     interval: 15s
     input_series:
       - {series: 'conclave_raft_tolerance{job="conclave", instance="a"}', values: '0x300'}
+      - {series: 'conclave_raft_zone_tolerance{job="conclave", instance="a"}', values: '0x300'}
       - {series: 'conclave_raft_members{job="conclave", instance="a", kind="voter"}', values: '1x300'}
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 1h, exp_samples: [{labels: '{}', value: 0}]}
+
+  - name: a lost quorum pages after 30 s, but not for an election
+    interval: 15s
+    input_series:
+      - {series: 'conclave_quorum_lost{job="conclave", instance="a"}', values: '0 1x7 0x10'}
+      - {series: 'conclave_quorum_lost{job="conclave", instance="b"}', values: '0 1 1 0x15'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 30s
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 45s
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ConclaveQuorumLost", alertstate="firing", job="conclave", instance="a", severity="page"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 2m15s
+        exp_samples: []
+
+  - name: a stalled disk pages after 30 s, but not for one slow sync
+    interval: 15s
+    input_series:
+      - {series: 'conclave_disk_stalled{job="conclave", instance="a"}', values: '0 1x7 0x10'}
+      - {series: 'conclave_disk_stalled{job="conclave", instance="b"}', values: '0 1 1 0x15'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 30s
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 45s
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ConclaveDiskStalled", alertstate="firing", job="conclave", instance="a", severity="page"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 2m15s
+        exp_samples: []
+
+  - name: blocked log output is reported after a minute, but not while a collector restarts
+    interval: 15s
+    input_series:
+      - {series: 'conclave_log_output_blocked{job="conclave", instance="a"}', values: '0 1x7 0x10'}
+      - {series: 'conclave_log_output_blocked{job="conclave", instance="b"}', values: '0 1x3 0x15'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 1m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 1m15s
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ConclaveLogOutputBlocked", alertstate="firing", job="conclave", instance="a", severity="ticket"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 2m15s
+        exp_samples: []
+
+  - name: dropped log lines are reported for 15 minutes, but not the reset of their counter
+    interval: 15s
+    input_series:
+      - {series: 'conclave_log_lines_dropped_total{job="conclave", instance="a"}', values: '0x3 1x100'}
+      - {series: 'conclave_log_lines_dropped_total{job="conclave", instance="b"}', values: '9x3 0x100'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 45s
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 1m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ConclaveLogLinesDropped", alertstate="firing", job="conclave", instance="a", severity="ticket"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 17m
+        exp_samples: []
+
+  - name: missing zone tolerance is reported across a change of the leader
+    interval: 15s
+    input_series:
+      - {series: 'conclave_raft_members{job="conclave", instance="a", kind="voter"}', values: '3x100'}
+      - {series: 'conclave_raft_zone_tolerance{job="conclave", instance="a"}', values: '0x20 stale'}
+      - {series: 'conclave_raft_zone_tolerance{job="conclave", instance="b"}', values: '_x21 0x50 1x20'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 14m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ConclaveNoZoneTolerance", alertstate="firing", job="conclave", severity="ticket"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 19m
+        exp_samples: []
+
+  - name: a cluster without zones has no zone tolerance to lose
+    interval: 15s
+    input_series:
+      - {series: 'conclave_raft_members{job="conclave", instance="a", kind="voter"}', values: '3x100'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples: []
+
+  - name: a round trip is reported above 300 ms, but not at 300 ms or for a peak
+    interval: 15s
+    input_series:
+      - {series: 'conclave_member_round_trip_seconds{job="conclave", instance="a", node="2"}', values: '0.31x50 0.1x20'}
+      - {series: 'conclave_member_round_trip_seconds{job="conclave", instance="a", node="3"}', values: '0.3x70'}
+      - {series: 'conclave_member_round_trip_seconds{job="conclave", instance="a", node="4"}', values: '2x36 0.1x34'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 9m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 10m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="ConclaveRoundTripHigh", alertstate="firing", job="conclave", instance="a", node="2", severity="ticket"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 14m
+        exp_samples: []
 
   - name: what is wrong is said
     interval: 15s
@@ -60,6 +180,12 @@ tests:
       - {series: 'conclave_raft_leader_known{job="conclave", instance="b"}', values: '0x300'}
       - {series: 'conclave_raft_tolerance{job="conclave", instance="b"}', values: '0x300'}
       - {series: 'conclave_raft_members{job="conclave", instance="b", kind="voter"}', values: '3x300'}
+      - {series: 'conclave_quorum_lost{job="conclave", instance="b"}', values: '1x300'}
+      - {series: 'conclave_disk_stalled{job="conclave", instance="b"}', values: '1x300'}
+      - {series: 'conclave_log_output_blocked{job="conclave", instance="b"}', values: '1x300'}
+      - {series: 'conclave_log_lines_dropped_total{job="conclave", instance="b"}', values: '0+1x300'}
+      - {series: 'conclave_raft_zone_tolerance{job="conclave", instance="b"}', values: '0x300'}
+      - {series: 'conclave_member_round_trip_seconds{job="conclave", instance="b", node="2"}', values: '0.35x300'}
       - {series: 'conclave_raft_term{job="conclave", instance="b"}', values: '0+1x300'}
       - {series: 'conclave_raft_lag_max{job="conclave", instance="b"}', values: '6000x300'}
       - {series: 'conclave_raft_revision{job="conclave", instance="b"}', values: '9000x300'}
@@ -104,20 +230,26 @@ tests:
           - {labels: '{alertname="ConclaveDeactivationWaits"}', value: 1}
           - {labels: '{alertname="ConclaveDiskFills"}', value: 1}
           - {labels: '{alertname="ConclaveDiskSlow"}', value: 1}
+          - {labels: '{alertname="ConclaveDiskStalled"}', value: 1}
           - {labels: '{alertname="ConclaveErrors"}', value: 1}
           - {labels: '{alertname="ConclaveHashQueueFull"}', value: 1}
           - {labels: '{alertname="ConclaveHistoryLost"}', value: 1}
           - {labels: '{alertname="ConclaveHistoryWaits"}', value: 1}
           - {labels: '{alertname="ConclaveHttpCertificateExpires"}', value: 3}
           - {labels: '{alertname="ConclaveLeaderChangesOften"}', value: 1}
+          - {labels: '{alertname="ConclaveLogLinesDropped"}', value: 1}
+          - {labels: '{alertname="ConclaveLogOutputBlocked"}', value: 1}
           - {labels: '{alertname="ConclaveMailsFail"}', value: 1}
           - {labels: '{alertname="ConclaveMailsWait"}', value: 1}
           - {labels: '{alertname="ConclaveMemberLags"}', value: 1}
           - {labels: '{alertname="ConclaveNoLeader"}', value: 1}
           - {labels: '{alertname="ConclaveNoTolerance"}', value: 1}
+          - {labels: '{alertname="ConclaveNoZoneTolerance"}', value: 1}
           - {labels: '{alertname="ConclaveNodeDown"}', value: 1}
           - {labels: '{alertname="ConclaveNodeNotReady"}', value: 1}
+          - {labels: '{alertname="ConclaveQuorumLost"}', value: 1}
           - {labels: '{alertname="ConclaveRequestsTurnedAway"}', value: 1}
           - {labels: '{alertname="ConclaveRevisionsDiverge"}', value: 1}
+          - {labels: '{alertname="ConclaveRoundTripHigh"}', value: 1}
           - {labels: '{alertname="ConclaveSignInsRefused"}', value: 1}
           - {labels: '{alertname="ConclaveSlow"}', value: 1}
