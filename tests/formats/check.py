@@ -30,6 +30,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import deliveries
+from agency import use_agency
 from company import use_company
 from credentials import Outcomes, Site, use
 from nodes import HOST, PATIENCE, Clock, Failure, Node, call, free_port
@@ -128,7 +129,8 @@ def trails(node: Node, told: dict[str, Any]) -> Facts:
     for name, head in told["heads"].items():
         account, trail = name.split()
         title = f"audit trail {name} is whole and holds record {head['sequence']}"
-        if account == "cluster" and node.clock.now() > told["filled"] + 390 * 86400:
+        # From 0.3.0 on, accounts too keep their records for only 400 days.
+        if (account == "cluster" or "issued" in told) and node.clock.now() > told["filled"] + 390 * 86400:
             found[title] = None
             continue
         of = [] if account == "cluster" else ["--account", account]
@@ -212,6 +214,8 @@ def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Pat
             found |= trails(node, told) | uses(node, told, mailbox, part == "node")
         if "company" in told:
             use_company(node, mailbox, ldap_port, told["company"], outcomes)
+        if "agency" in told:
+            use_agency(node, mailbox, ldap_port, told["agency"], outcomes)
     if part == "node" and outcomes.unexpected:
         raise Failure("\n".join(outcomes.unexpected))
     found |= outcomes.facts

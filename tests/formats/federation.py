@@ -44,7 +44,7 @@ def encode_apple_key() -> str:
     return f"-----BEGIN {label}-----\n{encode_base64(der)}\n-----END {label}-----\n"
 
 
-def sign_in_by_code(tenant: Tenant, provider: str, code: str | None = None) -> dict[str, Any]:
+def sign_in_by_code(tenant: Tenant, provider: str, code: str | None = None, **more: Any) -> dict[str, Any]:
     """The tokens after a sign-in at the provider. Each provider has one person."""
     browser = Browser(tenant)
     browser.authorize("portal", idp_hint=provider, scope="openid profile email groups")
@@ -53,7 +53,7 @@ def sign_in_by_code(tenant: Tenant, provider: str, code: str | None = None) -> d
     now = int(tenant.clock.now())
     claims = {"iss": ISSUERS[provider], "aud": "conclave", "iat": now, "exp": now + 300, "nonce": request.get("nonce")}
     claims |= {"sub": "person", "tid": ENTRA_TENANT, "oid": ENTRA_TENANT, "groups": ["accounting"]}
-    claims |= {"email": f"{provider}@{DOMAIN}", "email_verified": True, "xms_edov": True}
+    claims |= {"email": f"{provider}@{DOMAIN}", "email_verified": True, "xms_edov": True, **more}
     response = {"state": request.get("state", ""), "code": code or PROVIDER_KEY.jwt(claims)}
     return dict(tenant.redeem(browser.open(f"providers/{provider}/callback?{urlencode(response)}"), PORTAL).data)
 

@@ -1,4 +1,4 @@
-"""The servers for which nodes store secrets: identity providers, password sources, SMS gateways, LDAP and SMTP.
+"""The servers for which nodes store secrets: identity providers, password sources, SMS gateways, SCIM, LDAP and SMTP.
 
 A node never sends a stored secret to another URL. So these servers must listen where they did during the recording, and
 checks that run at the same time take turns.
@@ -20,6 +20,7 @@ from urllib.parse import parse_qsl, unquote_plus
 from credentials import PASSWORD
 from ldap_peers import Directory, Entry
 from peers import Key, Mailbox, Server, claims_of, wait_for
+from scim_peers import ScimApplication
 
 # No node listens at this address, so none takes one of the ports.
 PARTNER_HOST = "127.0.0.3"
@@ -80,18 +81,28 @@ class WebServer(Server):
         server = self
         # The last SMS to each number.
         self.messages = dict[str, str]()
+        self.application = ScimApplication()
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:
-                self.send_json(200, server.read_document(self.path, self.headers.get("authorization", "")))
+                if self.path.startswith("/scim/"):
+                    self.do_POST()
+                else:
+                    self.send_json(200, server.read_document(self.path, self.headers.get("authorization", "")))
 
             def do_POST(self) -> None:
-                body = self.rfile.read(int(self.headers["content-length"])).decode()
+                body = self.rfile.read(int(self.headers.get("content-length", 0))).decode()
                 fields = json.loads(body) if body.startswith("{") else dict(parse_qsl(body))
-                if has_secret(self.headers.get("authorization", ""), fields):
-                    self.send_json(*server.handle_post(self.path, fields))
-                else:
+                if self.path == "/logout":
+                    self.send_json(200, None)
+                elif not has_secret(self.headers.get("authorization", ""), fields):
                     self.send_json(403, {"error": "invalid_client"})
+                elif self.path.startswith("/scim/"):
+                    self.send_json(*server.application.handle(self.command, self.path, fields))
+                else:
+                    self.send_json(*server.handle_post(self.path, fields))
+
+            do_PATCH = do_PUT = do_POST
 
             def send_json(self, status: int, value: Any) -> None:
                 body = b"" if value is None else json.dumps(value).encode()

@@ -3,9 +3,9 @@
 
 usage: record.py PROGRAM DIRECTORY
 
-Each operation of the release's OpenAPI specification, and each endpoint in samples.py and company_samples.py, gets a
-correct request and wrong ones: without a token, with unknown ids, and with each member and parameter null, empty,
-missing or of another type.
+Each operation of the release's OpenAPI specification, and each endpoint in samples.py, company_samples.py and
+agency_samples.py, gets a correct request and wrong ones: without a token, with unknown ids, and with each member and
+parameter null, empty, missing or of another type.
 The recording is replayed against the same program, and fields that differ between the runs are left out.
 
 A request is also left out if an earlier release's recording has it with the same response: replay.py sends it anyway.
@@ -23,14 +23,15 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
+import agency_samples
 import company_samples
 import samples
 from nodes import Failure, call
 from replay import HERE, VARIABLE, Player, Step, new_node
 
 UNKNOWN = "00000000-0000-4000-8000-000000000000"
-FIXTURES = samples.FIXTURES | company_samples.FIXTURES
-LASTING = samples.LASTING | company_samples.LASTING
+FIXTURES = samples.FIXTURES | company_samples.FIXTURES | agency_samples.FIXTURES
+LASTING = samples.LASTING | company_samples.LASTING | agency_samples.LASTING
 FRAGILE = samples.FRAGILE | company_samples.FRAGILE
 
 
@@ -145,7 +146,7 @@ def operations(specification: dict[str, Any]) -> Iterator[tuple[str, Step, dict[
         for path, each in specification["paths"].items()
         for method, operation in each.items()
     ]
-    written = company_samples.list_requests()
+    written = company_samples.list_requests() | agency_samples.list_requests()
     # Reads come first, while each list still fits on one page.
     for method, path, operation in sorted(listed, key=lambda each: each[0] != "GET"):
         content = operation.get("requestBody", {}).get("content", {}).get("application/json", {})
@@ -163,10 +164,13 @@ def record(player: Player, skipped: set[str]) -> list[Step]:
     recorder, specification = Recorder(player, skipped), call(player.node.port, "GET", "/openapi.json").data
     has_openid = "/v1/cluster/openid" in specification["paths"]
     has_scim = "/v1/accounts/{account}/directories" in specification["paths"]
-    for fixture in samples.FIRST + samples.FIRST_WITH_OPENID * has_openid + company_samples.FIRST * has_scim:
+    has_authzen = "/access/v1/evaluation" in specification["paths"]
+    first = samples.FIRST + samples.FIRST_WITH_OPENID * has_openid + company_samples.FIRST * has_scim
+    for fixture in first + agency_samples.FIRST * has_authzen:
         recorder.create(fixture)
 
     endpoints = samples.openid() * has_openid + company_samples.list_endpoints() * has_scim
+    endpoints += agency_samples.list_endpoints() * has_authzen
     for name, good, members, parameters in [*operations(specification), *endpoints]:
         if "/v1/cluster/" in name:
             recorder.record(f"{name}, not by an operator", good)
@@ -175,7 +179,8 @@ def record(player: Player, skipped: set[str]) -> list[Step]:
             print(f"only rejected: {name}: {recorder.steps[-1]['response']['code']}")
         for how, step in variations(good, members, parameters):
             recorder.record(f"{name}, {how}", step)
-    for name, step in (samples.CASES | (company_samples.CASES if has_scim else {})).items():
+    cases = samples.CASES | (company_samples.CASES if has_scim else {}) | (agency_samples.CASES if has_authzen else {})
+    for name, step in cases.items():
         recorder.record(f"{step['method']} {name}", step)
     return recorder.steps
 

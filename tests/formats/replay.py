@@ -45,15 +45,17 @@ from saml_peers import (
     format_time,
     read_request_id,
 )
+from scim_peers import ScimServer
 
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parents[1] / "docs/operate/upgrades.md"
 SETTINGS = {"bootstrap_admin_username": "admin", "bootstrap_admin_password": f"{PASSWORD}!", **CHEAP_HASHES}
-# The SMS gateway and the LDAP directory have this name. The IP address stays forbidden, so nothing is sent there.
+# The mocks of SMS, LDAP and SCIM have this name. The IP address stays forbidden, so nothing is sent there.
 SETTINGS["outbound_allow"] = ["localhost"]
 SETTINGS |= PATIENCE
 SAML_APPLICATION = "https://crm.example.com/saml"
 SAML_PROVIDER = "https://idp.example.com/saml"
+WORKLOAD = {"iss": "https://ci.example.com", "aud": "conclave", "sub": "job"}
 # In a request, `<<name>>` stands for a value that an earlier step has saved.
 VARIABLE = re.compile(r"<<(\w+)>>")
 HEADERS = ["etag", "location", "www-authenticate", "conclave-revision", "set-cookie"]
@@ -70,13 +72,15 @@ Response = dict[str, Any]
 class Player:
     """Runs steps against a node, and keeps the values that they save."""
 
-    def __init__(self, node: Node, mailbox: Mailbox, gateway: Receiver, directory: Directory) -> None:
+    def __init__(self, node: Node, mailbox: Mailbox, gateway: Receiver, directory: Directory, scim: ScimServer) -> None:
         self.node, self.mailbox = node, mailbox
         self.gateway = gateway
         self.saved = {"smtp": mailbox.url, "own_port": str(mailbox.server_address[1])}
         self.saved["tomorrow"] = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() + DAY))
         self.saved["gateway"] = gateway.url.replace(HOST, "localhost")
         self.saved["ldap"] = directory.url.replace(HOST, "localhost")
+        self.saved["scim_application"] = scim.url.replace(HOST, "localhost")
+        self.saved["workload_token"] = PROVIDER_KEY.jwt(WORKLOAD | {"exp": int(time.time()) + DAY // 2})
 
         for kind, content in [("AuthnRequest", ""), ("LogoutRequest", "<saml:NameID>nobody</saml:NameID>")]:
             message = create_message(kind, SAML_APPLICATION, format_time(time.time()), content)
@@ -176,9 +180,10 @@ def new_node(program: pathlib.Path) -> Iterator[Player]:
         Mailbox() as mailbox,
         Receiver(None) as gateway,
         Directory(HOST, 0, ENTRIES) as directory,
+        ScimServer() as scim,
         Node(program, Clock(), pathlib.Path(folder), "node", f"{HOST}:{free_port()}", SETTINGS) as node,
     ):
-        yield Player(node, mailbox, gateway, directory)
+        yield Player(node, mailbox, gateway, directory, scim)
 
 
 def differences(was: Response, now: Response) -> list[str]:

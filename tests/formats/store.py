@@ -14,8 +14,10 @@ import subprocess
 import sys
 import tempfile
 import time
+from contextlib import ExitStack
 from typing import Any
 
+import agency
 import check
 import company
 from credentials import ALWAYS, CALLBACK, DAY, PASSWORD, Browser, Issued, Site, issue
@@ -88,32 +90,38 @@ def fill(program: pathlib.Path, folder: pathlib.Path) -> float:
     request = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "36500"]
     request += ["-subj", "/CN=receiver", "-addext", f"subjectAltName=IP:{HOST},IP:{RECORDED_HOST},IP:{PARTNER_HOST}"]
     request += ["-addext", "basicConstraints=critical,CA:FALSE", "-keyout", "-"]
-    pem.write_bytes(subprocess.run(["openssl", *request], check=True, capture_output=True).stdout)
+    earlier = Clock(time.time() - 2 * DAY)
+    created = subprocess.run(["openssl", *request], check=True, capture_output=True, env=earlier.environment())
+    pem.write_bytes(created.stdout)
     ldap_port = free_port()
     node = Node(
         program,
-        Clock(time.time() - 2 * DAY),
+        earlier,
         folder,
         "node",
         f"{HOST}:{peer}",
         SETTINGS | {"outbound_allow": [RECORDED_HOST, PARTNER_HOST], "ldap_listen": f"{HOST}:{ldap_port}"},
     )
     node.variables["SSL_CERT_FILE"] = str(pem)
-    with node:
-        history = add_history(node)
-    node.clock = Clock()
     with (
         Mailbox(RECORDED_HOST) as mailbox,
         Receiver(pem, RECORDED_HOST, 503) as receiver,
         serve_partners(pem) as partners,
-        node,
+        ExitStack() as stack,
     ):
-        node.run("openid", "base", BASE)
-        node.run("mail", "set", mailbox.url, "--from", "login@example.com")
+        with node:
+            history = add_history(node)
+            node.run("openid", "base", BASE)
+            node.run("mail", "set", mailbox.url, "--from", "login@example.com")
+            in_agency = agency.begin_agency(node, mailbox, partners, ldap_port)
+
+        node.clock = Clock()
+        stack.enter_context(node)
         wait_for("file of audit records", lambda: next(folder.glob(f"node/history/{history}/a/*"), None))
 
         # Before the credentials that expire within minutes.
         in_company = company.fill_company(node, mailbox, partners, ldap_port)
+        in_agency |= agency.fill_agency(node, mailbox, partners, ldap_port)
         site = Site([node.port], Clock(), mailbox)
         issued = issue(site)
         token = must(call(node.port, "POST", "/v1/sign-in", issued["root"]))["access_token"]
@@ -122,9 +130,9 @@ def fill(program: pathlib.Path, folder: pathlib.Path) -> float:
         wait_for("empty queue", lambda: "; 0 queued" in node.run("mail", "show") or None)
         in_cluster = set_up_cluster(node, partners, in_company["account"])
 
-        accounts = [site.account, history, in_company["account"]]
+        accounts = [site.account, history, in_company["account"], in_agency["account"]]
         logins = {"root": issued["root"], "history": {"email": "history@example.com", "password": PASSWORD}}
-        logins["company"] = ROOT
+        logins |= {"company": ROOT, "agency": agency.ROOT}
         heads = {}
         for account, login in zip(accounts, logins.values(), strict=True):
             token = must(call(node.port, "POST", "/v1/sign-in", login))["access_token"]
@@ -133,9 +141,9 @@ def fill(program: pathlib.Path, folder: pathlib.Path) -> float:
         node.run("backup", "save", folder / "all.backup")
     filled = time.time()
     creds = {name: {"path": "/v1/sign-in", "body": login} for name, login in logins.items()}
-    questions = reads(issued, history) + company.list_reads(in_company)
+    questions = reads(issued, history) + company.list_reads(in_company) + agency.list_reads(in_agency)
     told = {"filled": filled, "creds": creds, "reads": questions, "acts": [], "heads": heads, "accounts": accounts}
-    told |= {"issued": issued, "company": in_company, "cluster": in_cluster}
+    told |= {"issued": issued, "company": in_company, "agency": in_agency, "cluster": in_cluster}
     (folder / "questions.json").write_text(json.dumps(told))
     (folder / "nodes.json").write_text(json.dumps({"node": {"peer": peer, "settings": SETTINGS}}))
     node.log.unlink()

@@ -1,4 +1,4 @@
-"""The account that has what 0.4.0 added, as its root user and its partners reach it."""
+"""An account that has what 0.4.0 or 0.5.0 added, as its root user and its partners reach it."""
 
 from typing import Any
 
@@ -13,8 +13,8 @@ PORTAL = {"client_id": "portal"}
 
 
 class Tenant(Site):
-    def __init__(self, node: Node, mailbox: Mailbox, partners: Partners, ldap_port: int) -> None:
-        signed = must(call(node.port, "POST", "/v1/sign-in", ROOT))
+    def __init__(self, node: Node, mailbox: Mailbox, partners: Partners, ldap_port: int, root: Issued = ROOT) -> None:
+        signed = must(call(node.port, "POST", "/v1/sign-in", root))
         super().__init__([node.port], node.clock, mailbox, signed["account"])
         self.port = node.port
         self.ldap_port = ldap_port

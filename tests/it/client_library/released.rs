@@ -1,6 +1,6 @@
-//! A program written against the client of release 0.4.0, with a complete literal and pattern of every struct whose fields
+//! A program written against the client of release 0.5.0, with a complete literal and pattern of every struct whose fields
 //! are public, and an exhaustive match of every enum. Types that are `#[non_exhaustive]` may grow, and are left out: that
-//! holds for all such structs and enums that 0.4.0 added.
+//! holds for all such structs and enums that 0.4.0 and 0.5.0 added.
 //!
 //! If this does not compile, programs of users do not either: leave this file alone, and put the new field or variant into
 //! a new type.
@@ -372,7 +372,7 @@ fn a_variant_of_a_later_release_reads_as_unknown() {
     check! {
         AccountState ApplicationKind NodeRole SealingRole OperatorRights FactorKind MailState PrincipalKind
         JoinTokenState ServiceStatus ApiKeyStatus SignInMethod SessionRefresh UserStatus WebhookState ImportState
-        PasswordSourceState
+        PasswordSourceState ProvisioningState
     }
 }
 
