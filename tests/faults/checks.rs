@@ -1,4 +1,4 @@
-//! The checkers of `scripts/faults.sh`, tried by a plain `cargo test`: they need no root and no cluster.
+//! The checkers of `tests/run faults`, tried by a plain `cargo test`: they need no root and no cluster.
 
 #![allow(
     clippy::unwrap_used,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
-use hyper::header::{HeaderName, HeaderValue};
+use hyper::header::{CACHE_CONTROL, HeaderMap, HeaderName, HeaderValue};
 use hyper::{Method, Request};
 use hyper_util::client::legacy::Client as Pool;
 use hyper_util::client::legacy::connect::HttpConnector;
@@ -25,10 +25,12 @@ pub(crate) struct Reply {
     pub(crate) status: u16,
     /// `null` where the body is no JSON.
     pub(crate) json: Value,
+    /// From `Cache-Control`.
+    pub(crate) max_age_s: Option<u64>,
 }
 
 impl Reply {
-    const NONE: Self = Self { status: 0, json: Value::Null };
+    const NONE: Self = Self { status: 0, json: Value::Null, max_age_s: None };
 
     /// A text member of the body; empty where there is none.
     pub(crate) fn text(&self, member: &str) -> String {
@@ -97,7 +99,12 @@ impl Ask {
         self
     }
 
-    fn header(mut self, name: &'static str, value: &str) -> Self {
+    pub(crate) fn extend_timeout(mut self, extra: Duration) -> Self {
+        self.timeout += extra;
+        self
+    }
+
+    pub(crate) fn header(mut self, name: &'static str, value: &str) -> Self {
         self.request
             .headers_mut()
             .insert(HeaderName::from_static(name), HeaderValue::from_str(value).unwrap());
@@ -111,7 +118,7 @@ impl Ask {
             let (head, body) = response.into_parts();
             let body = body.collect().await.ok()?.to_bytes();
             let json = serde_json::from_slice(&body).unwrap_or_default();
-            Some(Reply { status: head.status.as_u16(), json })
+            Some(Reply { status: head.status.as_u16(), json, max_age_s: parse_max_age(&head.headers) })
         };
         timeout(self.timeout, exchange).await.ok().flatten().unwrap_or(Reply::NONE)
     }
@@ -133,4 +140,9 @@ impl Ask {
         };
         timeout(self.timeout, exchange).await.ok().flatten()
     }
+}
+
+fn parse_max_age(headers: &HeaderMap) -> Option<u64> {
+    let directives = headers.get(CACHE_CONTROL)?.to_str().ok()?;
+    directives.split(',').find_map(|directive| directive.trim().strip_prefix("max-age=")?.parse().ok())
 }

@@ -1,7 +1,8 @@
 //! Real processes of one cluster, each on a machine with a network of its own, and all that is done to them.
 
 use std::fs::{self, File, OpenOptions};
-use std::path::PathBuf;
+use std::os::fd::OwnedFd;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
 
@@ -43,6 +44,8 @@ struct Machine {
     data: PathBuf,
     running: Option<Child>,
     is_paused: bool,
+    /// Variables of this machine alone.
+    environment: Vec<(String, String)>,
 }
 
 /// Longer than anything takes that does not hang, on a machine that others use too.
@@ -76,8 +79,8 @@ pub(crate) struct Figures {
 impl Crew {
     /// A cluster of so many voters on the network of this process, made as an operator makes it: a start, and a token
     /// and a join for each of the others.
-    pub(crate) async fn grown(owner: u32, machines: usize, options: Options) -> Self {
-        let mut crew = Self { net: Net::new(owner), options, machines: Vec::new(), client: Client::new() };
+    pub(crate) async fn grown(net: Net, machines: usize, options: Options) -> Self {
+        let mut crew = Self { net, options, machines: Vec::new(), client: Client::new() };
         crew.add();
         crew.start(0);
         crew.ready(0).await;
@@ -119,7 +122,7 @@ impl Crew {
         );
         fs::write(home.join("settings.toml"), text).unwrap();
         fs::write(home.join("clock"), "+0\n").unwrap();
-        self.machines.push(Machine { home, data, running: None, is_paused: false });
+        self.machines.push(Machine { home, data, running: None, is_paused: false, environment: Vec::new() });
         number
     }
 
@@ -134,9 +137,13 @@ impl Crew {
 
     /// A join token, from whichever machine can make one.
     pub(crate) async fn token(&self) -> String {
+        self.create_token(&[]).await
+    }
+
+    pub(crate) async fn create_token(&self, flags: &[&str]) -> String {
         let output = eventually("a join token", async || {
             self.running().into_iter().find_map(|machine| {
-                let output = self.run(machine, &["token", "create"]);
+                let output = self.run(machine, &[&["token", "create"], flags].concat());
                 output.status.success().then_some(output)
             })
         })
@@ -155,6 +162,15 @@ impl Crew {
         self.machines[machine].home.join("settings.toml")
     }
 
+    pub(crate) fn data(&self, machine: usize) -> &Path {
+        &self.machines[machine].data
+    }
+
+    /// Takes effect at the next start.
+    pub(crate) fn add_variable(&mut self, machine: usize, name: &str, value: &str) {
+        self.machines[machine].environment.push((name.to_owned(), value.to_owned()));
+    }
+
     /// The process on a machine.
     pub(crate) fn pid(&self, machine: usize) -> u32 {
         self.machines[machine].running.as_ref().expect("a process").id()
@@ -169,21 +185,28 @@ impl Crew {
         self.machines[machine].home.join("log")
     }
 
+    pub(crate) fn open_log(&self, machine: usize) -> File {
+        OpenOptions::new().create(true).append(true).open(self.log_path(machine)).unwrap()
+    }
+
     pub(crate) fn start(&mut self, machine: usize) {
-        self.spawn(machine, "start", None);
+        self.start_with_output(machine, self.open_log(machine).into());
+    }
+
+    pub(crate) fn start_with_output(&mut self, machine: usize, output: OwnedFd) {
+        self.spawn(machine, "start", None, output);
     }
 
     pub(crate) fn join(&mut self, machine: usize, token: &str) {
-        self.spawn(machine, "join", Some(token));
+        self.spawn(machine, "join", Some(token), self.open_log(machine).into());
     }
 
-    fn spawn(&mut self, machine: usize, verb: &str, token: Option<&str>) {
+    fn spawn(&mut self, machine: usize, verb: &str, token: Option<&str>, log: OwnedFd) {
         assert!(self.machines[machine].running.is_none(), "a machine has one process");
-        let log = OpenOptions::new().create(true).append(true).open(self.log_path(machine)).unwrap();
         let mut command = self.net.command(machine, &self.options.program);
         command.env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default());
         command.arg(verb).arg("--config").arg(self.settings(machine));
-        for (name, value) in &self.options.environment {
+        for (name, value) in self.options.environment.iter().chain(&self.machines[machine].environment) {
             command.env(name, value.replace("{home}", &self.machines[machine].home.display().to_string()));
         }
         if let Some(token) = token {
@@ -258,6 +281,11 @@ impl Crew {
             (client.ask(machine, "GET", "/ready").send().await.status == 200).then_some(())
         })
         .await;
+    }
+
+    /// The status of `/ready`, or 0 without a response.
+    pub(crate) async fn read_readiness(&self, machine: usize) -> u16 {
+        self.client.ask(machine, "GET", "/ready").send().await.status
     }
 
     /// Fails where the process on a machine has ended by itself.
@@ -335,16 +363,43 @@ impl Crew {
 
     /// What a machine says of itself at once.
     pub(crate) async fn figures(&self, machine: usize) -> Option<Figures> {
-        let ask = self.client.ask(machine, "GET", "/metrics").timeout(Duration::from_millis(500));
-        let page = ask.page().await?;
-        let find =
-            |name: &str| page.lines().find_map(|line| line.strip_prefix(name)?.trim().parse::<u64>().ok());
+        let page = self.read_metrics(machine).await?;
+        let find = |name| find_metric(&page, name);
         Some(Figures {
-            term: find("conclave_raft_term ")?,
-            is_leader: find("conclave_raft_role{role=\"leader\"} ")? == 1,
-            applied: find("conclave_raft_applied ")?,
-            snapshot: find("conclave_raft_snapshot ")?,
+            term: find("conclave_raft_term")?,
+            is_leader: find("conclave_raft_role{role=\"leader\"}")? == 1,
+            applied: find("conclave_raft_applied")?,
+            snapshot: find("conclave_raft_snapshot")?,
         })
+    }
+
+    pub(crate) async fn read_metric(&self, machine: usize, name: &str) -> Option<u64> {
+        find_metric(&self.read_metrics(machine).await?, name)
+    }
+
+    async fn read_metrics(&self, machine: usize) -> Option<String> {
+        self.client.ask(machine, "GET", "/metrics").timeout(Duration::from_millis(500)).page().await
+    }
+
+    /// The highest term of all nodes that run.
+    pub(crate) async fn read_term(&self) -> u64 {
+        let mut term = 0;
+        for machine in self.running() {
+            term = term.max(eventually("figures", async || self.figures(machine).await).await.term);
+        }
+        term
+    }
+
+    pub(crate) async fn transfer_leadership(&self, machine: usize) {
+        let node = self.node(machine).await.to_string();
+        eventually(&format!("machine {machine} leads"), async || {
+            let leader = self.leader().await;
+            if leader != machine {
+                self.run(leader, &["step-down", "--to", &node]);
+            }
+            (leader == machine).then_some(())
+        })
+        .await;
     }
 
     /// The hour of the day on a machine.
@@ -420,6 +475,10 @@ impl Drop for Crew {
             }
         }
     }
+}
+
+fn find_metric(page: &str, name: &str) -> Option<u64> {
+    page.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok())
 }
 
 /// The variables that give a program a clock which [`Crew::set_clock`] sets; none where that is not installed.

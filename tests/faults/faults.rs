@@ -6,8 +6,9 @@ use conclave::clock::{Clock, SystemClock, rfc3339};
 use tokio::time::sleep;
 
 use crate::crew::eventually;
-use crate::links::{SLOW, TOO_SLOW};
+use crate::links::{ERRATIC, VERY_SLOW};
 use crate::net::Fate;
+use crate::scenarios::{distance, log_output, quorum, stalled_disk, transfers};
 use crate::site::Site;
 
 /// A way in which a cluster can be ill-treated.
@@ -40,6 +41,18 @@ pub(crate) enum Fault {
     OverlapFive,
     /// The same while one machine comes and another goes.
     OverlapMembers,
+    Regions,
+    QuietMetro,
+    QuietRegions,
+    QuietFar,
+    FarRestart,
+    FarLearner,
+    LeaderPriority,
+    CatchUp,
+    LargeJoin,
+    StalledDisk,
+    BlockedLog,
+    LostQuorum,
 }
 
 /// What is special about a fault.
@@ -55,6 +68,12 @@ pub(crate) struct Plan {
     pub(crate) rounds: usize,
     /// Of these, so many in the quick choice; 0 is not in it.
     pub(crate) quick: usize,
+    /// It is one of `scenarios/`, which may pause the load.
+    pub(crate) is_scenario: bool,
+    /// The profile of the links from the start, whatever `--links` says.
+    pub(crate) links: Option<&'static str>,
+    /// Machine 0 has a disk that can be frozen.
+    pub(crate) has_own_disk: bool,
 }
 
 /// More than a node keeps of its log before its snapshot, by as much as it drops at a time.
@@ -64,7 +83,7 @@ const KEPT: u64 = 1_300;
 const OFTEN: &str = "snapshot_every = 200\n";
 
 impl Fault {
-    pub(crate) const ALL: [Self; 25] = [
+    pub(crate) const ALL: [Self; 37] = [
         Self::KillLeader,
         Self::PauseLeader,
         Self::IsolateLeader,
@@ -90,11 +109,33 @@ impl Fault {
         Self::SlowLinks,
         Self::OverlapFive,
         Self::OverlapMembers,
+        Self::Regions,
+        Self::QuietMetro,
+        Self::QuietRegions,
+        Self::QuietFar,
+        Self::FarRestart,
+        Self::FarLearner,
+        Self::LeaderPriority,
+        Self::CatchUp,
+        Self::LargeJoin,
+        Self::StalledDisk,
+        Self::BlockedLog,
+        Self::LostQuorum,
     ];
 
     pub(crate) fn plan(self) -> Plan {
-        let plan =
-            |name, rounds, quick| Plan { name, machines: 3, settings: "", sets_clocks: false, rounds, quick };
+        let plan = |name, rounds, quick| Plan {
+            name,
+            machines: 3,
+            settings: "",
+            sets_clocks: false,
+            rounds,
+            quick,
+            is_scenario: false,
+            links: None,
+            has_own_disk: false,
+        };
+        let scenario = |name, links| Plan { is_scenario: true, links, ..plan(name, 1, 0) };
         match self {
             Self::KillLeader => plan("kill-leader", 10, 3),
             Self::KillFollower => plan("kill-follower", 5, 0),
@@ -124,6 +165,18 @@ impl Fault {
             }
             // With the right time: whoever comes in with a wrong one is refused.
             Self::OverlapMembers => Plan { settings: OFTEN, ..plan("overlap-members", 3, 0) },
+            Self::Regions => Plan { quick: 1, ..scenario("regions", Some("regions")) },
+            Self::QuietMetro => scenario("quiet-metro", Some("rtt=45")),
+            Self::QuietRegions => scenario("quiet-regions", Some("regions")),
+            Self::QuietFar => scenario("quiet-far", Some("far")),
+            Self::FarRestart => scenario("far-restart", Some("")),
+            Self::FarLearner => scenario("far-learner", Some("")),
+            Self::LeaderPriority => scenario("leader-priority", None),
+            Self::CatchUp => scenario("catch-up", Some("")),
+            Self::LargeJoin => scenario("large-join", Some("")),
+            Self::StalledDisk => Plan { has_own_disk: true, ..scenario("stalled-disk", None) },
+            Self::BlockedLog => scenario("blocked-log", None),
+            Self::LostQuorum => scenario("lost-quorum", None),
         }
     }
 
@@ -165,6 +218,18 @@ impl Fault {
             Self::SlowLinks => slow_links(site).await,
             Self::Overlap | Self::OverlapFive => crate::nemesis::rage(site).await,
             Self::OverlapMembers => crate::membership::exchange(site).await,
+            Self::Regions => distance::check_briefly(site).await,
+            Self::QuietMetro | Self::QuietRegions | Self::QuietFar => {
+                distance::stay_quiet_and_fail_over(site).await;
+            }
+            Self::FarRestart => distance::restart_far_away(site, others[0]).await,
+            Self::FarLearner => distance::add_far_learner(site, leader).await,
+            Self::LeaderPriority => distance::prefer_leader(site, others[0]).await,
+            Self::CatchUp => transfers::catch_up(site).await,
+            Self::LargeJoin => transfers::join_with_large_snapshot(site).await,
+            Self::StalledDisk => stalled_disk::freeze_leader(site).await,
+            Self::BlockedLog => log_output::block_leader(site, others[0], others[1]).await,
+            Self::LostQuorum => quorum::cut_off_nodes(site).await,
         }
         site.settle().await;
     }
@@ -242,35 +307,38 @@ async fn slow_snapshot(site: &mut Site, leader: usize, follower: usize) {
     let held = eventually("figures", async || site.crew.figures(follower).await).await.applied;
     site.kill(follower);
     site.last(FOR).await;
+    // Between distant nodes, the log would take minutes to grow that much.
+    site.remove_distance();
     eventually("a log that does not reach back", async || {
         let snapshot = site.crew.figures(leader).await?.snapshot;
         (snapshot > held + KEPT).then_some(())
     })
     .await;
-    site.crew.net.limit(leader, Some(8_000));
+    site.adjust_links("mbit=8");
     let begun = site.begin();
     site.revive(follower).await;
     site.end(begun);
-    site.crew.net.limit(leader, None);
+    site.reset_links();
     assert!(installed(site) > before, "no snapshot was sent: this run shows nothing");
 }
 
-/// Over slow links the cluster goes on working. Over those that are too slow nobody is elected, and what counts is how
-/// soon they write again afterwards.
+/// The cluster goes on working over erratic links. Over very slow ones, it still replaces a leader.
 async fn slow_links(site: &mut Site) {
-    let slow = site.slow_links(SLOW);
+    site.set_links(ERRATIC);
     let begun = site.begin();
     site.last(FOR * 2).await;
-    site.must_write(begun, FOR);
-    drop(slow);
+    site.expect_writes(begun, FOR);
+
+    site.set_links(VERY_SLOW);
+    sleep(FOR * 2).await;
     let leader = site.crew.leader().await;
-    let too_slow = site.slow_links(TOO_SLOW);
-    sleep(FOR).await;
-    // Now the others need an election.
     site.pause(leader);
-    sleep(FOR).await;
+    let begun = site.begin();
+    site.wait_for_write(begun).await;
+    site.end(begun);
+
     site.resume(leader);
-    drop(too_slow);
+    site.reset_links();
     site.last(FOR).await;
 }
 

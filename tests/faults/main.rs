@@ -1,6 +1,6 @@
 //! Real faults on real processes: kills, pauses, cut networks, wrong clocks, under load that is written down and judged.
 //!
-//! Needs root and Linux, and so is not run by a plain `cargo test`; `scripts/faults.sh` runs it. It begins in the
+//! Needs root and Linux, and so is not run by a plain `cargo test`; `tests/run faults` runs it. It begins in the
 //! machine's own network, makes a namespace for the hub, and runs itself again in there; the outer one cleans up
 //! whatever becomes of the inner one.
 
@@ -12,9 +12,11 @@
     reason = "clippy lets tests do this, but not the functions that tests share"
 )]
 
+mod account;
 mod check;
 mod client;
 mod crew;
+mod disk;
 mod faults;
 mod history;
 mod limits;
@@ -27,6 +29,8 @@ mod random;
 mod recorder;
 mod report;
 mod runs;
+mod scenarios;
+mod script;
 mod site;
 
 use std::ffi::OsString;

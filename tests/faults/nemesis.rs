@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::faults::{WRONG_CLOCKS, around, pairs};
-use crate::links::{SLOW, SlowLinks, TOO_SLOW};
+use crate::links::{ERRATIC, VERY_SLOW};
 use crate::net::Fate;
 use crate::site::Site;
 
@@ -19,7 +19,6 @@ pub(crate) struct Trouble {
     machines: Vec<usize>,
     killed: BTreeSet<usize>,
     paused: BTreeSet<usize>,
-    slow: Option<SlowLinks>,
     can_set_clocks: bool,
     /// How often each thing has happened.
     happened: BTreeMap<&'static str, usize>,
@@ -42,7 +41,6 @@ impl Trouble {
             machines: site.crew.running(),
             killed: BTreeSet::new(),
             paused: BTreeSet::new(),
-            slow: None,
             can_set_clocks: site.crew.can_set_clocks(),
             happened: BTreeMap::new(),
         }
@@ -100,10 +98,8 @@ impl Trouble {
                 "resets"
             }
             8 => {
-                // There is only one at a time.
-                self.slow = None;
-                let times = site.random.pick(&[SLOW, TOO_SLOW]);
-                self.slow = Some(site.slow_links(times));
+                let profile = site.random.pick(&[ERRATIC, VERY_SLOW]);
+                site.set_links(profile);
                 "slow links"
             }
             9 if self.can_set_clocks => {
@@ -119,7 +115,7 @@ impl Trouble {
 
     /// What was killed is started, what was paused goes on, and clocks and the times of links are right again.
     pub(crate) fn relieve(&mut self, site: &mut Site) {
-        self.slow = None;
+        site.reset_links();
         for machine in &self.machines {
             site.crew.set_clock(*machine, 0);
         }

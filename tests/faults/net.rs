@@ -10,12 +10,12 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use crate::links::Links;
+use crate::script;
+
 /// Where machines answer clients, and each other.
 pub(crate) const HTTP: u16 = 8080;
 pub(crate) const PEER: u16 = 9080;
-
-/// The address of the runner, and so of all clients and operators.
-pub(crate) const RUNNER: &str = "192.0.2.1";
 
 /// What all our namespaces are called, with the process id of their owner behind it.
 const PREFIX: &str = "conclave-faults-";
@@ -35,35 +35,22 @@ pub(crate) enum Fate {
 pub(crate) struct Net {
     owner: u32,
     machines: usize,
+    pub(crate) links: Links,
 }
 
 impl Net {
     /// The namespaces of this owner, whose hub exists.
-    pub(crate) fn new(owner: u32) -> Self {
-        Self { owner, machines: 0 }
+    pub(crate) fn new(owner: u32, links: Links) -> Self {
+        Self { owner, machines: 0, links }
     }
 
     /// Another machine; gives its number.
     pub(crate) fn add(&mut self) -> usize {
         let number = self.machines;
-        let namespace = self.namespace(number);
-        let (port, address) = (format!("m{number}"), format!("{}/24", ip(number)));
-        run(&["ip", "netns", "add", &namespace]);
-        // The cable of the last cluster may still be on its way out.
-        let _ = command(&["ip", "link", "del", &port]).output();
-        run(&["ip", "link", "add", &port, "type", "veth", "peer", "name", "eth0", "netns", &namespace]);
-        run(&["ip", "link", "set", &port, "master", "bridge", "up"]);
-        let inside = ["ip", "-n", &namespace];
-        run(&[&inside[..], &["link", "set", "lo", "up"]].concat());
-        run(&[&inside[..], &["addr", "add", &address, "dev", "eth0"]].concat());
-        run(&[&inside[..], &["link", "set", "eth0", "up"]].concat());
+        run(&[&network_script(), "add", &number.to_string(), &self.namespace(number)]);
+        self.links.connect_machines();
         self.machines += 1;
         number
-    }
-
-    /// How many there are, with those where nothing runs any more.
-    pub(crate) fn machines(&self) -> usize {
-        self.machines
     }
 
     pub(crate) fn namespace(&self, machine: usize) -> String {
@@ -116,24 +103,9 @@ impl Net {
         let output = child.wait_with_output().unwrap();
         assert!(output.status.success(), "nft: {}\n{rules}", String::from_utf8_lossy(&output.stderr));
     }
-
-    /// Limits what a machine sends, in kbit/s, or no longer.
-    pub(crate) fn limit(&self, machine: usize, kilobits: Option<u32>) {
-        let namespace = self.namespace(machine);
-        let tc = ["tc", "-n", &namespace, "qdisc"];
-        if let Some(kilobits) = kilobits {
-            let rate = format!("{kilobits}kbit");
-            let shape =
-                ["replace", "dev", "eth0", "root", "tbf", "rate", &rate, "burst", "16kb", "latency", "400ms"];
-            run(&[&tc[..], &shape].concat());
-        } else {
-            // There may be none.
-            let _ = command(&[&tc[..], &["del", "dev", "eth0", "root"]].concat()).output();
-        }
-    }
 }
 
-/// The address of a machine.
+/// The address that `network.sh` gives a machine.
 pub(crate) fn ip(machine: usize) -> IpAddr {
     IpAddr::V4(Ipv4Addr::new(192, 0, 2, u8::try_from(machine + 11).unwrap()))
 }
@@ -155,11 +127,11 @@ pub(crate) fn hub(owner: u32) -> String {
 pub(crate) fn open(owner: u32) {
     let hub = hub(owner);
     run(&["ip", "netns", "add", &hub]);
-    let inside = ["ip", "-n", &hub];
-    run(&[&inside[..], &["link", "set", "lo", "up"]].concat());
-    run(&[&inside[..], &["link", "add", "bridge", "type", "bridge"]].concat());
-    run(&[&inside[..], &["addr", "add", &format!("{RUNNER}/24"), "dev", "bridge"]].concat());
-    run(&[&inside[..], &["link", "set", "bridge", "up"]].concat());
+    run(&["nsenter", &format!("--net=/run/netns/{hub}"), &network_script(), "hub"]);
+}
+
+fn network_script() -> String {
+    format!("{}/network.sh", script::DIRECTORY)
 }
 
 /// Removes the namespaces of an owner's machines: the next cluster has others.

@@ -19,8 +19,7 @@ pub(crate) struct Row {
 
 impl Row {
     pub(crate) fn is_good(&self) -> bool {
-        let is_good = |outcome: &Outcome| outcome.violations.is_empty();
-        self.failures.is_empty() && self.idle == 0 && self.outcomes.iter().all(is_good)
+        self.failures.is_empty() && self.idle == 0 && self.outcomes.iter().all(Outcome::is_good)
     }
 }
 
@@ -68,6 +67,9 @@ pub(crate) fn table(rows: &[Row]) -> String {
         );
         for failure in &row.failures {
             let _ = writeln!(text, "  FAILED: {failure}");
+        }
+        for unmet in row.outcomes.iter().flat_map(|outcome| &outcome.unmet) {
+            let _ = writeln!(text, "  FAILED: expected: {unmet}");
         }
         if row.idle > 0 {
             let _ = writeln!(text, "  VOID: {} runs with too small a load", row.idle);

@@ -34,6 +34,10 @@ pub(crate) struct Choice {
     /// So much must be answered in a second, or a run does not count.
     #[arg(long, default_value_t = 20)]
     floor: u64,
+    /// The links between machines: `regions`, `far`, `lossy`, `narrow`, or values such as `rtt=100,mbit=50`. Scenarios
+    /// about distance keep their own.
+    #[arg(long, default_value = "", value_name = "PROFILE")]
+    links: String,
     /// A variable for every node, as NAME=VALUE; may be repeated.
     #[arg(long, value_name = "NAME=VALUE")]
     variable: Vec<String>,
@@ -105,9 +109,16 @@ async fn attempt(owner: u32, choice: &Choice, (fault, plan): (Fault, Plan), seed
     let given = choice.variable.iter().filter_map(|variable| variable.split_once('='));
     environment.extend(given.map(|(name, value)| (name.to_owned(), value.to_owned())));
     let options = site::options(choice.program.clone(), folder.clone(), plan.settings, environment);
+    let links = plan.links.unwrap_or(&choice.links);
+    // A scenario may pause the load, and distance sets its rate whatever the binary.
+    let floor = match (plan.is_scenario, links.is_empty()) {
+        (true, _) => 0,
+        (false, false) => 1,
+        (false, true) => choice.floor,
+    };
     // In this task, not in one of its own: a failed assertion ends the run and nothing else.
     let run = AssertUnwindSafe(async move {
-        let mut site = Site::open(owner, plan.machines, options, seed).await;
+        let mut site = Site::open(owner, plan, options, links, seed).await;
         for _ in 0..plan.rounds {
             fault.happen(&mut site).await;
         }
@@ -116,10 +127,10 @@ async fn attempt(owner: u32, choice: &Choice, (fault, plan): (Fault, Plan), seed
     let kept = choice.report.join(format!("{}-{seed}", plan.name));
     match run.catch_unwind().await {
         Ok(outcome) => {
-            if outcome.rate < choice.floor {
+            if outcome.rate < floor {
                 row.idle += 1;
             }
-            if !outcome.violations.is_empty() {
+            if !outcome.is_good() {
                 keep(&folder, &kept, Some(&outcome));
                 println!("{} with seed {seed}: see {}", plan.name, kept.display());
             }

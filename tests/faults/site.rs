@@ -1,21 +1,26 @@
 //! A cluster under load, and the time without acknowledged writes after each fault.
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::sleep;
 
 use crate::check::{self, Violation};
-use crate::crew::{Crew, Options};
+use crate::crew::{Crew, Options, eventually};
+use crate::disk::Disk;
+use crate::faults::Plan;
 use crate::history;
-use crate::links::{SlowLinks, Times};
+use crate::links::Links;
 use crate::load::{Load, World};
+use crate::net::Net;
 use crate::random::Random;
 
 /// Where faults happen.
 #[derive(Debug)]
 pub(crate) struct Site {
+    /// That of machine 0, if the plan asks for one. It is dropped first: a node cannot be killed while it is frozen.
+    disk: Option<Disk>,
     pub(crate) crew: Crew,
     pub(crate) random: Random,
     world: Arc<World>,
@@ -23,6 +28,11 @@ pub(crate) struct Site {
     /// From a fault to its end, by the recorder's time.
     spans: Vec<(u64, u64)>,
     first_term: u64,
+    /// The profile of the links while no fault changes it.
+    usual_links: String,
+    /// Faults last so many times longer, because elections do between distant nodes.
+    slowdown: u32,
+    unmet: Mutex<Vec<String>>,
 }
 
 /// What came of one run.
@@ -36,24 +46,44 @@ pub(crate) struct Outcome {
     pub(crate) gaps: Vec<u64>,
     pub(crate) terms: u64,
     pub(crate) violations: Vec<Violation>,
+    /// The expectations of the scenario that did not hold.
+    pub(crate) unmet: Vec<String>,
     pub(crate) history: String,
 }
 
 impl Site {
     /// A cluster with its load.
-    pub(crate) async fn open(owner: u32, machines: usize, options: Options, seed: u64) -> Self {
-        let crew = Crew::grown(owner, machines, options).await;
+    pub(crate) async fn open(owner: u32, plan: Plan, mut options: Options, links: &str, seed: u64) -> Self {
+        let disk = plan.has_own_disk.then(Disk::mount);
+        options.data.extend(disk.iter().map(|disk| disk.path.join("data")));
+        let net = Net::new(owner, Links::new(links, seed));
+        let round_trip = net.links.round_trip();
+
+        let crew = Crew::grown(net, plan.machines, options).await;
         let world = World::open(crew.running()).await;
+        world.set_round_trip(round_trip);
         let load = Load::start(&world).await;
-        let first_term = term(&crew).await;
+        let first_term = crew.read_term().await;
         sleep(Duration::from_millis(800)).await;
-        Self { crew, random: Random::new(seed), world, load, spans: Vec::new(), first_term }
+
+        Self {
+            disk,
+            crew,
+            random: Random::new(seed),
+            world,
+            load,
+            spans: Vec::new(),
+            first_term,
+            usual_links: links.to_owned(),
+            slowdown: 1 + u32::try_from(round_trip.as_millis() / 150).unwrap(),
+            unmet: Mutex::default(),
+        }
     }
 
     /// A fault that lasts so long and begins now: what is done between two calls of this belongs to the one before.
     pub(crate) async fn last(&mut self, time: Duration) {
         let from = self.world.recorder.now();
-        sleep(time).await;
+        sleep(time * self.slowdown).await;
         self.spans.push((from, self.world.recorder.now()));
     }
 
@@ -102,16 +132,65 @@ impl Site {
         self.world.ask_only(machines);
     }
 
-    /// All links between machines take such times until what this gives is dropped.
-    pub(crate) fn slow_links(&mut self, times: Times) -> SlowLinks {
-        SlowLinks::new(self.crew.net.machines(), times, self.random.between(0, 1_000_000))
+    pub(crate) fn pause_load(&self) {
+        self.world.set_paused(true);
     }
 
-    /// Fails where nobody could write for so long since a time that [`Self::begin`] gave.
-    pub(crate) fn must_write(&self, since: u64, gap: Duration) {
+    pub(crate) fn resume_load(&self) {
+        self.world.set_paused(false);
+    }
+
+    pub(crate) fn disk(&mut self) -> &mut Disk {
+        self.disk.as_mut().expect("a plan with a disk")
+    }
+
+    /// Replaces the usual profile until [`Self::reset_links`].
+    pub(crate) fn set_links(&mut self, profile: &str) {
+        self.crew.net.links.set_profile(profile);
+        self.world.set_round_trip(self.round_trip());
+    }
+
+    /// Changes only these values of the usual profile.
+    pub(crate) fn adjust_links(&mut self, values: &str) {
+        self.set_links(&format!("{},{values}", self.usual_links));
+    }
+
+    pub(crate) fn remove_distance(&mut self) {
+        self.set_links("");
+    }
+
+    pub(crate) fn reset_links(&mut self) {
+        self.adjust_links("");
+    }
+
+    /// The longest one between machines.
+    pub(crate) fn round_trip(&self) -> Duration {
+        self.crew.net.links.round_trip()
+    }
+
+    /// Fails the run, but lets it go on, so that one run shows everything that is wrong.
+    pub(crate) fn expect(&self, holds: bool, what: &str) {
+        if !holds {
+            println!("  expected: {what}");
+            self.unmet.lock().unwrap().push(what.to_owned());
+        }
+    }
+
+    /// Expects that writes never paused for so long, since a time that [`Self::begin`] gave.
+    pub(crate) fn expect_writes(&self, since: u64, limit: Duration) {
         let seen = self.world.recorder.seen();
         let longest = Duration::from_micros(check::gap(&seen.ops, since, self.world.recorder.now()));
-        assert!(longest < gap, "nobody could write for {longest:?}");
+        self.expect(longest < limit, &format!("writes pause for less than {limit:?}, not for {longest:.1?}"));
+    }
+
+    /// Waits for an acknowledged write that began after this time.
+    pub(crate) async fn wait_for_write(&self, since: u64) {
+        eventually("a write", async || {
+            sleep(Duration::from_millis(200)).await;
+            let seen = self.world.recorder.seen();
+            seen.ops.iter().any(|op| op.begun > since && op.is_acknowledged_write()).then_some(())
+        })
+        .await;
     }
 
     /// The leader, and all others that run.
@@ -134,6 +213,8 @@ impl Site {
     pub(crate) async fn close(mut self) -> Outcome {
         self.settle().await;
         let lasted = self.world.recorder.now();
+        // The final checks are hundreds of reads in a row.
+        self.remove_distance();
         let names = self.load.end().await;
         self.crew.are_equal().await;
         let seen = self.world.recorder.seen();
@@ -146,19 +227,18 @@ impl Site {
             acknowledged,
             rate: answered * 1_000_000 / lasted,
             gaps,
-            terms: term(&self.crew).await.saturating_sub(self.first_term),
+            terms: self.crew.read_term().await.saturating_sub(self.first_term),
             violations: check::all(&seen, &names),
+            unmet: self.unmet.into_inner().unwrap(),
             history: crate::recorder::text(&seen.ops),
         }
     }
 }
 
-async fn term(crew: &Crew) -> u64 {
-    let mut term = 0;
-    for machine in crew.running() {
-        term = term.max(crew.figures(machine).await.map_or(0, |figures| figures.term));
+impl Outcome {
+    pub(crate) fn is_good(&self) -> bool {
+        self.violations.is_empty() && self.unmet.is_empty()
     }
-    term
 }
 
 /// Where a run keeps what it needs.

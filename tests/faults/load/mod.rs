@@ -10,21 +10,21 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use serde_json::json;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
+use crate::account::{Account, PASSWORD};
 use crate::check::{IN_TIME, Names};
 use crate::client::{Ask, Client, REQUEST_TIMEOUT, Reply};
 use crate::crew::eventually;
 use crate::history::{Op, Outcome, Slow, What};
 use crate::recorder::Recorder;
 
-/// Every password here.
-const PASSWORD: &str = "correct horse battery staple";
-
 /// Between two requests of one person. It sets the load, so that what is measured is not a machine at its limit.
 const PACE: Duration = Duration::from_millis(6);
+
+/// A request can take so many round trips between machines: a read and a write, each through a follower.
+const ROUND_TRIPS: u32 = 6;
 
 /// Stands in the history for all credentials that nobody ever revokes.
 const GOOD: usize = 0;
@@ -33,13 +33,14 @@ const GOOD: usize = 0;
 #[derive(Debug)]
 pub(crate) struct World {
     pub(crate) recorder: Recorder,
-    account: String,
-    /// The root user's.
-    token: String,
+    account: Account,
     /// Those that are asked.
     machines: Mutex<Vec<usize>>,
     numbers: AtomicUsize,
     is_over: AtomicBool,
+    is_paused: AtomicBool,
+    /// The longest one between machines.
+    round_trip: Mutex<Duration>,
     /// Access tokens whose revocation was acknowledged, with their numbers in the history.
     revoked: Mutex<Vec<(usize, String)>>,
 }
@@ -55,26 +56,15 @@ struct Answer {
 impl World {
     /// An account of its own on a cluster where all is well.
     pub(crate) async fn open(machines: Vec<usize>) -> Arc<Self> {
-        let client = Client::new();
-        let first = machines[0];
-        let body = json!({"email": "root@faults.test", "password": PASSWORD});
-        let made = eventually("an account", async || {
-            let made = client.ask(first, "POST", "/v1/accounts").json(&body).send().await;
-            (made.status == 201).then_some(made)
-        })
-        .await;
-        let signed = eventually("a sign-in", async || {
-            let signed = client.ask(first, "POST", "/v1/sign-in").json(&body).send().await;
-            signed.is_done().then_some(signed)
-        })
-        .await;
+        let account = Account::create(machines[0], "root@faults.test").await;
         Arc::new(Self {
             recorder: Recorder::new(),
-            account: made.json["account"]["id"].as_str().unwrap().to_owned(),
-            token: signed.text("access_token"),
+            account,
             machines: Mutex::new(machines),
             numbers: AtomicUsize::new(1),
             is_over: AtomicBool::new(false),
+            is_paused: AtomicBool::new(false),
+            round_trip: Mutex::default(),
             revoked: Mutex::default(),
         })
     }
@@ -82,6 +72,16 @@ impl World {
     /// From now on these are asked.
     pub(crate) fn ask_only(&self, machines: Vec<usize>) {
         *self.machines.lock().unwrap() = machines;
+    }
+
+    /// Requests that have begun still end.
+    pub(crate) fn set_paused(&self, is_paused: bool) {
+        self.is_paused.store(is_paused, Ordering::Relaxed);
+    }
+
+    /// Clients wait longer for a cluster whose nodes are far apart.
+    pub(crate) fn set_round_trip(&self, round_trip: Duration) {
+        *self.round_trip.lock().unwrap() = round_trip;
     }
 
     /// Another number with each call.
@@ -100,12 +100,12 @@ impl World {
     }
 
     fn at(&self, path: &str) -> String {
-        format!("/v1/accounts/{}{path}", self.account)
+        self.account.resolve_path(path)
     }
 
     /// A request of the root user.
     fn ask(&self, client: &Client, machine: usize, method: &str, path: &str) -> Ask {
-        client.ask(machine, method, &self.at(path)).by(&self.token)
+        self.account.ask(client, machine, method, path)
     }
 
     /// Sends a request with a credential that is good to a machine, and remembers if that was refused.
@@ -120,6 +120,7 @@ impl World {
 
     /// Remembers if it took too long.
     async fn exchange(&self, machine: usize, ask: &Ask, is_good: bool) -> Reply {
+        let ask = ask.clone().extend_timeout(*self.round_trip.lock().unwrap() * ROUND_TRIPS);
         let begun = self.recorder.now();
         let reply = ask.send().await;
         let ended = self.recorder.now();
@@ -159,7 +160,11 @@ impl World {
         }
     }
 
-    fn goes_on(&self) -> bool {
+    /// Waits while the load is paused.
+    async fn goes_on(&self) -> bool {
+        while self.is_paused.load(Ordering::Relaxed) && !self.is_over.load(Ordering::Relaxed) {
+            sleep(Duration::from_millis(50)).await;
+        }
         !self.is_over.load(Ordering::Relaxed)
     }
 

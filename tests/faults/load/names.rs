@@ -23,7 +23,7 @@ const REST: Duration = Duration::from_millis(60);
 /// Writes names that nobody else wants, each under a key until it is acknowledged.
 pub(super) async fn write(world: Arc<World>, person: usize) {
     let client = Client::new();
-    while world.goes_on() {
+    while world.goes_on().await {
         let name = format!("own-{person}-{}", world.number());
         let body = json!({"name": name});
         let begun = world.recorder.now();
@@ -45,7 +45,7 @@ pub(super) async fn write(world: Arc<World>, person: usize) {
 /// Wants the same name on every machine at once, under different keys.
 pub(super) async fn race(world: Arc<World>) {
     let client = Client::new();
-    while world.goes_on() {
+    while world.goes_on().await {
         let name = format!("race-{}", world.number());
         join_all(world.everywhere().into_iter().map(async |machine| {
             let key = format!("{name}-{machine}");

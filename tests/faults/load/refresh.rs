@@ -29,7 +29,7 @@ pub(super) async fn prepare(world: &World) {
 pub(super) async fn live(world: Arc<World>) {
     let client = Client::new();
     let mut token = None;
-    while world.goes_on() {
+    while world.goes_on().await {
         sleep(REST).await;
         let Some(used) = token.take() else {
             token = sign_in(&world, &client).await;

@@ -38,7 +38,7 @@ pub(super) async fn prepare(world: &World) {
 
 pub(super) async fn live(world: Arc<World>, timeout: Duration) {
     let client = Client::new();
-    while world.goes_on() {
+    while world.goes_on().await {
         let number = world.number();
         let register = number % REGISTERS;
         if (number / REGISTERS).is_multiple_of(2) {

@@ -41,7 +41,7 @@ pub(super) async fn prepare(world: &World) {
 
 pub(super) async fn live(world: Arc<World>, person: usize) {
     let client = Client::new();
-    while world.goes_on() {
+    while world.goes_on().await {
         if let Some(token) = sign_in(&world, &client, person).await {
             end(&world, &client, &token).await;
         }
