@@ -345,6 +345,7 @@ fn cluster_config(config: &Config, keys: Arc<KeyRing>) -> conclave_cluster::Conf
         election_min_ms: millis(config.election_min),
         election_max_ms: millis(config.election_max),
     };
+    cluster.placement = config.placement.clone();
     cluster.snapshot_every = config.snapshot_every;
     cluster.certificate_validity = config.nodes.certificate_lifetime;
     // From `OPERATIONS` on, `App::keep_nodes` promotes a learner that is to vote, after it has kept up for a while.

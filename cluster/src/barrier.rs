@@ -9,7 +9,7 @@
 //!
 //! A round does not wait for more callers. That would save some processor time, but no more reads would be answered.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot, watch};
@@ -18,6 +18,8 @@ use tokio::time::{self, Instant};
 use crate::clock::Clock;
 use crate::core::{Asked, Core};
 use crate::error::Unavailable;
+use crate::network::Channel;
+use crate::node::Node;
 use crate::state::View;
 use crate::wire::{Request, Response};
 
@@ -60,7 +62,23 @@ impl Barrier {
 
     /// Whether a round that began at most `age` ago has succeeded.
     pub(crate) fn is_younger_than(&self, age: Duration) -> bool {
-        self.last.borrow().is_some_and(|began| self.clock.steady().saturating_sub(began) <= age)
+        self.age().is_some_and(|since| since <= age)
+    }
+
+    /// How long ago the last successful round began.
+    pub(crate) fn age(&self) -> Option<Duration> {
+        self.last.borrow().map(|began| self.clock.steady().saturating_sub(began))
+    }
+}
+
+/// Passes the barrier of an idle node now and then, so that it knows how fresh its rows were when it loses its quorum.
+pub(crate) async fn keep_fresh(node: Weak<Node>) {
+    loop {
+        time::sleep(BETWEEN_IDLE_ROUNDS).await;
+        let Some(node) = node.upgrade().filter(|node| !node.core.is_stopping()) else { return };
+        if node.is_recovered() && !node.barrier.is_younger_than(BETWEEN_IDLE_ROUNDS) {
+            drop(node.barrier.pass(Instant::now() + node.core.timeouts().read()).await);
+        }
     }
 }
 
@@ -113,9 +131,8 @@ async fn round(core: &Core, deadline: Instant) -> Result<(), Unavailable> {
         return Err(Unavailable::Stopping);
     }
     // A leader that has failed must not block all callers until their deadlines.
-    let timeout = Duration::from_millis(core.timing.election_max_ms.saturating_mul(2));
-    let until = deadline.min(Instant::now() + timeout);
-    let index = match core.leader() {
+    let until = deadline.min(Instant::now() + core.timeouts().read());
+    let index = match core.reachable_leader() {
         None => return Err(Unavailable::NoLeader),
         Some(leader) if leader == core.node() => match time::timeout_at(until, core.own_read_index()).await {
             Ok(position) => position?.index,
@@ -124,7 +141,7 @@ async fn round(core: &Core, deadline: Instant) -> Result<(), Unavailable> {
         Some(leader) => {
             let peer = core.peer(leader).ok_or(Unavailable::NoLeader)?;
             let within = until.saturating_duration_since(Instant::now());
-            match core.ask(peer, &Request::ReadIndex, within, Some(leader)).await {
+            match core.ask(peer, Channel::Call, &Request::ReadIndex, within, Some(leader)).await {
                 Asked::Answered(Response::ReadIndex(position)) => position?.index,
                 Asked::Answered(_) | Asked::NotSent | Asked::Unknown | Asked::TimedOut => {
                     return Err(Unavailable::NoLeader);
@@ -138,4 +155,5 @@ async fn round(core: &Core, deadline: Instant) -> Result<(), Unavailable> {
     Ok(())
 }
 
+const BETWEEN_IDLE_ROUNDS: Duration = Duration::from_secs(1);
 const MAX_CALLERS: usize = 16_384;

@@ -10,7 +10,7 @@ use tokio::time::{self, Instant};
 use crate::core::{Asked, Core};
 use crate::error::Unavailable;
 use crate::identity::NodeId;
-use crate::network::MAX_FRAME_BYTES;
+use crate::network::{Channel, MAX_FRAME_BYTES};
 use crate::wire::{Request, Response};
 
 /// Answers calls from other nodes, and from this one.
@@ -71,7 +71,7 @@ pub(crate) async fn leader(
     // certain that nothing was done.
     let mut may_have_acted = false;
     for attempt in 0.. {
-        let Some(leader) = core.leader() else {
+        let Some(leader) = core.reachable_leader() else {
             if core.pause(attempt, deadline).await {
                 continue;
             }
@@ -82,7 +82,7 @@ pub(crate) async fn leader(
             let late = Unavailable::Timeout { outcome_unknown: true };
             time::timeout_at(deadline, answering).await.unwrap_or(Err(late))
         } else {
-            remote(core, leader, true, request(), deadline).await
+            remote(core, leader, Route::ToLeader, request(), deadline).await
         };
         match answer {
             Err(
@@ -109,11 +109,21 @@ fn conclude(last: Result<Bytes, Unavailable>, may_have_acted_before: bool) -> Re
     }
 }
 
+/// How a call travels.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Route {
+    /// Only a leader may answer it.
+    ToLeader,
+    ToNode,
+    /// Its answer is long, and must not hold up reads and writes on a narrow link.
+    Bulk,
+}
+
 /// Calls one other node.
 pub(crate) async fn remote(
     core: &Core,
     node: NodeId,
-    to_leader: bool,
+    route: Route,
     request: Bytes,
     deadline: Instant,
 ) -> Result<Bytes, Unavailable> {
@@ -122,8 +132,10 @@ pub(crate) async fn remote(
     if within < SHORTEST {
         return Err(Unavailable::Timeout { outcome_unknown: false });
     }
+    let to_leader = route == Route::ToLeader;
+    let channel = if route == Route::Bulk { Channel::Snapshot } else { Channel::Call };
     let request = Request::Call { to_leader, request: fitting(request)? };
-    match core.ask(peer, &request, within, to_leader.then_some(node)).await {
+    match core.ask(peer, channel, &request, within, to_leader.then_some(node)).await {
         Asked::Answered(Response::Call(answer)) => answer,
         Asked::Answered(_) | Asked::Unknown => Err(Unavailable::Unreachable),
         // The call was certainly not carried out.

@@ -5,6 +5,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
+use crate::liveness::timeouts::Timeouts;
 use crate::pki::Authority;
 use crate::seal::KeyWrapper;
 use crate::state::Limits;
@@ -27,6 +30,8 @@ pub struct Config {
     pub names: Vec<String>,
     /// Heartbeats and elections; *same*.
     pub timing: Timing,
+    /// Its zone and its priority as a leader.
+    pub placement: Placement,
     /// Entries between two snapshots of a small state. Otherwise the length of the log decides, see `state/schedule.rs`.
     pub snapshot_every: u64,
     /// Entries kept in the log though a snapshot has them, for followers that are a little late.
@@ -42,19 +47,38 @@ pub struct Config {
     pub keys: Arc<dyn KeyWrapper>,
 }
 
-/// Intervals of heartbeats and elections, in milliseconds.
-///
-/// The defaults are for nodes within a few milliseconds of each other: a failed leader is replaced in about half a
-/// second. For longer round trips, multiply all three by the round trip in milliseconds divided by 5.
+/// The shortest intervals of heartbeats and elections, in milliseconds. With the defaults, a failed leader is replaced in
+/// about half a second. A node raises its timeouts by itself when voters are far away.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     /// Between two heartbeats of the leader.
     pub heartbeat_ms: u64,
-    /// Lower end of the random time without a heartbeat after which a follower starts an election. Also the timeout
-    /// for a peer's answer.
+    /// How long a follower waits after `election_max_ms` before it starts an election, at least.
     pub election_min_ms: u64,
-    /// Upper end of that random time.
+    /// How long a follower stays loyal to a silent leader.
     pub election_max_ms: u64,
+}
+
+/// Where a node is, and how much it should lead.
+///
+/// Sent between nodes: no field can be added.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Placement {
+    /// A label for the nodes that may fail together.
+    pub zone: Option<String>,
+    /// A leader hands over to a healthy voter with a higher priority. With 0, it does so as soon as it can.
+    pub leader_priority: u8,
+}
+
+impl Placement {
+    /// The priority of a node that sets none.
+    pub const DEFAULT_PRIORITY: u8 = 50;
+}
+
+impl Default for Placement {
+    fn default() -> Self {
+        Self { zone: None, leader_priority: Self::DEFAULT_PRIORITY }
+    }
 }
 
 impl Config {
@@ -74,6 +98,7 @@ impl Config {
             join: Vec::new(),
             names: Vec::new(),
             timing: Timing::default(),
+            placement: Placement::default(),
             snapshot_every: 10_000,
             log_kept: 1_000,
             limits: Limits::default(),
@@ -81,6 +106,14 @@ impl Config {
             certificate_validity: Authority::NODE_VALIDITY,
             keys,
         }
+    }
+}
+
+impl Timing {
+    /// How long a leader may be silent before an election begins, when the slowest voter is this far away.
+    #[must_use]
+    pub fn election_timeout(self, round_trip: Duration) -> Duration {
+        Timeouts::new(self, round_trip).election()
     }
 }
 

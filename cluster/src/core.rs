@@ -1,6 +1,6 @@
 //! What all parts of a running node share: its Raft, its state, and the transport to its peers.
 //!
-//! Tasks that wait for a change of the leader or the members watch `server_metrics` of Raft. Its `metrics` change
+//! Tasks that wait for a change of the leader or the members watch [`Core::leadership`]. Raft's metrics change
 //! with each message, and each task that is woken needlessly may wake a thread.
 
 use std::collections::BTreeSet;
@@ -9,6 +9,7 @@ use std::sync::{self, Arc, PoisonError, RwLock};
 use std::time::Duration;
 
 use futures_util::future::{self, Either};
+use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
 use openraft::raft::ReadPolicy;
@@ -16,15 +17,21 @@ use tokio::sync::{Mutex, watch};
 use tokio::time::{self, Instant};
 
 use crate::clock::Clock;
-use crate::config::Timing;
+use crate::config::{Placement, Timing};
 use crate::disk_space::DiskSpace;
+use crate::disk_waits::DiskWaits;
 use crate::error::{Fatal, Unavailable};
 use crate::fence::Fence;
 use crate::identity::{Identity, Member, NodeId};
+use crate::liveness::conditions::Conditions;
+use crate::liveness::peers::Peers;
+use crate::log::VoteRecord;
 use crate::machine::{Applied, Proposal};
+use crate::membership::handover::Handover;
+use crate::membership::log_growth::LogGrowth;
 use crate::network::{Channel, Peer, Transport, TransportError};
-use crate::raft::network::AddressBook;
-use crate::raft::{Answers, EntryCommands, MAX_ENTRY_BYTES, Raft, Types, convert};
+use crate::raft::addresses::AddressBook;
+use crate::raft::{Answers, EntryCommands, MAX_ENTRY_BYTES, Raft, StoredMembership, Types, convert};
 use crate::reports::Reports;
 use crate::state::{LogPosition, Store};
 use crate::time::Time;
@@ -35,7 +42,16 @@ pub(crate) struct Core {
     /// How others reach this node.
     pub(crate) member: Member,
     pub(crate) timing: Timing,
+    pub(crate) placement: Placement,
     pub(crate) raft: Raft,
+    /// Notified when the leader, this node's role or the membership changes.
+    pub(crate) leadership: watch::Sender<()>,
+    /// The round trips and vitals of the other members.
+    pub(crate) peers: Arc<Peers>,
+    pub(crate) conditions: sync::Mutex<Conditions>,
+    pub(crate) disk_waits: DiskWaits,
+    pub(crate) log_growth: LogGrowth,
+    pub(crate) handover: Handover,
     pub(crate) store: Store,
     pub(crate) transport: Arc<dyn Transport>,
     pub(crate) clock: Arc<dyn Clock>,
@@ -102,6 +118,28 @@ impl Core {
         self.leader() == Some(self.node())
     }
 
+    /// The vote with which this node leads, if it does.
+    pub(crate) fn leading_vote(&self) -> Option<VoteRecord> {
+        let metrics = self.raft.server_metrics();
+        let metrics = metrics.borrow_watched();
+        let vote = convert::vote_record(&metrics.vote);
+        (metrics.state == ServerState::Leader && vote.committed && vote.node == self.node().0).then_some(vote)
+    }
+
+    /// The newest membership, which may not be committed yet.
+    pub(crate) fn membership(&self) -> Arc<StoredMembership> {
+        Arc::clone(&self.raft.server_metrics().borrow_watched().membership_config)
+    }
+
+    pub(crate) fn other_members(&self) -> BTreeSet<NodeId> {
+        self.membership().nodes().map(|(id, _)| NodeId(*id)).filter(|node| *node != self.node()).collect()
+    }
+
+    /// The index of the last entry in the log.
+    pub(crate) fn last_index(&self) -> u64 {
+        self.raft.metrics().borrow_watched().last_log_index.unwrap_or_default()
+    }
+
     pub(crate) fn not_leader(&self) -> Unavailable {
         match self.leader() {
             Some(leader) if leader != self.node() => Unavailable::NotLeader { leader: Some(leader) },
@@ -147,39 +185,40 @@ impl Core {
 
     /// Returns once a node other than `leader` leads.
     pub(crate) async fn leader_changes(&self, leader: NodeId) {
-        let mut metrics = self.raft.server_metrics();
-        loop {
-            if metrics.borrow_watched().current_leader.is_some_and(|now| now != leader.0) {
-                return;
-            }
-            if metrics.changed().await.is_err() {
-                // Raft has stopped; the caller has a deadline.
-                return future::pending().await;
-            }
-        }
+        let mut changes = self.leadership.subscribe();
+        // The sender lives as long as `self`.
+        drop(changes.wait_for(|()| self.leader().is_some_and(|now| now != leader)).await);
     }
 
     /// Waits before the next attempt after a temporary refusal; false when the deadline is too near or the node stops.
+    /// Without a quorum it is soon false too, so that clients can try another node.
     pub(crate) async fn pause(&self, attempt: u32, deadline: Instant) -> bool {
         let pause = FIRST_PAUSE.saturating_mul(1 << attempt.min(4)).min(LONGEST_PAUSE);
         let until = Instant::now() + pause;
-        if until >= deadline || self.is_stopping() {
+        let is_hopeless = attempt >= ATTEMPTS_WITHOUT_QUORUM && self.has_lost_quorum();
+        if until >= deadline || is_hopeless || self.is_stopping() {
             return false;
         }
         time::sleep_until(until).await;
         true
     }
 
+    /// The leader to send a request to, unless this node has lost contact with it.
+    pub(crate) fn reachable_leader(&self) -> Option<NodeId> {
+        self.leader().filter(|_| !self.has_lost_quorum())
+    }
+
     /// Sends a request to a node. If `leader` is given, stops waiting once another node leads.
     pub(crate) async fn ask(
         &self,
         peer: Peer,
+        channel: Channel,
         request: &Request,
         within: Duration,
         leader: Option<NodeId>,
     ) -> Asked {
         let Ok(bytes) = convert::encode(request) else { return Asked::NotSent };
-        let asking = self.transport.call(peer, Channel::Call, bytes, within);
+        let asking = self.transport.call(peer, channel, bytes, within);
         let answer = match leader {
             None => asking.await,
             Some(leader) => match future::select(asking, std::pin::pin!(self.leader_changes(leader))).await {
@@ -235,6 +274,14 @@ impl Core {
             if self.is_stopping() {
                 return Err(Unavailable::Stopping);
             }
+            // An entry could not be committed now, and its outcome would stay unknown.
+            if self.peers.is_isolated() {
+                if self.pause(attempt, deadline).await {
+                    continue;
+                }
+                break;
+            }
+
             let commands = EntryCommands { at: self.stamp(), proposals: proposals.clone() };
             let written = time::timeout_at(deadline, self.raft.client_write(commands)).await;
             let forward = match written {
@@ -334,6 +381,8 @@ fn split(proposals: Vec<Proposal>) -> Vec<Vec<Proposal>> {
 const PROPOSAL_OVERHEAD_BYTES: usize = 64;
 const FIRST_PAUSE: Duration = Duration::from_millis(5);
 const LONGEST_PAUSE: Duration = Duration::from_millis(50);
+/// Their pauses add up to 375 ms.
+const ATTEMPTS_WITHOUT_QUORUM: u32 = 10;
 
 #[cfg(test)]
 mod tests {

@@ -21,6 +21,11 @@ impl DiskSpace {
         self.measured().is_some_and(|now| now.free_bytes < reserve_bytes(now.snapshot_bytes))
     }
 
+    /// Whether the reserve is still far off.
+    pub(crate) fn is_ample(&self) -> bool {
+        self.measured().is_none_or(|now| has_room_for_files(now.free_bytes, now.snapshot_bytes))
+    }
+
     /// Whether there is room for work that frees space.
     pub(crate) fn can_free(&self) -> bool {
         self.measured().is_none_or(|now| has_room_to_free(now.free_bytes, now.snapshot_bytes))

@@ -9,15 +9,12 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future;
-use openraft::async_runtime::watch::WatchReceiver;
-use openraft::metrics::RaftServerMetrics;
 use tokio::time::{self, Instant};
 
 use crate::core::{Asked, Core};
 use crate::identity::NodeId;
 use crate::membership::duplicate;
-use crate::network::Peer;
-use crate::raft::{LogId, Types};
+use crate::network::{Channel, Peer};
 use crate::reports::HeardReport;
 use crate::wire::{KnownNode, NodeReport, Request, Response};
 
@@ -69,31 +66,19 @@ pub(crate) async fn keep_asking(core: Weak<Core>) {
     }
     loop {
         let Some(running) = core.upgrade().filter(|core| !core.is_stopping()) else { return };
-        let known = leadership(&running.raft.server_metrics().borrow_watched());
+        let mut changes = running.leadership.subscribe();
         ask_all(&running, &mut released).await;
         // A node that has just joined has no reports yet.
         let has_met = !running.reports.all().is_empty();
-        let pause = if known.0.is_some() && has_met { BETWEEN } else { BETWEEN_WITHOUT_LEADER };
-        let (moved, mut metrics) = (Arc::clone(&running.reports.moved), running.raft.server_metrics());
+        let pause = if running.leader().is_some() && has_met { BETWEEN } else { BETWEEN_WITHOUT_LEADER };
+        let moved = Arc::clone(&running.reports.moved);
         drop(running);
         // A new leader needs the clocks of all members, and they need the time from it; so does a new member.
-        let is_another = async {
-            while leadership(&metrics.borrow_watched()) == known {
-                if metrics.changed().await.is_err() {
-                    future::pending::<()>().await;
-                }
-            }
-        };
+        let is_another = std::pin::pin!(changes.changed());
         let is_elsewhere = std::pin::pin!(moved.notified());
-        let is_another = std::pin::pin!(is_another);
         // Usually the timeout elapses.
         drop(time::timeout(pause, future::select(is_elsewhere, is_another)).await);
     }
-}
-
-/// The leader, and the log id of the current membership.
-fn leadership(metrics: &RaftServerMetrics<Types>) -> (Option<u64>, Option<LogId>) {
-    (metrics.current_leader, *metrics.membership_config.log_id())
 }
 
 /// Peers whose release does not know this request, and when they are asked again.
@@ -103,12 +88,7 @@ type Released = BTreeMap<Peer, Instant>;
 /// members, and the nodes behind the names in the settings, report for them. So members find each other even if all
 /// have moved.
 async fn ask_all(core: &Core, released: &mut Released) {
-    let mut others: BTreeSet<NodeId> = {
-        let metrics = core.raft.server_metrics();
-        let metrics = metrics.borrow_watched();
-        metrics.membership_config.nodes().map(|(id, _)| NodeId(*id)).collect()
-    };
-    others.remove(&core.node());
+    let mut others = core.other_members();
     let usual: BTreeSet<Peer> = others.iter().filter_map(|node| core.peer(*node)).collect();
     let met = ask(core, usual.clone(), released).await;
     duplicate::check_again(core, met.iter().filter_map(|(_, report)| report.as_ref())).await;
@@ -118,7 +98,7 @@ async fn ask_all(core: &Core, released: &mut Released) {
         return;
     }
     let names =
-        core.names.iter().map(|name| time::timeout(ANSWER_TIMEOUT, core.transport.resolve(name.clone())));
+        core.names.iter().map(|name| time::timeout(LOOKUP_TIMEOUT, core.transport.resolve(name.clone())));
     let names = future::join_all(names).await.into_iter().flatten().flatten();
     let unknown = ask(core, names.map(|addr| Peer { node: None, addr }).collect(), released).await;
     let heard = core.reports.all().into_values().map(|heard| heard.report);
@@ -139,7 +119,9 @@ async fn ask(core: &Core, peers: BTreeSet<Peer>, released: &mut Released) -> Vec
         peers.into_iter().partition(|peer| released.get(peer).is_some_and(|until| *until > now));
     let begun = core.clock.steady();
     let asked = due.into_iter().map(|peer| async {
-        let answer = core.ask(peer.clone(), &Request::Gossip(report(core)), ANSWER_TIMEOUT, None).await;
+        let timeouts = peer.node.map_or_else(|| core.timeouts(), |node| core.timeouts_to(node));
+        let request = Request::Gossip(report(core));
+        let answer = core.ask(peer.clone(), Channel::Call, &request, timeouts.request(), None).await;
         (peer, answer, begun + core.clock.steady().saturating_sub(begun) / 2)
     });
     let mut answered: Vec<_> = known.into_iter().map(|peer| (peer, None)).collect();
@@ -170,4 +152,4 @@ async fn ask(core: &Core, peers: BTreeSet<Peer>, released: &mut Released) -> Vec
 const BETWEEN_WITHOUT_LEADER: Duration = Duration::from_secs(1);
 const BETWEEN: Duration = Duration::from_secs(10);
 const BETWEEN_RELEASED: Duration = Duration::from_mins(1);
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);

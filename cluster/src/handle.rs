@@ -6,16 +6,18 @@ use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::blobs::Blobs;
-use crate::call::{self, CallHandler, Called};
+use crate::call::{self, CallHandler, Called, Route};
 use crate::clock::LogTime;
 use crate::core::Core;
 use crate::error::{Fatal, Unavailable};
 use crate::folder::FolderError;
 use crate::identity::{Identity, Member, NodeId};
+use crate::liveness::conditions::{Condition, Unready};
 use crate::machine::{Applied, Proposal};
 use crate::membership::{ChangeError, MembershipChange, ResultingMembership, change, handover, health};
 use crate::node::Node;
@@ -80,6 +82,20 @@ impl Cluster {
         self.read_barrier(deadline).await
     }
 
+    /// The current rows, and how long ago they are known to have had every acknowledged write. `None` if no quorum has
+    /// confirmed them since the start.
+    #[must_use]
+    pub fn last_confirmed_view(&self) -> Option<(View, Duration)> {
+        let age = self.node.barrier.age()?;
+        Some((self.view(), age))
+    }
+
+    /// About the longest time that a read or write through this node spends between nodes, while none of them fails.
+    #[must_use]
+    pub fn network_delay(&self) -> Duration {
+        self.core().find_network_delay()
+    }
+
     /// A view that shows at least `revision`.
     ///
     /// # Errors
@@ -137,11 +153,25 @@ impl Cluster {
         deadline: Instant,
     ) -> Result<Bytes, Unavailable> {
         if node != self.core().node() {
-            return call::remote(self.core(), node, false, request, deadline).await;
+            return call::remote(self.core(), node, Route::ToNode, request, deadline).await;
         }
         let answering = call::answer(self.core(), self.node.handler(), node, false, request);
         let late = Unavailable::Timeout { outcome_unknown: true };
         tokio::time::timeout_at(deadline, answering).await.unwrap_or(Err(late))
+    }
+
+    /// Calls another node for a long answer, on the connection for snapshots. It fails as soon as that node is silent, so
+    /// the deadline may allow for a narrow link.
+    ///
+    /// # Errors
+    /// As [`Cluster::call_node`].
+    pub async fn download(
+        &self,
+        node: NodeId,
+        request: Bytes,
+        deadline: Instant,
+    ) -> Result<Bytes, Unavailable> {
+        call::remote(self.core(), node, Route::Bulk, request, deadline).await
     }
 
     /// The ids of this node and its cluster.
@@ -174,10 +204,16 @@ impl Cluster {
         status::of(self.core(), self.node.is_recovered())
     }
 
-    /// Bytes of its files, measured now; `None` once it has stopped.
+    /// Measures the bytes of its files; `None` once it has stopped. If the disk hangs, returns the last result.
+    pub async fn measure_disk(&self) -> Option<DiskUsage> {
+        let node = Arc::clone(&self.node);
+        self.node.disk_meter.measure(move || node.disk_usage()).await
+    }
+
+    /// The last result of [`Cluster::measure_disk`].
     #[must_use]
     pub fn disk_usage(&self) -> Option<DiskUsage> {
-        self.node.disk_usage()
+        self.node.disk_meter.last()
     }
 
     /// Syncs of its log since the start.
@@ -192,14 +228,39 @@ impl Cluster {
         self.core().store.apply_times()
     }
 
-    /// Whether it can serve: it has caught up since its start, knows a leader, is not refused, and is not stopping.
+    /// Whether it can serve: it has caught up since its start, knows a leader, is not refused, is not stopping, and has no
+    /// [`Cluster::unreadiness`].
     #[must_use]
     pub fn is_ready(&self) -> bool {
-        self.node.is_recovered()
-            && self.leader().is_some()
-            && !self.core().is_stopping()
-            && self.core().fatal.borrow().is_none()
-            && self.core().fence.own().borrow().is_none()
+        status::is_ready(self.core(), self.node.is_recovered())
+    }
+
+    /// Why clients should use another node, although this one may still answer reads.
+    #[must_use]
+    pub fn unreadiness(&self) -> Option<Unready> {
+        self.core().find_unreadiness()
+    }
+
+    /// Whether it has had no contact with a quorum for several election timeouts. Reads and writes then fail within half
+    /// a second.
+    #[must_use]
+    pub fn has_lost_quorum(&self) -> bool {
+        self.core().has_lost_quorum()
+    }
+
+    /// Reports whether the log output of this process is blocked. Returns whether that is a change.
+    #[must_use]
+    pub fn report_log_output(&self, is_blocked: bool) -> bool {
+        self.core().set_condition(Condition::LogOutputBlocked, is_blocked)
+    }
+
+    /// Sets work to do, until the deadline that it gets, before this node hands leadership over of its own accord. Only the
+    /// first call has an effect.
+    pub fn prepare_handovers_with(
+        &self,
+        prepare: impl Fn(Instant) -> BoxFuture<'static, ()> + Send + Sync + 'static,
+    ) {
+        self.core().handover.set_preparation(Box::new(prepare));
     }
 
     /// Set once when this process cannot continue as a node. It must then exit with a status that is not zero; a
@@ -276,7 +337,7 @@ impl Cluster {
         situation.members.contains_key(&node).then(|| situation.has_caught_up(node))
     }
 
-    /// On the leader: hands over to `to`, or to the healthy voter that lacks the fewest entries; returns the new leader.
+    /// On the leader: hands over to `to`, or to the best healthy voter; returns the new leader.
     ///
     /// # Errors
     /// Refused when `to` does not work or is no voter, or when no other voter works. [`Unavailable::Timeout`] when no

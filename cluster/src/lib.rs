@@ -9,7 +9,8 @@
 //! # The parts
 //!
 //! [`Cluster`] is the handle. Below it: `core` (proposals, requests to peers), `barrier` (linearizable reads), [`call`]
-//! (calls between nodes), [`membership`], [`status`]. `node` connects them to a transport (`network`), a log device
+//! (calls between nodes), [`membership`], `liveness` (heartbeats, elections, sick nodes), [`status`].
+//! `node` connects them to a transport (`network`), a log device
 //! (`log`), a [`state::Store`], files beside it ([`blobs`]) and a [`Clock`]; `start` does so for a real [`folder`].
 //! [`seal`] encrypts what they write to the disk. Nodes authenticate each other by certificates ([`pki`]): a node
 //! receives one when it joins ([`enrol`]), may replace it while it runs (`certificates`), and is refused once it is
@@ -66,6 +67,7 @@ mod certificates;
 pub mod config;
 mod core;
 mod disk_space;
+mod disk_waits;
 pub mod enrol;
 pub mod error;
 mod fence;
@@ -77,6 +79,7 @@ pub mod fuzzing;
 mod gossip;
 mod handle;
 pub mod identity;
+mod liveness;
 mod log;
 pub mod machine;
 pub mod membership;
@@ -97,18 +100,20 @@ mod time;
 mod timekeeper;
 pub mod usage;
 mod wire;
+mod zones;
 
 pub use blobs::Blobs;
 pub use call::CallHandler;
 pub use certificates::{CertificateStatus, InstallError};
 pub use conclave_base::clock::{self, Clock, LogTime, SystemClock};
-pub use config::{Config, Timing};
+pub use config::{Config, Placement, Timing};
 pub use enrol::{EnrolError, EnrolHandler};
 pub use error::{Fatal, Unavailable};
 pub use fence::{Known, Refused, Roster};
 pub use folder::{DataFolder, FolderError};
 pub use handle::Cluster;
 pub use identity::{ClusterId, Identity, Member, NodeId};
+pub use liveness::conditions::{Condition, Conditions, Unready};
 pub use log::disk::LogError;
 pub use machine::{Applied, Machine, NewerLevel, Proposal, RequestId, Verdict};
 pub use membership::{ChangeError, MembershipChange, ResultingMembership};
@@ -119,3 +124,4 @@ pub use status::{MemberStatus, Role, Status};
 pub use timekeeper::ClockStatus;
 pub use usage::{DiskUsage, LogSyncs};
 pub use wire::RunId;
+pub use zones::{ZonedMember, Zones};

@@ -10,26 +10,32 @@ use openraft::async_runtime::watch::WatchReceiver;
 use tokio::sync::watch;
 use tokio::time::{self, Instant};
 
-use crate::barrier::Barrier;
+use crate::barrier::{self, Barrier};
 use crate::blobs::Blobs;
 use crate::call::{self, CallHandler};
 use crate::clock::Clock;
 use crate::config::Config;
 use crate::core::Core;
 use crate::disk_space::DiskSpace;
+use crate::disk_waits::DiskWaits;
 use crate::enrol::EnrolmentServer;
 use crate::error::Unavailable;
 use crate::fence::Fence;
 use crate::folder::{DataFolder, FolderError};
 use crate::gossip;
 use crate::identity::{Identity, Member, NodeId};
+use crate::liveness::peers::Peers;
+use crate::liveness::{election, heartbeats, monitor, pings};
 use crate::log::LogDevice;
-use crate::membership::{duplicate, full_disk, handover, join};
+use crate::membership::handover::Handover;
+use crate::membership::log_growth::LogGrowth;
+use crate::membership::{duplicate, full_disk, handover, join, succession};
 use crate::network::tls::Tls;
 use crate::network::{Channel, Service, Transport};
+use crate::raft::addresses::AddressBook;
 use crate::raft::log_store::LogStore;
 use crate::raft::machine_store::MachineStore;
-use crate::raft::network::{AddressBook, Network};
+use crate::raft::network::Network;
 use crate::raft::service::RaftService;
 use crate::raft::transfers::Transfers;
 use crate::raft::{Raft, convert, settings};
@@ -39,8 +45,8 @@ use crate::start_error::StartError;
 use crate::state::{Durability, LogPosition, Store};
 use crate::time::Time;
 use crate::timekeeper;
-use crate::usage::{self, DiskUsage, LogSyncs};
-use crate::wire::{JoinAnswer, Request, Response, RunId};
+use crate::usage::{self, DiskMeter, DiskUsage, LogSyncs};
+use crate::wire::{JoinAnswer, Request, Response, RunId, Trailing};
 
 /// The parts that a node is built from.
 pub(crate) struct Parts {
@@ -60,6 +66,7 @@ pub(crate) struct Node {
     pub(crate) barrier: Barrier,
     /// The files beside its state.
     pub(crate) blobs: Blobs,
+    pub(crate) disk_meter: DiskMeter,
     /// Removed when the node stops, because it usually holds the node.
     handler: RwLock<Option<Arc<dyn CallHandler>>>,
     raft: Arc<RaftService>,
@@ -86,16 +93,16 @@ impl Node {
         snapshot_for_gap(&*log, &store).await?;
         let durability = store.durability();
         let durable = Arc::new(move || durability.borrow().durable.map(|position| position.index));
-        let append_ttl = Duration::from_millis(config.timing.election_max_ms);
         let addresses = AddressBook::default();
         let transfers = Transfers::default();
-        let network = Network::new(
-            identity.node,
-            Arc::clone(&transport),
-            addresses.clone(),
-            transfers.clone(),
-            append_ttl,
-        );
+        let peers = Arc::new(Peers::default());
+        let network = Network {
+            transport: Arc::clone(&transport),
+            addresses: addresses.clone(),
+            peers: Arc::clone(&peers),
+            transfers: transfers.clone(),
+        };
+        let disk_waits = DiskWaits::default();
         let space = Arc::new(DiskSpace::default());
         let time = Arc::new(Mutex::new(Time::new(store.at(), clock.steady())));
         let on_applied = timekeeper::follow_log(Arc::clone(&time), Arc::clone(&clock));
@@ -103,7 +110,7 @@ impl Node {
             identity.node.0,
             settings,
             network,
-            LogStore::new(Arc::clone(&log), durable),
+            LogStore::new(Arc::clone(&log), durable, disk_waits.clone()),
             MachineStore::new(store.clone(), on_applied, Arc::clone(&space), transfers),
         );
         let raft = raft.await.map_err(|error| StartError::Raft(error.to_string()))?;
@@ -112,7 +119,14 @@ impl Node {
             identity,
             member,
             timing: config.timing,
+            placement: config.placement.clone(),
             raft: raft.clone(),
+            leadership: watch::Sender::default(),
+            peers,
+            conditions: Mutex::default(),
+            disk_waits,
+            log_growth: LogGrowth::default(),
+            handover: Handover::default(),
             store: store.clone(),
             transport,
             clock,
@@ -123,7 +137,7 @@ impl Node {
             changing: Arc::default(),
             space,
             gone: RwLock::default(),
-            addresses: addresses.clone(),
+            addresses,
             names: config.names.clone(),
             reports,
             time,
@@ -131,6 +145,7 @@ impl Node {
         let node = Arc::new(Self {
             barrier: Barrier::start(Arc::clone(&core)),
             blobs,
+            disk_meter: DiskMeter::default(),
             raft: RaftService::new(raft, store),
             handler: RwLock::default(),
             log,
@@ -141,11 +156,17 @@ impl Node {
             enrolment: Arc::new(EnrolmentServer::new()),
             core: Arc::clone(&core),
         });
-        tokio::spawn(watch_raft(Arc::clone(&core), addresses));
+        tokio::spawn(watch_raft(Arc::clone(&core)));
+        tokio::spawn(pings::ping_members(Arc::downgrade(&core)));
+        tokio::spawn(heartbeats::send_heartbeats(Arc::downgrade(&core)));
+        tokio::spawn(election::watch_leader(Arc::downgrade(&core)));
+        tokio::spawn(monitor::monitor(Arc::downgrade(&core)));
+        tokio::spawn(succession::watch(Arc::downgrade(&core)));
         tokio::spawn(watch_disk(Arc::downgrade(&core), core.store.durability()));
         tokio::spawn(gossip::keep_asking(Arc::downgrade(&core)));
         tokio::spawn(timekeeper::watch_clocks(Arc::downgrade(&core)));
         tokio::spawn(maintain_snapshots(Arc::downgrade(&core)));
+        tokio::spawn(barrier::keep_fresh(Arc::downgrade(&node)));
         tokio::spawn(recover(core, Arc::clone(&node.is_recovered)));
         Ok(node)
     }
@@ -205,12 +226,17 @@ impl Node {
         self.log.syncs()
     }
 
-    /// The size of its data folder; `None` when there is no folder, or the node has closed it.
+    /// The size of its data folder; `None` when there is no folder, or the node has closed it. Blocks.
     pub(crate) fn disk_usage(&self) -> Option<DiskUsage> {
         let folder = self.folder.lock().unwrap_or_else(PoisonError::into_inner);
         let (log, state) = folder.as_ref().map(|folder| (folder.log(), folder.state()))?;
         drop(folder);
         Some(usage::of(&log, &state, self.blobs.bytes()))
+    }
+
+    /// How many bytes of snapshots and how many entries have arrived. It changes while the node catches up.
+    pub(crate) fn measure_arrivals(&self) -> (u64, u64) {
+        (self.raft.snapshot_bytes(), self.core.last_index())
     }
 
     pub(crate) fn is_recovered(&self) -> bool {
@@ -276,11 +302,12 @@ impl Node {
             Request::Join { member, is_fresh } => {
                 Response::Join(join::admit(&self.core, from, member, is_fresh).await)
             }
-            Request::Ping => Response::Pong,
+            Request::Ping => Response::Pong(Trailing(Some(pings::read_vitals(&self.core)))),
             Request::Gossip(report) => Response::Gossip(gossip::answer(&self.core, from, report)),
             Request::FindRun { node, besides } => {
                 Response::FindRun(duplicate::answer(&self.core, from, node, besides).await)
             }
+            Request::PreVote(_) if let Some(denial) = election::deny_pre_vote(&self.core, from) => denial,
             raft @ (Request::Append { .. }
             | Request::Vote(_)
             | Request::PreVote(_)
@@ -297,8 +324,7 @@ impl Node {
         if !self.core.leads() {
             return Err(self.core.not_leader());
         }
-        let timeout = Duration::from_millis(self.core.timing.election_max_ms.saturating_mul(2));
-        let view = self.barrier.pass(Instant::now() + timeout).await?;
+        let view = self.barrier.pass(Instant::now() + self.core.timeouts().read()).await?;
         view.applied().ok_or(Unavailable::NoLeader)
     }
 }
@@ -343,12 +369,20 @@ impl Service for NodeService {
     }
 }
 
-/// Raft stops by itself only when its storage failed or it has a bug.
-async fn watch_raft(core: Arc<Core>, addresses: AddressBook) {
+/// Passes on changes of the leadership until Raft stops. It stops by itself only when its storage failed or it has a bug.
+async fn watch_raft(core: Arc<Core>) {
     let mut server = core.raft.server_metrics();
+    let mut known = None;
     loop {
-        let membership = Arc::clone(&server.borrow_watched().membership_config);
-        addresses.learn(membership.nodes());
+        let now = {
+            let metrics = server.borrow_watched();
+            Some((metrics.vote, metrics.state, metrics.current_leader, *metrics.membership_config.log_id()))
+        };
+        if now != known {
+            known = now;
+            core.addresses.learn(core.membership().nodes());
+            core.leadership.send_replace(());
+        }
         if server.changed().await.is_err() {
             break;
         }

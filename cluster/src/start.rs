@@ -127,7 +127,7 @@ impl Cluster {
             return tokio::select! {
                 biased;
                 reason = self.core().fence.until_told() => Err(StartError::Refused(reason)),
-                joined = join::join(self.core(), &join, coming, Instant::now() + JOIN) => joined,
+                joined = self.join_while_data_arrives(&join, coming) => joined,
             };
         }
         // A member with new addresses can serve while the other members do not know them yet.
@@ -143,6 +143,18 @@ impl Cluster {
             }
         });
         Ok(())
+    }
+
+    /// A snapshot may take hours over a narrow link, so only a join without progress fails.
+    async fn join_while_data_arrives(&self, peers: &[String], coming: Coming) -> Result<(), StartError> {
+        loop {
+            let before = self.node.measure_arrivals();
+            let joined = join::join(self.core(), peers, coming, Instant::now() + JOIN).await;
+            let has_progressed = self.node.measure_arrivals() != before && !self.core().is_stopping();
+            if !(matches!(joined, Err(StartError::NotJoined(_))) && has_progressed) {
+                return joined;
+            }
+        }
     }
 }
 
@@ -243,7 +255,7 @@ pub(crate) fn is_new(
     if is_lost { Err(StartError::Lost { node: folder.identity().node }) } else { Ok(!has_log) }
 }
 
-/// A snapshot of any sensible size arrives in this time.
+/// A join fails when no data has arrived for this long.
 const JOIN: Duration = Duration::from_mins(10);
 /// Longer than any process runs.
 const FOR_EVER: Duration = Duration::from_hours(24 * 365 * 30);

@@ -1,17 +1,21 @@
 //! The status of a node and its cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
 
 use crate::clock::LogTime;
+use crate::config::Placement;
 use crate::core::Core;
 use crate::error::Fatal;
 use crate::identity::{ClusterId, Member, NodeId};
+use crate::liveness::conditions::Conditions;
+use crate::liveness::pings;
 use crate::membership::{change, health, safety};
 use crate::state::LogPosition;
+use crate::zones::{ZonedMember, Zones};
 
 /// The status of a node, as the node sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,8 +46,14 @@ pub struct Status {
     pub snapshot_index: Option<u64>,
     /// All members, in the order of their ids.
     pub members: Vec<MemberStatus>,
-    /// Whether it can serve: it has caught up since its start, and knows a leader.
+    /// See [`crate::Cluster::is_ready`].
     pub is_ready: bool,
+    /// What is wrong with it.
+    pub conditions: Conditions,
+    /// How long its oldest pending write has waited for the disk.
+    pub disk_wait: Duration,
+    /// How long a leader may be silent before this node starts an election, at the present round trips.
+    pub election_timeout: Duration,
     /// Whether a change of the membership has begun and is not finished. If its leader has failed, the next leader
     /// finishes it before the next change, or at [`crate::Cluster::finish_change`].
     pub is_changing: bool,
@@ -90,13 +100,60 @@ pub struct MemberStatus {
     pub member: Member,
     /// Whether it votes; else it is a learner.
     pub is_voter: bool,
-    /// Known to the leader only: entries it has yet to confirm.
+    /// Its zone and priority; `None` until it has responded to this process, and for a release before 0.6.
+    pub placement: Option<Placement>,
+    /// Whether it responds to this node.
+    pub is_reachable: bool,
+    /// What it reports to be wrong with it.
+    pub conditions: Conditions,
+    /// Its round trips to the other members, as it has last reported them.
+    pub round_trips: BTreeMap<NodeId, Duration>,
+    /// Known to the leader only: entries it has yet to confirm, without those of the last two round trips.
     pub lag: Option<u64>,
     /// Known to the leader only: how long ago it last answered. `None` if it has not answered this leader.
     pub last_contact: Option<Duration>,
     /// Known to the leader only: whether it answers (within two elections, a second at least), lacks at most 1,000
-    /// entries, and was not removed.
+    /// entries, has a working disk, and was not removed.
     pub is_healthy: Option<bool>,
+}
+
+impl Status {
+    /// The round trip between two members, as either has measured it.
+    #[must_use]
+    pub fn round_trip(&self, one: NodeId, other: NodeId) -> Option<Duration> {
+        let measure =
+            |from, to| self.members.iter().find(|member| member.node == from)?.round_trips.get(&to).copied();
+        measure(one, other).or_else(|| measure(other, one))
+    }
+
+    /// The zones of the members. Only the leader knows which are healthy, so `is_healthy` tells.
+    #[must_use]
+    pub fn zones(&self, is_healthy: impl Fn(&MemberStatus) -> bool) -> Zones {
+        let members = self.members.iter().map(|member| ZonedMember {
+            node: member.node,
+            zone: member.zone().map(str::to_owned),
+            is_voter: member.is_voter,
+            is_healthy: is_healthy(member),
+        });
+        Zones(members.collect())
+    }
+}
+
+impl MemberStatus {
+    /// Its zone, if it is known to have one.
+    #[must_use]
+    pub fn zone(&self) -> Option<&str> {
+        self.placement.as_ref()?.zone.as_deref()
+    }
+}
+
+pub(crate) fn is_ready(core: &Core, is_recovered: bool) -> bool {
+    is_recovered
+        && core.leader().is_some()
+        && !core.is_stopping()
+        && core.fatal.borrow().is_none()
+        && core.fence.own().borrow().is_none()
+        && core.find_unreadiness().is_none()
 }
 
 pub(crate) fn of(core: &Core, is_recovered: bool) -> Status {
@@ -107,8 +164,18 @@ pub(crate) fn of(core: &Core, is_recovered: bool) -> Status {
     let members = membership.nodes().map(|(id, member)| {
         let node = NodeId(*id);
         let standing = situation.as_ref().and_then(|situation| situation.members.get(&node));
+        let vitals = if node == core.node() {
+            Some(pings::read_vitals(core))
+        } else {
+            core.peers.read(node, |observed| observed.vitals.clone())
+        };
+        let (placement, round_trips) = vitals.map(|vitals| (vitals.placement, vitals.round_trips)).unzip();
         MemberStatus {
             node,
+            placement,
+            is_reachable: node == core.node() || core.is_reachable(node),
+            conditions: core.conditions_of(node),
+            round_trips: round_trips.unwrap_or_default(),
             member: member.clone(),
             is_voter: membership.voter_ids().any(|voter| voter == *id),
             lag: standing.map(|standing| standing.lag.unwrap_or(next(metrics.last_log_index))),
@@ -152,11 +219,10 @@ pub(crate) fn of(core: &Core, is_recovered: bool) -> Status {
         is_changing: change::is_under_way(&metrics),
         can_lose,
         tolerance,
-        is_ready: is_recovered
-            && leader.is_some()
-            && fatal.is_none()
-            && refused.is_none()
-            && !core.is_stopping(),
+        is_ready: is_ready(core, is_recovered),
+        conditions: core.conditions(),
+        disk_wait: core.disk_waits.longest(),
+        election_timeout: core.timeouts().election(),
         leader,
         fatal,
         refused,

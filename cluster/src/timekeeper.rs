@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{self, Instant};
 
 use crate::clock::{Clock, LogTime};
@@ -63,11 +62,7 @@ impl Core {
     }
 
     fn clocks(&self) -> Clocks {
-        let voters: Vec<NodeId> = {
-            let metrics = self.raft.server_metrics();
-            let metrics = metrics.borrow_watched();
-            metrics.membership_config.voter_ids().map(NodeId).collect()
-        };
+        let voters: Vec<NodeId> = self.membership().voter_ids().map(NodeId).collect();
         let (own, others) = (self.clock.now(), self.reports.clocks(self.clock.steady()));
         // A member whose release does not report its clock counts as showing this node's time. Otherwise a mixed
         // cluster would not follow its clocks at all.
@@ -76,10 +71,13 @@ impl Core {
         Clocks::new(voters.into_iter().map(shows))
     }
 
-    /// Waits for the clocks of a majority, or for the leader's time, for a second at most. Otherwise a node would use
-    /// an outdated time for its first requests after a long stop.
+    /// Waits for the clocks of a majority, or for the leader's time, as long as an exchange of reports may take.
+    /// Otherwise a node would use an outdated time for its first requests after a long stop.
     pub(crate) async fn learn_time(&self, deadline: Instant) {
-        let until = deadline.min(Instant::now() + MEET);
+        if self.time().is_known() {
+            return;
+        }
+        let until = deadline.min(Instant::now() + self.timeouts().request());
         while !self.time().is_known() && self.clocks().reached().is_none() && Instant::now() < until {
             time::sleep(BETWEEN_LOOKS).await;
         }
@@ -193,8 +191,6 @@ fn ahead(time: LogTime, of: LogTime) -> i64 {
 
 /// An idle cluster writes an entry at this interval.
 const OLDEST_STAMP: Duration = Duration::from_secs(10);
-/// Running members have exchanged reports by then.
-const MEET: Duration = Duration::from_secs(1);
 const BETWEEN_LOOKS: Duration = Duration::from_millis(10);
 const BETWEEN_TICKS: Duration = Duration::from_secs(1);
 /// A clock is reported as wrong from this difference on, until it differs by less than [`RIGHT_MS`].

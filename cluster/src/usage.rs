@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 /// The sizes of a node's files at the moment. Files that are created or removed meanwhile may be counted or not.
@@ -30,6 +31,41 @@ pub struct LogSyncs {
     /// How long the last one took.
     pub last: Duration,
 }
+
+/// Measures the usage without hanging with the disk.
+#[derive(Debug, Default)]
+pub(crate) struct DiskMeter {
+    last: Arc<Mutex<Option<DiskUsage>>>,
+    /// Locked while a thread measures, so that a hung disk holds only one.
+    turn: Arc<tokio::sync::Mutex<()>>,
+}
+
+impl DiskMeter {
+    pub(crate) fn last(&self) -> Option<DiskUsage> {
+        *self.last.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Runs `measure` on a thread. If that takes long, returns the last result.
+    pub(crate) async fn measure(
+        &self,
+        measure: impl FnOnce() -> Option<DiskUsage> + Send + 'static,
+    ) -> Option<DiskUsage> {
+        let measuring = async {
+            let turn = Arc::clone(&self.turn).lock_owned().await;
+            let last = Arc::clone(&self.last);
+            let work = move || {
+                let usage = measure();
+                *last.lock().unwrap_or_else(PoisonError::into_inner) = usage;
+                drop(turn);
+            };
+            tokio::task::spawn_blocking(work).await
+        };
+        drop(tokio::time::timeout(LONGEST_MEASUREMENT, measuring).await);
+        self.last()
+    }
+}
+
+const LONGEST_MEASUREMENT: Duration = Duration::from_secs(1);
 
 /// Counts syncs while they happen.
 #[derive(Debug, Default)]

@@ -1,13 +1,16 @@
 //! The messages between nodes. They consist of this crate's own types; new variants of enums are added at the end only.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::clock::LogTime;
+use crate::config::Placement;
 use crate::error::Unavailable;
 use crate::identity::{Member, NodeId};
+use crate::liveness::conditions::Conditions;
 use crate::log::VoteRecord;
 use crate::state::LogPosition;
 
@@ -55,7 +58,7 @@ pub(crate) enum Request {
         member: Member,
         is_fresh: bool,
     },
-    /// Checks which node answers at an address.
+    /// Checks which node answers at an address, how fast, and how it is.
     Ping,
     /// The sender's report about itself; the answer is the same for the receiver.
     Gossip(NodeReport),
@@ -96,16 +99,18 @@ pub(crate) enum Response {
     Join(JoinAnswer),
     /// The request was not understood, or this node cannot answer any more.
     Failed(String),
-    Pong,
+    Pong(Trailing<Vitals>),
     Gossip(NodeReport),
     FindRun(Option<RunningNode>),
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum AppendAnswer {
     Success,
+    /// No release sends this.
     Partial(Option<LogPosition>),
-    Conflict,
+    /// With some positions of the sender's log, which save the leader a search of several round trips.
+    Conflict(Trailing<Vec<LogPosition>>),
     HigherVote(VoteRecord),
 }
 
@@ -121,6 +126,34 @@ pub(crate) enum JoinAnswer {
     NotNow(String),
     /// The sender can never join.
     Refused(String),
+}
+
+/// A field that a later release has added at the very end of a message. Earlier releases ignore it, and do not send it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Trailing<T>(pub(crate) Option<T>);
+
+impl<T: Serialize> Serialize for Trailing<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match &self.0 {
+            Some(value) => value.serialize(serializer),
+            None => serializer.serialize_unit(),
+        }
+    }
+}
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for Trailing<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(Self(T::deserialize(deserializer).ok()))
+    }
+}
+
+/// What a member says about itself in response to each ping. A new field must be [`Trailing`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Vitals {
+    pub(crate) placement: Placement,
+    pub(crate) conditions: Conditions,
+    /// Its round trips to the other members.
+    pub(crate) round_trips: BTreeMap<NodeId, Duration>,
 }
 
 /// Identifies one process that runs as a node. It is random for each start, and never stored.
@@ -248,10 +281,18 @@ mod tests {
 
     #[test]
     fn answers_are_written_as_ever() {
+        let vitals = Vitals {
+            placement: Placement { zone: Some("a".to_owned()), leader_priority: 50 },
+            conditions: Conditions::default(),
+            round_trips: BTreeMap::from([(NodeId(2), Duration::from_nanos(5))]),
+        };
         let golden = [
             (Response::Join(JoinAnswer::Done), "010700"),
             (Response::Failed("no".to_owned()), "0108026e6f"),
-            (Response::Pong, "0109"),
+            (Response::Pong(Trailing(None)), "0109"),
+            (Response::Pong(Trailing(Some(vitals))), "0109 01016132 00 01020005"),
+            (Response::Append(AppendAnswer::Conflict(Trailing(None))), "010002"),
+            (Response::Append(AppendAnswer::Conflict(Trailing(Some(vec![position()])))), "010002 010302ac02"),
             (Response::Gossip(report()), MET),
         ];
         for (response, expected) in golden {

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
+use conclave_cluster::Unready;
 use serde::Serialize;
 use utoipa::ToSchema;
 use warp::http::StatusCode;
@@ -34,7 +35,8 @@ pub(super) fn operations() -> Section {
         route!(GET "/ready", open => is_ready)
             .local("getReady", "Readiness probe: this node can serve a linearizable read now")
             .about(
-                "Use it for load balancers: it fails with 503 while the node starts, stops or has no leader.",
+                "Use it for load balancers: it fails with 503 while the node starts, stops, has no quorum, has a stalled \
+                 disk or cannot write its log output, and while writes cannot be committed.",
             )
             .stamped()
             .gives::<Ready>()
@@ -117,6 +119,7 @@ async fn is_healthy(_: &Api, _: &Call) -> Answer {
 
 /// Figures for Prometheus.
 async fn metrics(api: &Api, _: &Call) -> Answer {
+    api.app.cluster.measure_disk().await;
     let mut response = Response::new(api.metrics.render().into());
     let kind = HeaderValue::from_static(Metrics::CONTENT_TYPE);
     response.headers_mut().insert(CONTENT_TYPE, kind);
@@ -141,6 +144,9 @@ async fn answers(api: &Api, call: &Call) -> Result<u64, Problem> {
     if api.app.is_stopping.load(Ordering::Relaxed) {
         return Err(Problem::unavailable("stopping", "This node is stopping: use another node.", 1));
     }
+    if let Some(unready) = api.app.cluster.unreadiness() {
+        return Err(explain(unready));
+    }
     if !api.app.is_open() {
         return Err(Problem::unavailable("not_ready", "This node is still starting.", 1));
     }
@@ -154,4 +160,19 @@ async fn answers(api: &Api, call: &Call) -> Result<u64, Problem> {
         ));
     }
     Ok(view.revision())
+}
+
+fn explain(unready: Unready) -> Problem {
+    match unready {
+        Unready::Sick(condition) => Problem::unavailable(
+            condition.name(),
+            format!("This node {}: use another node.", condition.describe()),
+            1,
+        ),
+        Unready::CannotCommit => Problem::unavailable(
+            "cannot_commit",
+            "Writes cannot be committed: the voters with working disks are not a quorum.",
+            1,
+        ),
+    }
 }

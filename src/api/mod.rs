@@ -7,6 +7,7 @@
 pub mod access;
 pub mod authzen;
 mod body_limit;
+mod cacheable;
 pub mod call;
 mod checked;
 pub mod console;

@@ -1,22 +1,25 @@
 //! Logs, metrics and traces of the process.
 //!
 //! # Why
-//! - Logs go to standard error, so that the output of a command can be piped.
+//! - Logs go to standard error, so that the output of a command can be piped. A thread of their own writes them (`queue`).
 //! - A panic is logged with its location. Its message is logged only if it is a constant of the program: a formatted
 //!   message may contain data of a request.
 
 mod export;
 mod lines;
+mod queue;
 pub mod trace;
 
 use std::io::IsTerminal;
 use std::panic::{self, PanicHookInfo};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
 
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry;
 use tokio::runtime::Handle;
 use tracing_subscriber::filter::{ParseError, filter_fn};
+use tracing_subscriber::fmt::writer::BoxMakeWriter;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
@@ -24,8 +27,13 @@ use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 use crate::config::{Config, LogFormat};
 pub use export::{ExportStats, stats as export_stats};
 use lines::Named;
+pub use queue::LogOutput;
+use queue::LogQueue;
 
-/// The running telemetry. Call [`Telemetry::end`] before the process ends.
+/// Set once logging has started.
+static QUEUE: OnceLock<Arc<LogQueue>> = OnceLock::new();
+
+/// The running telemetry. Call [`Telemetry::end`] and [`flush_log`] before the process ends.
 #[derive(Debug)]
 #[must_use = "telemetry that was not exported yet is lost"]
 pub struct Telemetry {
@@ -70,7 +78,7 @@ pub fn start(config: &Config, runtime: &Handle) -> Telemetry {
     let (filter, level) = reload::Layer::new(filter);
     let level = LogLevel(level);
     let (format, has_colours) = (config.log_format, std::io::stderr().is_terminal());
-    let lines = fmt::layer().with_writer(std::io::stderr).with_ansi(has_colours);
+    let lines = fmt::layer().with_writer(start_writer()).with_ansi(has_colours);
     let lines = match format {
         LogFormat::Text => {
             lines.map_event_format(|lines| Named { lines: lines.with_ansi(has_colours), format }).boxed()
@@ -102,6 +110,26 @@ pub fn start(config: &Config, runtime: &Handle) -> Telemetry {
     Telemetry { exporting, level }
 }
 
+/// The state of the log output.
+pub fn log_output() -> LogOutput {
+    QUEUE.get().map(|queue| queue.read_output()).unwrap_or_default()
+}
+
+/// Waits until the queued log lines are written, for a second at most.
+pub fn flush_log() {
+    if let Some(queue) = QUEUE.get() {
+        LogQueue::flush(queue, Duration::from_secs(1));
+    }
+}
+
+fn start_writer() -> BoxMakeWriter {
+    let started = QUEUE.get().cloned().or_else(|| LogQueue::start(std::io::stderr()).ok());
+    match started {
+        Some(queue) => BoxMakeWriter::new(Arc::clone(QUEUE.get_or_init(|| queue))),
+        None => BoxMakeWriter::new(std::io::stderr),
+    }
+}
+
 /// Parses a log filter. `conclave::app=debug` also holds for `conclave_backend::app`: operators need not know which of our
 /// crates has a module. A plain `info` holds only for our crates: some libraries log every Raft entry at that level.
 fn filter(log_level: &str) -> Result<EnvFilter, ParseError> {
@@ -117,9 +145,19 @@ fn filter(log_level: &str) -> Result<EnvFilter, ParseError> {
     let given: Vec<&str> = log_level.split(',').filter(|directive| directive.trim() != "info").collect();
     let is_info = given.len() < log_level.split(',').count();
     // Of two directives for one target, the later one counts.
-    let all = [if is_info { &["warn", "conclave=info"][..] } else { &[] }, &given].concat().join(",");
+    let is_verbose = given.iter().map(|directive| directive.trim().to_ascii_lowercase()).any(|directive| {
+        matches!(directive.as_str(), "debug" | "trace" | "openraft=debug" | "openraft=trace")
+    });
+    let of_info = if is_info { &["warn", "conclave=info"][..] } else { &[] };
+    let quiet = if is_verbose { &[][..] } else { &REPEATING };
+    let all = [quiet, of_info, &given].concat().join(",");
     EnvFilter::try_new(of_crates.fold(all, |all, more| all + &more))
 }
+
+/// These log each failed request to a member. The cluster logs one line when a member is unreachable, and one when it is back.
+/// It also logs why a member rejects entries or a snapshot.
+const REPEATING: [&str; 3] =
+    ["openraft::replication=off", "openraft::core::heartbeat=off", "openraft::core::raft_core=error"];
 
 fn log_panic(info: &PanicHookInfo<'_>) {
     let place = info.location().map(ToString::to_string).unwrap_or_default();
@@ -127,6 +165,10 @@ fn log_panic(info: &PanicHookInfo<'_>) {
     let thread = thread.name().unwrap_or_default();
     let message = info.payload().downcast_ref::<&'static str>().copied().unwrap_or("(message withheld)");
     tracing::error!(place, thread, message, "panic");
+    // The process may be about to abort.
+    if thread == "main" {
+        flush_log();
+    }
 }
 
 /// All metrics of a node, in the text format of Prometheus (`OpenMetrics` 1.0).
@@ -161,6 +203,17 @@ mod tests {
     use prometheus_client::metrics::counter::Counter;
 
     use super::*;
+
+    #[test]
+    fn failed_requests_to_a_member_are_logged_only_for_debugging() {
+        for (log_level, is_shown) in
+            [("info", false), ("warn", false), ("debug", true), ("info,openraft=debug", true)]
+        {
+            let subscriber = tracing_subscriber::registry().with(filter(log_level).unwrap());
+            let shows = || tracing::enabled!(target: "openraft::replication", tracing::Level::WARN);
+            assert_eq!(tracing::subscriber::with_default(subscriber, shows), is_shown, "{log_level}");
+        }
+    }
 
     #[test]
     fn a_filter_finds_a_module_of_this_crate_below_the_name_of_the_program() {

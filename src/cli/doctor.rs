@@ -11,6 +11,7 @@ mod local;
 mod mails;
 mod pending;
 mod sign_up;
+mod sites;
 
 use serde::Serialize;
 

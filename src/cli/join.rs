@@ -95,7 +95,8 @@ pub(super) async fn tell(config: Config) {
             None => "requesting membership".to_owned(),
             Some(own) if own.is_voter || own.wanted.as_deref() == Some("learner") => {
                 let role = if own.is_voter { "a voter" } else { "a permanent learner" };
-                return say(&format!("node {} is {role}: {}", own.node, all.summary()));
+                let summary: Vec<String> = [all.summary()].into_iter().chain(all.describe_zones()).collect();
+                return say_aside(format!("node {} is {role}: {}", own.node, summary.join("; "))).await;
             }
             Some(own) => match own.lag {
                 Some(lag) if lag > 0 => format!("catching up: {lag} entries behind"),
@@ -106,10 +107,15 @@ pub(super) async fn tell(config: Config) {
             },
         };
         if now != last {
-            say(&now);
+            say_aside(now.clone()).await;
             last = now;
         }
     }
+}
+
+/// The node runs on the same runtime, and must not wait for whatever reads standard output.
+async fn say_aside(line: String) {
+    drop(tokio::task::spawn_blocking(move || say(&line)).await);
 }
 
 const JOIN_TIMEOUT: Duration = Duration::from_secs(30);

@@ -337,6 +337,7 @@ pub fn run(
     };
     // Tasks that still run have had their time to finish.
     runtime.shutdown_timeout(Duration::from_secs(1));
+    telemetry::flush_log();
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if error.is::<manage::ClosedPipe>() => ExitCode::SUCCESS,

@@ -1,5 +1,6 @@
 //! `conclave members`: lists the members of the cluster and their state.
 
+use conclave_cluster::{Condition, NodeId, ZonedMember, Zones};
 use serde::Deserialize;
 
 use super::{Failure, operator, say};
@@ -14,6 +15,9 @@ pub(super) struct Members {
     pub(super) leader: Option<u64>,
     pub(super) voters: usize,
     pub(super) tolerance: Option<usize>,
+    /// Releases before 0.6 do not report these two.
+    pub(super) survives_zone_loss: Option<bool>,
+    pub(super) election_timeout_ms: Option<u64>,
     pub(super) refused: Option<String>,
     #[serde(rename = "members")]
     pub(super) all: Vec<Member>,
@@ -35,6 +39,26 @@ pub(super) struct Member {
     /// Earlier releases do not report it.
     pub(super) missing_files: Option<u64>,
     pub(super) lost_files: Option<u64>,
+    #[serde(default)]
+    conditions: Vec<String>,
+    zone: Option<String>,
+    leader_priority: Option<u8>,
+    #[serde(default)]
+    round_trips: Vec<RoundTrip>,
+}
+
+#[derive(Debug, Deserialize)]
+struct RoundTrip {
+    node: u64,
+    microseconds: u64,
+}
+
+impl Member {
+    pub(super) fn conditions(&self) -> impl Iterator<Item = Condition> {
+        Condition::ALL
+            .into_iter()
+            .filter(|condition| self.conditions.iter().any(|name| name == condition.name()))
+    }
 }
 
 pub(super) const PATH: &str = "/v1/cluster/members";
@@ -49,6 +73,11 @@ pub(super) async fn print(config: &Config, json: bool) -> Result<(), Failure> {
     let members: Members = operator::read(&answer)?;
     say(table(&members).trim_end());
     Ok(())
+}
+
+/// Requests the members from the node of these settings.
+pub(super) async fn fetch(config: &Config) -> Result<Members, Failure> {
+    operator::read(&operator::ask(config, "GET", PATH).await?)
 }
 
 impl Members {
@@ -72,6 +101,38 @@ impl Members {
         }
     }
 
+    pub(super) fn zones(&self) -> Zones {
+        let members = self.all.iter().map(|member| ZonedMember {
+            node: NodeId(member.node),
+            zone: member.zone.clone(),
+            is_voter: member.is_voter,
+            is_healthy: member.is_healthy == Some(true),
+        });
+        Zones(members.collect())
+    }
+
+    /// One line on whether a zone may fail; `None` if that is unknown.
+    pub(super) fn describe_zones(&self) -> Option<String> {
+        let verdict = match (self.survives_zone_loss?, self.zones().describe_needed()) {
+            (true, _) => "yes".to_owned(),
+            (false, Some(needed)) => format!("no, not {needed}"),
+            (false, None) => "no".to_owned(),
+        };
+        Some(format!("can lose any one zone: {verdict}"))
+    }
+
+    /// The round trip between two members, as either has measured it.
+    pub(super) fn round_trip_us(&self, one: u64, other: u64) -> Option<u64> {
+        let measure = |from: u64, to: u64| {
+            let round_trips = &self.all.iter().find(|member| member.node == from)?.round_trips;
+            round_trips
+                .iter()
+                .find(|round_trip| round_trip.node == to)
+                .map(|round_trip| round_trip.microseconds)
+        };
+        measure(one, other).or_else(|| measure(other, one))
+    }
+
     /// The number of files with old audit records that no node has, as far as the members know.
     pub(super) fn lost_files(&self) -> u64 {
         self.all.iter().filter_map(|member| member.lost_files).max().unwrap_or_default()
@@ -79,25 +140,20 @@ impl Members {
 }
 
 fn table(members: &Members) -> String {
-    let mut lines = vec![row(["NODE", "ROLE", "HEALTHY", "LAG", "CONTACT", "VERSION", "PEERS"], "HTTP")];
-    for member in &members.all {
-        let role = match (Some(member.node) == members.leader, member.is_voter) {
-            (_, _) if member.is_leaving => "leaving",
-            (true, _) => "leader",
-            (false, true) => "voter",
-            (false, false) if member.wanted.as_deref() == Some("voter") => "joining",
-            (false, false) => "learner",
-        };
-        let unknown = || "-".to_owned();
-        let healthy = member.is_healthy.map_or_else(unknown, |is| if is { "yes" } else { "NO" }.to_owned());
-        let lag = member.lag.map_or_else(unknown, |lag| lag.to_string());
-        let contact = member.last_contact_ms.map_or_else(unknown, |ms| format!("{ms} ms"));
-        let version = member.version.clone().unwrap_or_else(|| "unknown".to_owned());
-        let node = member.node.to_string();
-        let cells = [node.as_str(), role, &healthy, &lag, &contact, &version, &member.peer_addr];
-        lines.push(row(cells, &member.api_url));
-    }
+    // Scripts read the columns by position, so new ones go last.
+    let header =
+        ["NODE", "ROLE", "HEALTHY", "LAG", "CONTACT", "VERSION", "PEERS", "HTTP", "RTT", "PRIORITY", "ZONE"];
+    let mut rows = vec![header.map(str::to_owned)];
+    rows.extend(members.all.iter().map(|member| cells(members, member)));
+    let mut lines = align(&rows);
+
     lines.push(format!("\n{}", members.summary()));
+    lines.extend(members.describe_zones());
+    for member in &members.all {
+        lines.extend(
+            member.conditions().map(|condition| format!("node {} {}", member.node, condition.describe())),
+        );
+    }
     for member in &members.all {
         if let Some(files @ 1..) = member.missing_files {
             lines.push(format!("node {} is still copying {}", member.node, old_files(files)));
@@ -117,9 +173,50 @@ pub(super) fn old_files(count: u64) -> String {
     format!("{count} {} of archived audit records", if count == 1 { "file" } else { "files" })
 }
 
-fn row([node, role, healthy, lag, contact, version, peers]: [&str; 7], http: &str) -> String {
-    format!("{node:<6}{role:<10}{healthy:<9}{lag:<8}{contact:<10}{version:<11}{peers:<24}{http}")
+pub(super) fn format_round_trip(microseconds: u64) -> String {
+    if microseconds < 1_000 { "<1 ms".to_owned() } else { format!("{} ms", microseconds / 1_000) }
 }
+
+fn cells(members: &Members, member: &Member) -> [String; COLUMNS] {
+    let role = match (Some(member.node) == members.leader, member.is_voter) {
+        (_, _) if member.is_leaving => "leaving",
+        (true, _) => "leader",
+        (false, true) => "voter",
+        (false, false) if member.wanted.as_deref() == Some("voter") => "joining",
+        (false, false) => "learner",
+    };
+    let round_trip_us = members.round_trip_us(members.leader.unwrap_or(members.node), member.node);
+
+    let cells = [
+        Some(member.node.to_string()),
+        Some(role.to_owned()),
+        member.is_healthy.map(|is_healthy| if is_healthy { "yes" } else { "NO" }.to_owned()),
+        member.lag.map(|lag| lag.to_string()),
+        member.last_contact_ms.map(|ms| format!("{ms} ms")),
+        Some(member.version.clone().unwrap_or_else(|| "unknown".to_owned())),
+        Some(member.peer_addr.clone()),
+        Some(member.api_url.clone()),
+        round_trip_us.map(format_round_trip),
+        member.leader_priority.map(|priority| priority.to_string()),
+        member.zone.clone(),
+    ];
+    cells.map(|cell| cell.unwrap_or_else(|| "-".to_owned()))
+}
+
+fn align(rows: &[[String; COLUMNS]]) -> Vec<String> {
+    let measure = |column| {
+        rows.iter().filter_map(|row| row.get(column)).map(|cell: &String| cell.chars().count()).max()
+    };
+    let widths: Vec<usize> = (0..COLUMNS).map(|column| measure(column).unwrap_or_default()).collect();
+    let join = |row: &[String; COLUMNS]| {
+        let padded: Vec<String> =
+            row.iter().zip(&widths).map(|(cell, width)| format!("{cell:<width$}")).collect();
+        padded.join("  ").trim_end().to_owned()
+    };
+    rows.iter().map(join).collect()
+}
+
+const COLUMNS: usize = 11;
 
 #[cfg(test)]
 mod tests {
@@ -140,30 +237,47 @@ mod tests {
             is_healthy: Some(node != 1),
             missing_files: (node != 2).then_some(node - 1),
             lost_files: (node != 2).then_some(node),
+            conditions: Vec::from_iter((node == 1).then(|| "disk_stalled".to_owned())),
+            zone: (node != 3).then(|| format!("site-{node}")),
+            leader_priority: Some(50),
+            round_trips: vec![RoundTrip { node: 2, microseconds: 35_000 * (node - 1) }],
+        }
+    }
+
+    fn cluster(leader: Option<u64>, voters: usize, all: Vec<Member>) -> Members {
+        let (tolerance, survives_zone_loss) = (leader.map(|_| 0), leader.map(|_| false));
+        Members {
+            node: 1,
+            leader,
+            voters,
+            tolerance,
+            survives_zone_loss,
+            election_timeout_ms: None,
+            refused: None,
+            all,
         }
     }
 
     #[test]
     fn the_table_says_who_leads_who_is_ill_and_what_can_be_lost() {
-        let members = vec![member(1, true), member(2, true), member(3, false)];
-        let all =
-            Members { node: 1, leader: Some(2), voters: 2, tolerance: Some(0), refused: None, all: members };
+        let mut all = cluster(Some(2), 2, vec![member(1, true), member(2, true), member(3, false)]);
+        all.all[1].round_trips.clear();
         let expected = "\
-NODE  ROLE      HEALTHY  LAG     CONTACT   VERSION    PEERS                   HTTP
-1     voter     NO       7       12 ms     unknown    127.0.0.1:9081          http://127.0.0.1:8081
-2     leader    yes      7       12 ms     0.1.0      127.0.0.1:9082          http://127.0.0.1:8082
-3     joining   yes      7       12 ms     0.1.0      127.0.0.1:9083          http://127.0.0.1:8083
+NODE  ROLE     HEALTHY  LAG  CONTACT  VERSION  PEERS           HTTP                   RTT    PRIORITY  ZONE
+1     voter    NO       7    12 ms    unknown  127.0.0.1:9081  http://127.0.0.1:8081  <1 ms  50        site-1
+2     leader   yes      7    12 ms    0.1.0    127.0.0.1:9082  http://127.0.0.1:8082  -      50        site-2
+3     joining  yes      7    12 ms    0.1.0    127.0.0.1:9083  http://127.0.0.1:8083  70 ms  50        -
 
 2 voters, and only 1 of them healthy: no quorum, so no reads or writes until 2 are
+can lose any one zone: no, not zone site-2
+node 1 has a stalled disk
 node 3 is still copying 2 files of archived audit records
 the cluster has lost 3 files of archived audit records: see `conclave doctor`
 ";
         assert_eq!(table(&all), expected);
-        let members = vec![member(1, true), member(2, true)];
-        let alone =
-            Members { node: 2, leader: Some(2), voters: 3, tolerance: Some(0), refused: None, all: members };
+        let alone = cluster(Some(2), 3, vec![member(1, true), member(2, true)]);
         assert!(alone.summary().contains("only 1 of them healthy"), "{}", alone.summary());
-        let none = Members { node: 1, leader: None, voters: 3, tolerance: None, refused: None, all: vec![] };
+        let none = cluster(None, 3, Vec::new());
         assert!(none.summary().starts_with("3 voters, no leader now"), "{}", none.summary());
     }
 }

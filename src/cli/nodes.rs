@@ -6,12 +6,14 @@
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use conclave_cluster::NodeId;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
-use super::members::Member;
+use super::members::{self, Member};
 use super::operator::{self, read};
+use super::terminal::{self, Prompt};
 use super::{Failure, PlaceArgs, say};
 use crate::config::Config;
 
@@ -50,7 +52,7 @@ pub(super) struct ReplaceArgs {
 pub(super) struct StepDownArgs {
     #[command(flatten)]
     pub(super) place: PlaceArgs,
-    /// ID of the new leader [default: the voter with the most complete log].
+    /// ID of the new leader [default: the voter with the highest priority and the most complete log].
     #[arg(long, value_name = "NODE")]
     to: Option<u64>,
     /// Print JSON.
@@ -110,7 +112,20 @@ impl Changed {
     }
 }
 
+/// Warns if the cluster would no longer survive the loss of a zone. A person must confirm; a script goes on.
+async fn confirm_zones(config: &Config, promoted: Option<u64>, leaving: Option<u64>) -> Result<(), Failure> {
+    let zones = members::fetch(config).await?.zones();
+    let Some(warning) = zones.warn_of_change(promoted.map(NodeId), leaving.map(NodeId)) else {
+        return Ok(());
+    };
+    terminal::note(&format!("warning: {warning}"));
+
+    let Some(prompt) = Prompt::open(false) else { return Ok(()) };
+    if prompt.confirm("Continue?").await { Ok(()) } else { Err("nothing was changed".into()) }
+}
+
 pub(super) async fn remove(config: &Config, args: &NodeArgs) -> Result<(), Failure> {
+    confirm_zones(config, None, Some(args.node)).await?;
     let path = format!("/v1/cluster/members/{}", args.node);
     let node = args.node;
     let (done, was) = (format!("node {node} is removed"), format!("node {node} was removed already"));
@@ -118,6 +133,7 @@ pub(super) async fn remove(config: &Config, args: &NodeArgs) -> Result<(), Failu
 }
 
 pub(super) async fn promote(config: &Config, args: &NodeArgs) -> Result<(), Failure> {
+    confirm_zones(config, Some(args.node), None).await?;
     let path = format!("/v1/cluster/members/{}/promote", args.node);
     let node = args.node;
     let (done, was) = (format!("node {node} is a voter now"), format!("node {node} is a voter already"));
@@ -125,6 +141,7 @@ pub(super) async fn promote(config: &Config, args: &NodeArgs) -> Result<(), Fail
 }
 
 pub(super) async fn demote(config: &Config, args: &NodeArgs) -> Result<(), Failure> {
+    confirm_zones(config, None, Some(args.node)).await?;
     let path = format!("/v1/cluster/members/{}/demote", args.node);
     let node = args.node;
     let (done, was) = (format!("node {node} is a learner now"), format!("node {node} is a learner already"));
@@ -158,6 +175,7 @@ async fn request_change(
 pub(super) async fn replace(config: &Config, args: &ReplaceArgs) -> Result<(), Failure> {
     let old = args.node;
     if let Some(new) = args.with {
+        confirm_zones(config, Some(new), Some(old)).await?;
         let body = json!({ "with": new }).to_string();
         let path = format!("/v1/cluster/members/{old}/replace");
         let done = format!("node {new} has replaced node {old}, which is removed");
@@ -183,8 +201,7 @@ async fn watch_replacement(config: &Config, old: u64, json: bool) -> Result<(), 
     let (deadline, mut last) =
         (Instant::now() + Duration::from_secs(super::tokens::DEFAULT_S), String::new());
     loop {
-        let members: super::members::Members =
-            read(&operator::ask(config, "GET", super::members::PATH).await?)?;
+        let members = members::fetch(config).await?;
         let new = members.all.iter().find(|member| member.replaces == Some(old));
         if members.all.iter().all(|member| member.node != old) {
             let said = format!("node {old} is removed; {}", members.summary());
@@ -307,9 +324,7 @@ async fn rotate(config: &Config, node: Option<u64>, json: bool) -> Result<(), Fa
     let nodes = if let Some(node) = node {
         vec![node]
     } else {
-        let members: super::members::Members =
-            read(&operator::ask(config, "GET", super::members::PATH).await?)?;
-        members.all.iter().map(|member| member.node).collect()
+        members::fetch(config).await?.all.iter().map(|member| member.node).collect()
     };
     let mut failed = Vec::new();
     for node in nodes {

@@ -101,6 +101,7 @@ pub fn end_in_time() {
         let _ = told.recv_timeout(LIMIT);
         drop(never);
         tracing::error!(limit = ?LIMIT, "shutdown timed out: exiting now");
+        crate::telemetry::flush_log();
         std::process::exit(1);
     };
     // If the thread cannot start, the stop has no time limit.

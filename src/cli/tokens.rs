@@ -83,8 +83,7 @@ pub(super) const DEFAULT_S: u64 = 3600;
 pub(super) async fn run(config: &Config, command: &TokenCommand) -> Result<(), Failure> {
     match command {
         TokenCommand::Create { expires, learner, replaces, json, .. } => {
-            let body = body(expires.as_secs(), *learner, *replaces);
-            let answer = operator::send(config, "POST", PATH, Some(&body)).await?;
+            let answer = create(config, expires.as_secs(), *learner, *replaces).await?;
             if *json {
                 say(answer.trim_end());
                 return Ok(());
@@ -129,7 +128,25 @@ pub(super) async fn make(
     learner: bool,
     replaces: Option<u64>,
 ) -> Result<Made, Failure> {
-    read(&operator::send(config, "POST", PATH, Some(&body(expires_in_s, learner, replaces))).await?)
+    read(&create(config, expires_in_s, learner, replaces).await?)
+}
+
+/// Returns the node's response, and warns of the zones in which a new voter would cost the cluster its zone tolerance.
+async fn create(
+    config: &Config,
+    expires_in_s: u64,
+    learner: bool,
+    replaces: Option<u64>,
+) -> Result<String, Failure> {
+    let answer = operator::send(config, "POST", PATH, Some(&body(expires_in_s, learner, replaces))).await?;
+
+    if !learner
+        && let Ok(members) = super::members::fetch(config).await
+        && let Some(warning) = members.zones().warn_of_join(replaces.map(conclave_cluster::NodeId))
+    {
+        super::terminal::note(&format!("warning: {warning}"));
+    }
+    Ok(answer)
 }
 
 fn body(expires_in_s: u64, learner: bool, replaces: Option<u64>) -> String {

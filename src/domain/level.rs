@@ -27,7 +27,7 @@ use crate::rows::tables;
 use crate::{AccountId, Action, Actor, Command, Context, Read, Rejection, Reply, Resource};
 
 /// The highest level that this release supports.
-pub const LEVEL: u32 = 7;
+pub const LEVEL: u32 = 8;
 
 /// The version of this release, as it is reported to others.
 pub const RELEASE: &str = env!("CARGO_PKG_VERSION");

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use conclave_cluster::pki::CertificateFacts;
 use conclave_cluster::{
-    ApplyTimes, ClockStatus, Cluster, DiskUsage, LogSyncs, LogTime, MemberStatus, Role, Status,
+    ApplyTimes, ClockStatus, Cluster, Condition, DiskUsage, LogSyncs, LogTime, MemberStatus, Role, Status,
 };
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric, NoLabelSet};
@@ -57,6 +57,8 @@ impl Collector for Figures {
             page.gauge("conclave_level", help, u64::from(level))?;
         }
         page.members(&status.members)?;
+        page.conditions(&status)?;
+        page.placement(&status)?;
         page.clocks(&sources.cluster.clocks())?;
         page.certificates(&sources)?;
         page.disk(sources.cluster.disk_usage().unwrap_or_default())?;
@@ -111,7 +113,7 @@ impl Page<'_> {
         for (name, help, value) in [
             (
                 "conclave_ready",
-                "Whether this node has caught up and knows a leader",
+                "Whether this node has caught up, knows a leader, and has no condition that makes it step aside",
                 u64::from(status.is_ready),
             ),
             ("conclave_raft_term", "Current Raft term", status.term),
@@ -166,7 +168,7 @@ impl Page<'_> {
             ),
             (
                 "conclave_member_healthy",
-                "On a leader: whether a member is reachable and caught up",
+                "On a leader: whether a member is reachable and caught up, and its disk is not stalled",
                 each(|member| member.is_healthy.map(u64::from)),
             ),
             (
@@ -179,6 +181,60 @@ impl Page<'_> {
                 let values = values.iter().map(|(node, value)| (node.as_str(), *value)).collect::<Vec<_>>();
                 self.labelled(name, help, "node", &values)?;
             }
+        }
+        Ok(())
+    }
+
+    fn conditions(&mut self, status: &Status) -> fmt::Result {
+        for (condition, name, help) in [
+            (Condition::DiskStalled, "conclave_disk_stalled", "Whether the disk hangs or is very slow"),
+            (
+                Condition::QuorumLost,
+                "conclave_quorum_lost",
+                "Whether this node has lost contact with a quorum",
+            ),
+            (
+                Condition::LogOutputBlocked,
+                "conclave_log_output_blocked",
+                "Whether nothing reads the log output",
+            ),
+        ] {
+            self.gauge(name, help, u64::from(status.conditions.contains(condition)))?;
+        }
+
+        let help = "How long the oldest pending write of the Raft log has waited for the disk";
+        self.seconds("conclave_disk_wait_seconds", help, status.disk_wait)?;
+        let help = "Log lines that were dropped, because the log output was blocked, too slow or closed";
+        self.counter("conclave_log_lines_dropped", help, telemetry::log_output().dropped_lines)
+    }
+
+    /// Where this node is, and how far from the others.
+    fn placement(&mut self, status: &Status) -> fmt::Result {
+        let help = "How long the leader may be silent before this node starts an election";
+        self.seconds("conclave_raft_election_timeout_seconds", help, status.election_timeout)?;
+        let zones = status.zones(|member| member.is_healthy == Some(true));
+        if let Some(survives) = zones.survives_any_loss().filter(|_| status.tolerance.is_some()) {
+            let help = "On a leader: whether the cluster survives the loss of any one zone";
+            self.gauge("conclave_raft_zone_tolerance", help, u64::from(survives))?;
+        }
+
+        let Some(own) = status.members.iter().find(|member| member.node == status.node) else {
+            return Ok(());
+        };
+        if let Some(placement) = &own.placement {
+            let priority = u64::from(placement.leader_priority);
+            self.gauge("conclave_leader_priority", "This node's setting leader_priority", priority)?;
+        }
+        if let Some(zone) = own.zone() {
+            self.labelled("conclave_zone_info", "1 for this node's zone", "zone", &[(zone, 1)])?;
+        }
+
+        let name = "conclave_member_round_trip_seconds";
+        let help = "The round trip from this node to a member";
+        let mut family = self.0.encode_descriptor(name, help, None, MetricType::Gauge)?;
+        for (node, round_trip) in &own.round_trips {
+            let labels = [("node", node.0)];
+            ConstGauge::new(round_trip.as_secs_f64()).encode(family.encode_family(&labels)?)?;
         }
         Ok(())
     }
@@ -234,10 +290,8 @@ impl Page<'_> {
     }
 
     fn applies(&mut self, times: &ApplyTimes) -> fmt::Result {
-        let longest = ConstGauge::new(times.longest.as_secs_f64());
         let help = "The longest time to apply a log entry in the last one to two minutes: all other writes wait for it";
-        let name = "conclave_apply_longest_seconds";
-        longest.encode(self.0.encode_descriptor(name, help, None, longest.metric_type())?)?;
+        self.seconds("conclave_apply_longest_seconds", help, times.longest)?;
 
         let seconds =
             |bound: Duration| if bound == Duration::MAX { f64::INFINITY } else { bound.as_secs_f64() };
@@ -400,6 +454,11 @@ impl Page<'_> {
 
     fn gauge(&mut self, name: &str, help: &str, value: u64) -> fmt::Result {
         let gauge = ConstGauge::new(value);
+        gauge.encode(self.0.encode_descriptor(name, help, None, gauge.metric_type())?)
+    }
+
+    fn seconds(&mut self, name: &str, help: &str, value: Duration) -> fmt::Result {
+        let gauge = ConstGauge::new(value.as_secs_f64());
         gauge.encode(self.0.encode_descriptor(name, help, None, gauge.metric_type())?)
     }
 

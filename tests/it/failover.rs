@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use serde_json::json;
 use tokio::time::Instant;
 
-use crate::client::Client;
+use crate::client::{Client, Reply};
 use crate::harness::{Account, PASSWORD, eventually};
 use crate::processes::{Processes, SHORT_TIMEOUT};
 
@@ -19,6 +19,10 @@ async fn write(client: &Client, account: &Account, node: usize, name: &str) {
         (sent.status == 201).then_some(())
     })
     .await;
+}
+
+fn read_max_age(reply: &Reply) -> u64 {
+    reply.header("cache-control").unwrap().strip_prefix("public, max-age=").unwrap().parse().unwrap()
 }
 
 #[tokio::test]
@@ -85,6 +89,7 @@ async fn a_node_that_is_alone_says_so_and_grants_nothing() {
     let account = Account::open(&client).await;
     let ann = account.user(&client, "ann", &[]).await;
     let told = client.get(2, account.at("/users/me")).by(&ann.token).await.is(200).revision();
+    let keys = client.get(2, account.at("/jwks.json")).await.is(200);
     processes.kill(0);
     processes.kill(1);
     let as_of = format!("as-of={told}");
@@ -109,6 +114,21 @@ async fn a_node_that_is_alone_says_so_and_grants_nothing() {
     client.get(2, "/ready").await.is(503);
     assert!(started.elapsed() < Duration::from_secs(4 * 5), "every request ends in time");
     client.get(2, "/health").await.is(200);
+
+    eventually("it reports the lost quorum", async || {
+        (client.get(2, "/ready").await.is(503).json["code"] == "quorum_lost").then_some(())
+    })
+    .await;
+    let metrics = client.get(2, "/metrics").await.body;
+    assert!(String::from_utf8_lossy(&metrics).contains("conclave_quorum_lost 1\n"));
+
+    // Public keys stay, for the rest of the time that a cache would keep them. Their absence proves nothing.
+    let stale = client.get(2, account.at("/jwks.json")).await.is(200);
+    assert_eq!(stale.json, keys.json);
+    assert!(read_max_age(&stale) < read_max_age(&keys));
+    client.get(2, account.at("/jwks.json")).header("conclave-consistency", "linearizable").await.is(503);
+    client.get(2, "/v1/accounts/00000000-0000-7000-8000-000000000001/jwks.json").await.is(503);
+
     assert_eq!(processes.members(2).unwrap()["members"].as_array().unwrap().len(), 3);
     for node in 0..2 {
         processes.spawn(node);

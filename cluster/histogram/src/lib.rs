@@ -1,4 +1,5 @@
-//! Replaces the crate of the same name, which openraft and raft-log use for statistics of batch sizes and waiting times.
+//! Replaces the crate of the same name, which raft-log uses for statistics of batch sizes and waiting times. openraft
+//! depends on it too.
 //!
 //! # Why
 //! The first histogram of the original crate allocates tables for all of its sixteen resolutions, though one is used:
@@ -22,6 +23,11 @@ pub struct Histogram<T = ()> {
 pub struct PercentileStats {
     /// How many values there are.
     pub samples: u64,
+    /// The 0.1st percentile.
+    pub p0_1: u64,
+    pub p1: u64,
+    pub p5: u64,
+    pub p10: u64,
     pub p50: u64,
     pub p90: u64,
     pub p99: u64,
@@ -69,7 +75,8 @@ impl<T> Histogram<T> {
             });
             reached.map_or(0, least)
         };
-        PercentileStats { samples, p50: below(500), p90: below(900), p99: below(990), p99_9: below(999) }
+        let [p0_1, p1, p5, p10, p50, p90, p99, p99_9] = [1, 10, 50, 100, 500, 900, 990, 999].map(below);
+        PercentileStats { samples, p0_1, p1, p5, p10, p50, p90, p99, p99_9 }
     }
 }
 
@@ -81,7 +88,7 @@ impl<T> Default for Histogram<T> {
 
 impl fmt::Display for PercentileStats {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { samples, p50, p90, p99, p99_9 } = self;
+        let Self { samples, p50, p90, p99, p99_9, .. } = self;
         write!(f, "{samples} values, p50 {p50}, p90 {p90}, p99 {p99}, p99.9 {p99_9}")
     }
 }
@@ -133,7 +140,17 @@ mod tests {
         let mut histogram = Histogram::<()>::new();
         assert_eq!(histogram.percentile_stats(), PercentileStats::default());
         (1..=100).for_each(|value| histogram.record(value));
-        let expected = PercentileStats { samples: 100, p50: 48, p90: 80, p99: 96, p99_9: 96 };
+        let expected = PercentileStats {
+            samples: 100,
+            p0_1: 1,
+            p1: 1,
+            p5: 5,
+            p10: 10,
+            p50: 48,
+            p90: 80,
+            p99: 96,
+            p99_9: 96,
+        };
         assert_eq!(histogram.percentile_stats(), expected);
         histogram.record_n(1_000, 900);
         assert_eq!(histogram.percentile_stats().p50, 896);

@@ -17,6 +17,7 @@ use crate::error::Unavailable;
 use crate::identity::{Member, NodeId};
 use crate::network::Peer;
 use crate::raft::Types;
+use crate::status;
 
 /// The exclusive right to change the membership.
 pub(crate) type Turn = OwnedMutexGuard<()>;
@@ -56,8 +57,21 @@ pub(crate) async fn grant(
         let leader = handover::hand_over(core, None, Instant::now() + CHANGE).await?;
         return Err(Unavailable::NotLeader { leader: Some(leader) }.into());
     }
+    log_zone_warning(core, requested);
     apply(core, turn, &metrics, change, retain).await?;
     Ok(resulting)
+}
+
+/// The CLI and the console warn too, but promotions and removals also happen without them.
+fn log_zone_warning(core: &Core, change: MembershipChange) {
+    let (promoted, leaving) = match change {
+        MembershipChange::Promote(node) => (Some(node), None),
+        MembershipChange::Demote(node) | MembershipChange::Remove(node) => (None, Some(node)),
+    };
+    let zones = status::of(core, true).zones(|member| member.is_healthy == Some(true));
+    if let Some(warning) = zones.warn_of_change(promoted, leaving) {
+        tracing::warn!(?change, "{warning}");
+    }
 }
 
 /// The membership that a change would result in. Changes nothing.
@@ -190,6 +204,10 @@ fn in_words(error: &openraft::type_config::alias::ChangeMembershipErrorOf<Types>
         }
         ChangeMembershipError::UnsupportedMembershipTransition(_)
         | ChangeMembershipError::NodeMetadataChanged(_) => CHANGED_MEANWHILE.to_owned(),
+        // These concern kinds of membership that this crate does not use.
+        ChangeMembershipError::UnprovenReadWriteIntersection(_)
+        | ChangeMembershipError::WriteVoterWithoutReceiveLogs(_)
+        | ChangeMembershipError::UserDefined(_) => error.to_string(),
     })
 }
 
@@ -204,5 +222,5 @@ const CHANGED_MEANWHILE: &str =
 /// How long a change waits for the one before it.
 const TURN: Duration = Duration::from_secs(4);
 const CHANGE: Duration = Duration::from_secs(4);
-/// Timeout for reaching a node that wants to join.
-const DIAL: Duration = Duration::from_secs(2);
+/// Timeout for reaching a node that wants to join. Its distance is not known yet, and connecting takes three round trips.
+const DIAL: Duration = Duration::from_secs(4);

@@ -80,11 +80,11 @@ pub(crate) async fn check_again(core: &Core, met: impl Iterator<Item = &NodeRepo
     for (run, addr) in others {
         let peer = Peer { node: Some(node), addr };
         // An earlier process of this node no longer answers.
-        let Some(found) = find(&*core.transport, [peer], node, own, STEP).await else { continue };
+        let Some(found) = find(&*core.transport, [peer], node, own, SEARCH_TIMEOUT).await else { continue };
         let age = core.reports.age(core.clock.steady());
         // The answer has taken a while. If the ages are too close, the run ids decide, so that both processes agree
         // which one stops.
-        let is_younger = if age.abs_diff(found.age) > STEP { age < found.age } else { own > run };
+        let is_younger = if age.abs_diff(found.age) > SAME_AGE { age < found.age } else { own > run };
         if is_younger {
             let RunningNode { peer_addr, since, .. } = found;
             core.fail(StartError::Twice { node, peer_addr, since }.to_string());
@@ -109,7 +109,7 @@ pub(crate) async fn answer(core: &Core, from: NodeId, node: NodeId, besides: Run
     if from != node {
         return None;
     }
-    find(&*core.transport, core.peer(node), node, besides, STEP).await
+    find(&*core.transport, core.peer(node), node, besides, core.timeouts_to(node).request()).await
 }
 
 /// Asks all peers at once, and returns the first such process that one of them reports.
@@ -147,9 +147,9 @@ async fn find(
     None
 }
 
-/// Longer than running members need for an answer, and short enough for a start when none of them runs.
-const SEARCH_TIMEOUT: Duration = Duration::from_secs(1);
-/// The part of it in which a member asks another node.
-const STEP: Duration = Duration::from_millis(700);
+/// Enough for a distant member that has to ask another node. One that does not run fails to connect long before.
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(4);
+/// Longer than an answer travels.
+const SAME_AGE: Duration = Duration::from_millis(700);
 /// The most that is read from the log at once.
 const READ_BYTES: usize = 1024 * 1024;

@@ -1,7 +1,9 @@
-//! Hands leadership over, before a leader stops or is removed.
+//! Hands leadership over.
 
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use tokio::time::{self, Instant};
 
 use super::safety::Situation;
@@ -9,9 +11,42 @@ use super::{ChangeError, change, health};
 use crate::core::Core;
 use crate::error::Unavailable;
 use crate::identity::NodeId;
+use crate::liveness::conditions::Condition;
+use crate::log::VoteRecord;
 
-/// Hands leadership over, to `to` or to the healthy voter that lacks the fewest entries, and returns the new
-/// leader. Membership changes wait meanwhile, because one would be left half done.
+/// The state of this node's hand-overs.
+#[derive(Default)]
+pub(crate) struct Handover {
+    /// The vote with which this node led when it last began one. Raft does not resume after that.
+    begun: Mutex<Option<VoteRecord>>,
+    preparation: OnceLock<Preparation>,
+}
+
+type Preparation = Box<dyn Fn(Instant) -> BoxFuture<'static, ()> + Send + Sync>;
+
+impl Handover {
+    pub(crate) fn has_begun(&self, vote: VoteRecord) -> bool {
+        *self.begun.lock().unwrap_or_else(PoisonError::into_inner) == Some(vote)
+    }
+
+    pub(crate) fn set_preparation(&self, preparation: Preparation) {
+        drop(self.preparation.set(preparation));
+    }
+
+    /// Lets the layer above finish what only a leader does.
+    pub(super) async fn prepare(&self, deadline: Instant) {
+        if let Some(prepare) = self.preparation.get() {
+            drop(time::timeout_at(deadline, prepare(deadline)).await);
+        }
+    }
+
+    fn begin(&self, vote: VoteRecord) {
+        *self.begun.lock().unwrap_or_else(PoisonError::into_inner) = Some(vote);
+    }
+}
+
+/// Hands leadership over, to `to` or to the best healthy voter, and returns the new leader. Membership changes wait
+/// meanwhile, because one would be left half done.
 pub(crate) async fn transfer(
     core: &Core,
     to: Option<NodeId>,
@@ -43,13 +78,12 @@ pub(crate) async fn hand_over(
     };
     let targets = targets(&known?.0, to).map_err(ChangeError::Refused)?;
     for target in targets {
-        if !core.leads() {
-            break;
-        }
+        let Some(vote) = core.leading_vote() else { break };
+        core.handover.begin(vote);
         let triggered = core.raft.trigger().transfer_leader(target.0).await;
         triggered.map_err(|_| Unavailable::Stopping)?;
         // Any new leader will do: another voter may be faster than the target.
-        let until = deadline.min(Instant::now() + health::heartbeat_timeout(core.timing));
+        let until = deadline.min(Instant::now() + core.timeouts().member());
         if time::timeout_at(until, core.leader_changes(core.node())).await.is_ok() {
             break;
         }
@@ -63,10 +97,8 @@ pub(crate) async fn hand_over(
 
 /// The nodes that are asked to take over, in this order.
 fn targets(situation: &Situation, to: Option<NodeId>) -> Result<Vec<NodeId>, String> {
-    let others = situation.voters().into_iter().filter(|voter| *voter != situation.leader);
-    let mut healthy: Vec<NodeId> = others.filter(|voter| situation.is_healthy(*voter)).collect();
+    let mut healthy = situation.list_successors();
     let Some(to) = to else {
-        healthy.sort_by_key(|voter| situation.members.get(voter).and_then(|standing| standing.lag));
         healthy.truncate(MAX_TARGETS);
         let nobody = || "no other healthy voter can become the leader: bring one back, or add one".to_owned();
         return if healthy.is_empty() { Err(nobody()) } else { Ok(healthy) };
@@ -78,6 +110,9 @@ fn targets(situation: &Situation, to: Option<NodeId>) -> Result<Vec<NodeId>, Str
         None => "is not a member",
         Some(standing) if !standing.is_voter => {
             "is a learner, and only a voter can be the leader: promote it first"
+        }
+        Some(standing) if standing.conditions.contains(Condition::DiskStalled) => {
+            Condition::DiskStalled.describe()
         }
         Some(_) => "is unreachable or lagging",
     };

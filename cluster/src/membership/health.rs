@@ -9,45 +9,55 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use openraft::Instant as _;
 use openraft::RaftMetrics;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{self, Instant};
 
 use super::safety::{Situation, Standing};
-use crate::config::Timing;
 use crate::core::Core;
 use crate::error::Unavailable;
 use crate::identity::NodeId;
-use crate::raft::Types;
+use crate::raft::{Types, convert};
 
 /// The members as `metrics` show them; `None` when this node does not lead.
 pub(crate) fn situation(core: &Core, metrics: &RaftMetrics<Types>) -> Option<Situation> {
-    if metrics.current_leader != Some(core.node().0) {
+    if metrics.current_leader != Some(core.node().0) || metrics.replication.is_none() {
         return None;
     }
-    let (replication, heartbeat) = (metrics.replication.as_ref()?, metrics.heartbeat.as_ref()?);
-    let membership = &metrics.membership_config;
-    let voters: Vec<u64> = membership.voter_ids().collect();
-    let members = membership.nodes().map(|(id, _)| {
-        let matched = replication.get(id).copied().flatten().map(|position| position.index);
-        let behind = |matched: u64| metrics.last_log_index.unwrap_or_default().saturating_sub(matched);
-        let standing = if *id == core.node().0 {
-            Standing { is_voter: voters.contains(id), silence: Some(Duration::ZERO), lag: Some(0) }
-        } else {
-            Standing {
-                is_voter: voters.contains(id),
-                silence: heartbeat.get(id).and_then(|at| at.as_ref().map(|at| at.elapsed())),
-                lag: matched.map(behind),
-            }
+
+    let nodes = || metrics.membership_config.nodes().map(|(id, _)| NodeId(*id));
+    let members: BTreeMap<NodeId, Standing> =
+        nodes().map(|node| (node, standing(core, metrics, node))).collect();
+    let heartbeat_timeout = nodes().map(|node| core.timeouts_to(node).member()).max()?;
+    Some(Situation { leader: core.node(), members, gone: core.gone(), heartbeat_timeout })
+}
+
+fn standing(core: &Core, metrics: &RaftMetrics<Types>, node: NodeId) -> Standing {
+    let is_voter = metrics.membership_config.voter_ids().any(|voter| voter == node.0);
+    if node == core.node() {
+        let (conditions, leader_priority) = (core.conditions(), core.placement.leader_priority);
+        return Standing {
+            is_voter,
+            silence: Some(Duration::ZERO),
+            lag: Some(0),
+            conditions,
+            leader_priority,
         };
-        (NodeId(*id), standing)
-    });
-    Some(Situation {
-        leader: core.node(),
-        members: members.collect::<BTreeMap<_, _>>(),
-        gone: core.gone(),
-        heartbeat_timeout: heartbeat_timeout(core.timing),
+    }
+
+    let matched = metrics.replication.as_ref().and_then(|all| all.get(&node.0).copied().flatten());
+    let conditions = core.conditions_of(node);
+    core.peers.read(node, |observed| {
+        let on_its_way = observed.round_trip().unwrap_or_default() * 2;
+        let due =
+            core.log_growth.find_index_before(on_its_way).or(metrics.last_log_index).unwrap_or_default();
+        Standing {
+            is_voter,
+            silence: observed.acknowledged_at(convert::vote_record(&metrics.vote)).map(|at| at.elapsed()),
+            lag: matched.map(|matched| due.saturating_sub(matched.index)),
+            conditions,
+            leader_priority: observed.leader_priority(),
+        }
     })
 }
 
@@ -59,21 +69,21 @@ pub(crate) fn now(core: &Core) -> Option<Situation> {
 
 /// As [`situation`], once every member has answered this leader, or had the time to.
 pub(crate) async fn known(core: &Core) -> Result<(Situation, RaftMetrics<Types>), Unavailable> {
-    let enough = Instant::now() + heartbeat_timeout(core.timing);
+    let patience = core.timeouts().member();
+    let enough = Instant::now() + patience;
     loop {
         let metrics = core.raft.metrics().borrow_watched().clone();
         let situation = situation(core, &metrics).ok_or_else(|| core.not_leader())?;
-        let has_heard = situation.members.values().all(|standing| standing.silence.is_some());
-        if has_heard || Instant::now() >= enough {
+        let vote = convert::vote_record(&metrics.vote);
+        let is_known = |(node, standing): (&NodeId, &Standing)| {
+            standing.silence.is_some()
+                || core.peers.read(*node, |observed| observed.addressed_for(vote)) >= patience
+        };
+        if situation.members.iter().all(is_known) || Instant::now() >= enough {
             return Ok((situation, metrics));
         }
         time::sleep(LOOK).await;
     }
-}
-
-/// How long a member may be silent before it counts as down: two elections, and a second at least.
-pub(crate) fn heartbeat_timeout(timing: Timing) -> Duration {
-    Duration::from_millis(timing.election_max_ms.saturating_mul(2)).max(Duration::from_secs(1))
 }
 
 /// Interval between two looks at Raft's metrics.

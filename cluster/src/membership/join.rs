@@ -11,7 +11,7 @@ use super::safety::{MembershipChange, given_up};
 use super::{ChangeError, change, health};
 use crate::core::{Asked, Core};
 use crate::identity::{Member, NodeId};
-use crate::network::Peer;
+use crate::network::{Channel, Peer};
 use crate::raft::Types;
 use crate::start_error::StartError;
 use crate::wire::{JoinAnswer, Request, Response};
@@ -114,7 +114,7 @@ async fn ask(core: &Core, target: Peer, is_new: bool) -> JoinAnswer {
     let is_fresh = is_new && core.raft.metrics().borrow_watched().last_log_index.is_none();
     let request = Request::Join { member: core.member.clone(), is_fresh };
     let addr = target.addr.clone();
-    match core.ask(target, &request, STEP, None).await {
+    match core.ask(target, Channel::Call, &request, STEP, None).await {
         Asked::Answered(Response::Join(answer)) => answer,
         Asked::Answered(_) | Asked::NotSent | Asked::Unknown | Asked::TimedOut => {
             JoinAnswer::NotNow(format!("{addr} does not respond"))

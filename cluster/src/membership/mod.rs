@@ -17,7 +17,8 @@
 //! Two processes must never run as one node, as they would on two copies of a data folder: `duplicate` checks this
 //! before a node can vote.
 //!
-//! A node that stops leaves the membership as it is; a leader hands over first (`handover`).
+//! A node that stops leaves the membership as it is; a leader hands over first (`handover`). It also does so
+//! when it is sick, or when another voter has a higher priority (`succession`).
 
 use std::collections::BTreeMap;
 
@@ -31,7 +32,9 @@ pub(crate) mod full_disk;
 pub(crate) mod handover;
 pub(crate) mod health;
 pub(crate) mod join;
+pub(crate) mod log_growth;
 pub(crate) mod safety;
+pub(crate) mod succession;
 
 pub use safety::{MembershipChange, ResultingMembership};
 

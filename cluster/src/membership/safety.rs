@@ -5,14 +5,16 @@
 //! Raft itself refuses only a change that would leave no voter. It removes a working node while another one is down,
 //! and then stops for ever. So each change is checked here first, against the leader's knowledge of each member.
 //!
-//! A voter is healthy when it answers and keeps up, and was not removed. Two rules hold for the voters after a change.
-//! The healthy ones must be a majority. And a healthy voter must not leave while an unhealthy one stays, if every other
+//! A voter is healthy when it answers and keeps up, its disk works, and it was not removed. Two rules hold for the voters
+//! after a change. The healthy ones must be a majority. And a healthy voter must not leave while an unhealthy one stays, if every other
 //! healthy one would then be needed. The second rule can always be met, because an unhealthy voter may leave first.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::identity::NodeId;
+use crate::liveness::conditions::{Condition, Conditions};
 
 /// A change of the membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,8 +54,10 @@ pub(crate) struct Standing {
     pub(crate) is_voter: bool,
     /// Time since it last answered; `None` when it has not answered this leader yet.
     pub(crate) silence: Option<Duration>,
-    /// Entries that it has yet to confirm; `None` when it has confirmed none.
+    /// Entries that it has yet to confirm, without those of the last round trips; `None` when it has confirmed none.
     pub(crate) lag: Option<u64>,
+    pub(crate) conditions: Conditions,
+    pub(crate) leader_priority: u8,
 }
 
 impl Situation {
@@ -67,7 +71,7 @@ impl Situation {
                     return Err(given_up(node));
                 }
                 if !is_voter {
-                    self.must_be_fit(node)?;
+                    self.must_have_caught_up(node)?;
                 }
                 (node, self.voters().into_iter().chain([node]).collect())
             }
@@ -88,9 +92,34 @@ impl Situation {
         self.members.iter().filter(|(_, standing)| standing.is_voter).map(|(node, _)| *node).collect()
     }
 
-    /// Whether a member answers, keeps up and was not removed. The leader always answers and keeps up.
+    /// Whether a member answers, keeps up, has a working disk and was not removed. The leader always answers and keeps up.
     pub(crate) fn is_healthy(&self, node: NodeId) -> bool {
         self.complaint(node, KEEPS_UP).is_none()
+    }
+
+    /// Whether the healthy voters are a quorum.
+    pub(crate) fn has_healthy_quorum(&self) -> bool {
+        let voters = self.voters();
+        self.healthy(&voters) >= majority(voters.len())
+    }
+
+    /// The other healthy voters, the best leader first.
+    pub(crate) fn list_successors(&self) -> Vec<NodeId> {
+        let is_candidate = |node: NodeId| node != self.leader && self.is_healthy(node);
+        let mut successors: Vec<(&NodeId, &Standing)> = self
+            .members
+            .iter()
+            .filter(|(node, standing)| standing.is_voter && is_candidate(**node))
+            .collect();
+        successors.sort_by_key(|(_, standing)| {
+            (!standing.conditions.is_empty(), Reverse(standing.leader_priority), standing.lag)
+        });
+        successors.into_iter().map(|(node, _)| *node).collect()
+    }
+
+    /// Whether a member has no condition that would make it hand leadership over.
+    pub(crate) fn is_fit(&self, node: NodeId) -> bool {
+        self.members.get(&node).is_some_and(|standing| standing.conditions.is_empty())
     }
 
     /// Whether a learner could be made a voter without delaying the others.
@@ -122,12 +151,12 @@ impl Situation {
         if self.gone.contains(&node) {
             return Some("is marked for removal".to_owned());
         }
-        if node == self.leader {
-            return None;
-        }
-        let Some(Standing { silence, lag, .. }) = self.members.get(&node).copied() else {
+        let Some(Standing { silence, lag, conditions, .. }) = self.members.get(&node).copied() else {
             return Some("is not a member".to_owned());
         };
+        if conditions.contains(Condition::DiskStalled) {
+            return Some(Condition::DiskStalled.describe().to_owned());
+        }
         match (silence, lag) {
             (None, _) => Some(format!("has not responded to node {}, the leader", self.leader)),
             (Some(silence), _) if silence > self.heartbeat_timeout => {
@@ -138,7 +167,7 @@ impl Situation {
         }
     }
 
-    fn must_be_fit(&self, node: NodeId) -> Result<(), String> {
+    fn must_have_caught_up(&self, node: NodeId) -> Result<(), String> {
         self.complaint(node, CLOSE_ENOUGH).map_or(Ok(()), |complaint| {
             Err(format!(
                 "node {node} {complaint}: as a voter it would delay commits. Make sure that it is running and has \

@@ -1,25 +1,25 @@
-//! Manages connections to other nodes: opens them when first needed, keeps them, and replaces them when they break or stall.
+//! Manages connections to other nodes: opens them when first needed, keeps them, and replaces them when they break
+//! or are silent.
 //!
 //! When this node gets a new certificate, each connection is replaced: waiting requests get their answers on
 //! the old one, which is then closed, and new requests use the new one.
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use tokio::io::{AsyncWriteExt, BufReader, BufWriter, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinSet;
 use tokio::time::{self, Instant};
-use tokio_rustls::client::TlsStream;
 
-use super::frame::{Frame, Hello, Welcome, read_frame, read_greeting, write_frame, write_greeting};
-use super::tls::{Ends, Tls};
-use super::{Channel, Peer, TransportError, socket};
+use super::connection::{Answer, Connected, Connection, End, Sender};
+use super::frame::{Frame, Hello, Welcome, read_greeting, write_greeting};
+use super::tls::Tls;
+use super::{Channel, Peer, TransportError, silence, socket};
 use crate::identity::NodeId;
 use crate::pki;
 
@@ -28,8 +28,6 @@ pub(crate) struct Client {
     tls: Tls,
     links: Mutex<BTreeMap<(Peer, Channel), mpsc::Sender<Job>>>,
 }
-
-type Answer = Result<Bytes, TransportError>;
 
 struct Job {
     request: Bytes,
@@ -96,41 +94,37 @@ struct Link {
     channel: Channel,
 }
 
-/// A connection that the peer has accepted.
-struct Connected {
-    stream: TlsStream<TcpStream>,
-    /// The TLS settings that it was made with.
-    ends: Arc<Ends>,
-    node: NodeId,
-    /// Serial number of the peer's certificate.
-    serial: Option<String>,
-}
-
-/// Why a connection ended.
-enum End {
-    Lost(&'static str),
-    Refused(String),
-    /// A connection with a newer certificate replaces it.
-    Replaced,
-}
-
 impl Link {
     async fn run(self, mut jobs: mpsc::Receiver<Job>) {
         // Replaced connections that still wait for answers. They end with this task.
         let mut retired = JoinSet::new();
+        let mut connect_timeout = FIRST_CONNECT;
+        let mut false_alarms = 0;
+
         while let Some(first) = jobs.recv().await {
             while retired.try_join_next().is_some() {}
             if first.reply.is_closed() {
                 continue;
             }
-            match time::timeout(CONNECT, self.connect()).await {
-                Ok(Ok(connected)) => {
-                    if let Some(old) = self.serve(connected, first, &mut jobs).await {
-                        retired.spawn(old.finish(self.tls.clone()));
-                    }
+
+            let connected = match self.connect(connect_timeout).await {
+                Ok(connected) => connected,
+                Err(error) => {
+                    self.refuse(first, &mut jobs, &error.to_string());
+                    (connect_timeout, false_alarms) = (LATER_CONNECT, 0);
+                    continue;
                 }
-                Ok(Err(error)) => self.refuse(first, &mut jobs, &error.to_string()),
-                Err(_) => self.refuse(first, &mut jobs, "connection timed out"),
+            };
+
+            let connected_at = Instant::now();
+            let mut connection =
+                Connection::new(self.peer.addr.clone(), self.channel, connected, false_alarms);
+            match self.serve(&mut connection, first, &mut jobs).await {
+                End::Replaced => drop(retired.spawn(connection.finish(self.tls.clone()))),
+                End::Silent if connected_at.elapsed() < connection.watch.patience + PROVEN => {
+                    false_alarms += 1;
+                }
+                End::Silent | End::Lost(_) | End::Refused(_) => false_alarms = 0,
             }
         }
     }
@@ -149,20 +143,33 @@ impl Link {
         drop(job.reply.send(Err(TransportError::NotSent { addr, reason })));
     }
 
-    async fn connect(&self) -> io::Result<Connected> {
-        let refused = |node, serial: Option<&str>| match self.tls.fence.reason(node, serial) {
-            Some(reason) => Err(io::Error::other(reason)),
-            None => Ok(()),
-        };
-        refused(self.peer.node, None)?;
-        let stream = TcpStream::connect(&self.peer.addr).await?;
+    /// Connects; TCP gets `within` for that.
+    async fn connect(&self, within: Duration) -> io::Result<Connected> {
+        let timed_out = |_| io::Error::new(io::ErrorKind::TimedOut, "connection timed out");
+        self.check_fence(self.peer.node, None)?;
+
+        let begun = Instant::now();
+        let stream =
+            time::timeout(within, TcpStream::connect(&self.peer.addr)).await.map_err(timed_out)??;
+        // Any longer, and a packet was lost, or a name server was slow.
+        let round_trip = begun.elapsed().min(LONGEST_ROUND_TRIP);
         socket::set(&stream)?;
+
+        let greeting = self.greet(stream, round_trip);
+        time::timeout(silence::find_patience(round_trip, 0), greeting).await.map_err(timed_out)?
+    }
+
+    fn check_fence(&self, node: Option<NodeId>, serial: Option<&str>) -> io::Result<()> {
+        self.tls.fence.reason(node, serial).map_or(Ok(()), |reason| Err(io::Error::other(reason)))
+    }
+
+    async fn greet(&self, stream: TcpStream, round_trip: Duration) -> io::Result<Connected> {
         let name = self.tls.name_of(self.peer.node).map_err(io::Error::other)?;
         let ends = self.tls.ends();
         let mut stream = ends.connector.connect(name, stream).await?;
         let certificates = stream.get_ref().1.peer_certificates();
         let serial = certificates.and_then(<[_]>::first).and_then(pki::serial_of);
-        refused(self.peer.node, serial.as_deref())?;
+        self.check_fence(self.peer.node, serial.as_deref())?;
         let identity = self.tls.identity;
         let hello = Hello {
             cluster: identity.cluster,
@@ -173,8 +180,8 @@ impl Link {
         write_greeting(&mut stream, &hello).await?;
         match read_greeting(&mut stream).await? {
             Welcome::Accepted { node } if self.peer.node.is_none_or(|wanted| wanted == node) => {
-                refused(Some(node), None)?;
-                Ok(Connected { stream, ends, node, serial })
+                self.check_fence(Some(node), None)?;
+                Ok(Connected { stream, ends, node, serial, round_trip })
             }
             Welcome::Accepted { node } => {
                 Err(io::Error::other(format!("the address now belongs to node {node}")))
@@ -188,200 +195,68 @@ impl Link {
         }
     }
 
-    /// Serves requests until the connection ends or is replaced, or the link is dropped. Returns a replaced connection.
-    async fn serve(
-        &self,
-        connected: Connected,
-        first: Job,
-        jobs: &mut mpsc::Receiver<Job>,
-    ) -> Option<Connection> {
-        let Connected { stream, ends, node, serial } = connected;
-        let (read, write) = tokio::io::split(stream);
-        let pending = Arc::new(Pending::default());
-        let reading = tokio::spawn(read_answers(read, Arc::clone(&pending)));
-        let addr = self.peer.addr.clone();
-        let mut connection =
-            Connection { addr, node, serial, write: BufWriter::new(write), pending, reading };
-        let fence = self.tls.fence.clone();
+    /// Serves requests until the connection ends or is replaced, or the link is dropped.
+    async fn serve(&self, connection: &mut Connection, first: Job, jobs: &mut mpsc::Receiver<Job>) -> End {
+        let Connection { node, serial, sender, watch, .. } = connection;
         let mut next = Some(first);
         let end = tokio::select! {
             biased;
-            reason = fence.until_refused(Some(node), connection.serial.clone()) => End::Refused(reason),
-            end = self.exchange(&ends, &mut connection, &mut next, jobs) => end,
+            reason = self.tls.fence.until_refused(Some(*node), serial.clone()) => End::Refused(reason),
+            end = watch.until_dead() => end,
+            end = self.exchange(sender, &mut next, jobs) => end,
         };
-        let (reason, is_replaced) = match end {
-            End::Lost(reason) => (reason.to_owned(), false),
-            End::Refused(reason) => (reason, false),
-            End::Replaced => (String::new(), true),
-        };
-        if is_replaced {
-            return Some(connection);
+
+        if let Some(reason) = end.reason() {
+            tracing::debug!(peer = ?self.peer, channel = ?self.channel, reason, "connection lost");
+            sender.pending.fail(&self.peer.addr, reason);
+            if let Some(job) = next {
+                self.give_back(job, reason);
+            }
         }
-        connection.pending.fail(&self.peer.addr, &reason);
-        if let Some(job) = next {
-            self.give_back(job, &reason);
-        }
-        None
+        end
     }
 
     /// Sends the queued requests. `next` holds a request that was taken from the queue and not sent yet.
     async fn exchange(
         &self,
-        ends: &Arc<Ends>,
-        connection: &mut Connection,
+        sender: &mut Sender,
         next: &mut Option<Job>,
         jobs: &mut mpsc::Receiver<Job>,
     ) -> End {
         let mut id = 0;
         loop {
-            if next.is_none() {
+            let Some(job) = next.take() else {
                 // Checked only here, where all requests that were taken have been sent.
-                if !self.tls.is_current(ends) {
+                if !self.tls.is_current(&sender.ends) {
                     return End::Replaced;
                 }
-                *next = match time::timeout(WATCH, jobs.recv()).await {
-                    Ok(Some(job)) => Some(job),
+                match time::timeout(silence::TICK, jobs.recv()).await {
+                    Ok(Some(job)) => *next = Some(job),
                     Ok(None) => return End::Lost("this node is stopping"),
-                    Err(_) if connection.reading.is_finished() => {
-                        return End::Lost("the peer closed the connection");
-                    }
-                    Err(_) if connection.pending.has_stalled() => {
-                        return End::Lost("the peer does not respond");
-                    }
-                    Err(_) => continue,
-                };
-            }
-            if connection.reading.is_finished() || connection.pending.has_stalled() {
-                // `serve` reports that the request in `next` was not sent.
-                return End::Lost("the peer does not respond");
-            }
-            let Some(job) = next.take() else { continue };
+                    Err(_) => {}
+                }
+                continue;
+            };
+
             id += 1;
             let frame = Frame { id, body: job.request };
-            connection.pending.add(id, job.reply);
+            sender.pending.add(id, job.reply);
             // After a change of the certificate, the other requests wait for the new connection.
-            if self.tls.is_current(ends) {
+            if self.tls.is_current(&sender.ends) {
                 *next = jobs.try_recv().ok();
             }
-            if let Err(error) = send(&mut connection.write, &frame, next.is_none()).await {
-                tracing::debug!(peer = ?self.peer, %error, "connection lost");
+            if sender.send(&frame, next.is_none()).await.is_err() {
                 return End::Lost("connection lost");
             }
         }
     }
 }
 
-/// A connection that is in use, or was replaced and waits for answers.
-struct Connection {
-    addr: String,
-    node: NodeId,
-    serial: Option<String>,
-    /// Kept open, so that the peer does not see the connection end.
-    write: BufWriter<WriteHalf<TlsStream<TcpStream>>>,
-    pending: Arc<Pending>,
-    reading: JoinHandle<()>,
-}
-
-impl Connection {
-    /// Waits until the last answer has arrived, or cannot arrive any more.
-    async fn finish(self, tls: Tls) {
-        let refused = tls.fence.until_refused(Some(self.node), self.serial.clone());
-        let answered = async {
-            while !self.pending.is_empty() && !self.pending.has_stalled() && !self.reading.is_finished() {
-                time::sleep(WATCH).await;
-            }
-            "replaced by another connection".to_owned()
-        };
-        let reason = tokio::select! {
-            biased;
-            reason = refused => reason,
-            reason = answered => reason,
-        };
-        self.pending.fail(&self.addr, &reason);
-    }
-}
-
-impl Drop for Connection {
-    fn drop(&mut self) {
-        self.reading.abort();
-    }
-}
-
-async fn send(
-    write: &mut BufWriter<WriteHalf<TlsStream<TcpStream>>>,
-    frame: &Frame,
-    is_last: bool,
-) -> io::Result<()> {
-    let sending = async {
-        write_frame(write, frame).await?;
-        if is_last { write.flush().await } else { Ok(()) }
-    };
-    time::timeout(STALL, sending).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
-}
-
-async fn read_answers(read: ReadHalf<TlsStream<TcpStream>>, pending: Arc<Pending>) {
-    let mut read = BufReader::new(read);
-    while let Ok(frame) = read_frame(&mut read).await {
-        pending.answer(frame);
-    }
-}
-
-/// Requests that wait for their answers.
-struct Pending(Mutex<PendingState>);
-
-struct PendingState {
-    replies: BTreeMap<u64, oneshot::Sender<Answer>>,
-    /// When the last answer arrived, or a request was sent while no other was waiting.
-    alive: Instant,
-}
-
-impl Default for Pending {
-    fn default() -> Self {
-        Self(Mutex::new(PendingState { replies: BTreeMap::new(), alive: Instant::now() }))
-    }
-}
-
-impl Pending {
-    fn add(&self, id: u64, reply: oneshot::Sender<Answer>) {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if state.replies.is_empty() {
-            state.alive = Instant::now();
-        }
-        state.replies.insert(id, reply);
-    }
-
-    fn answer(&self, frame: Frame) {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        state.alive = Instant::now();
-        if let Some(reply) = state.replies.remove(&frame.id) {
-            // Its caller may have given up.
-            drop(reply.send(Ok(frame.body)));
-        }
-    }
-
-    /// Whether a caller has given up a request, and no answer has arrived for a while. A connection over an
-    /// interrupted network looks like this, and would recover only seconds after the network does.
-    fn has_stalled(&self) -> bool {
-        let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        state.alive.elapsed() > STALL && state.replies.values().any(oneshot::Sender::is_closed)
-    }
-
-    fn is_empty(&self) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).replies.is_empty()
-    }
-
-    fn fail(&self, addr: &str, reason: &str) {
-        let replies = std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner).replies);
-        for reply in replies.into_values() {
-            let (addr, reason) = (addr.to_owned(), reason.to_owned());
-            drop(reply.send(Err(TransportError::NoAnswer { addr, reason })));
-        }
-    }
-}
-
-/// Timeout for TCP, TLS and greeting together.
-const CONNECT: Duration = Duration::from_secs(1);
-const STALL: Duration = Duration::from_secs(1);
-/// How often an idle connection is checked.
-const WATCH: Duration = Duration::from_millis(250);
+/// Short, because a node that starts waits this long for members that are off.
+const FIRST_CONNECT: Duration = Duration::from_secs(1);
+/// Allows for a lost packet and a slow name server.
+const LATER_CONNECT: Duration = Duration::from_secs(3);
+const LONGEST_ROUND_TRIP: Duration = Duration::from_millis(500);
+/// A connection that has worked this long was not too impatient.
+const PROVEN: Duration = Duration::from_mins(1);
 const MAX_WAITING: usize = 4096;

@@ -34,19 +34,33 @@ pub(crate) enum Welcome {
     },
 }
 
-/// A request or an answer. An answer has the id of its request.
+/// A request or an answer, which has the id of its request. On the wire: length (4 bytes), id (8 bytes), body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Frame {
     pub(crate) id: u64,
     pub(crate) body: Bytes,
 }
 
+impl Frame {
+    /// Says that the sender is still there. No request has its id, so every release ignores it.
+    pub(crate) const NOTICE: Self = Self { id: 0, body: Bytes::new() };
+}
+
 /// The version of the protocol between nodes. The greeting refuses any other.
 pub(crate) const WIRE_VERSION: u8 = 1;
 
-/// Length (4 bytes), id (8 bytes), body.
+#[cfg(any(test, feature = "fuzzing"))]
 pub(crate) async fn read_frame(from: &mut (impl AsyncRead + Unpin)) -> io::Result<Frame> {
+    read_frame_noting(from, || ()).await
+}
+
+/// Reads a frame, and calls `note_progress` whenever a part of it has arrived.
+pub(crate) async fn read_frame_noting(
+    from: &mut (impl AsyncRead + Unpin),
+    note_progress: impl Fn(),
+) -> io::Result<Frame> {
     let length = from.read_u32().await? as usize;
+    note_progress();
     if !(ID_BYTES..=MAX_FRAME_BYTES).contains(&length) {
         return Err(invalid("the length of a frame is out of bounds"));
     }
@@ -59,6 +73,7 @@ pub(crate) async fn read_frame(from: &mut (impl AsyncRead + Unpin)) -> io::Resul
         if rest.read_buf(&mut bytes).await? == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
+        note_progress();
     }
     Ok(Frame { id, body: bytes.freeze() })
 }

@@ -7,6 +7,9 @@
 //!
 //! Each [`Channel`] has a connection of its own: behind a megabyte of log entries, a heartbeat would be late, and
 //! a late heartbeat causes an election.
+//!
+//! A connection is dead when it is silent, not when it is slow: while a node receives a request or works on one, it
+//! sends a notice four times a second (`silence`).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,9 +25,11 @@ use crate::fence::Fence;
 use crate::identity::{ClusterId, NodeId};
 
 pub(crate) mod client;
+mod connection;
 pub(crate) mod frame;
 pub(crate) mod handshake_slots;
 pub(crate) mod server;
+mod silence;
 mod socket;
 #[cfg(test)]
 mod tests;
@@ -40,9 +45,9 @@ mod verifier_tests;
 pub(crate) enum Channel {
     /// Entries of the log.
     Log,
-    /// Heartbeats, votes, hand-over.
+    /// Heartbeats, pings, votes, hand-over.
     Beat,
-    /// Snapshots.
+    /// Snapshots, and other long transfers.
     Snapshot,
     /// All other requests, also those of the layers above.
     Call,
@@ -85,7 +90,8 @@ pub(crate) trait Enrolment: Send + Sync + 'static {
 
 /// Carries requests to other nodes.
 pub(crate) trait Transport: Send + Sync + 'static {
-    /// Sends a request and waits for its answer, for `within` at most.
+    /// Sends a request and waits for its answer, for `within` at most. On any channel but [`Channel::Call`], it fails
+    /// earlier if the connection is silent. Requests of one channel usually arrive in the order of their first polls.
     fn call(
         &self,
         to: Peer,
@@ -107,5 +113,8 @@ pub(crate) trait Service: Send + Sync + 'static {
     fn answer(&self, from: NodeId, channel: Channel, request: Bytes) -> BoxFuture<'static, Bytes>;
 }
 
+/// The timeout of a request that should wait as long as its connection is alive. It only frees a leader from a member
+/// that has hung for good.
+pub(crate) const UNTIL_SILENT: Duration = Duration::from_mins(10);
 /// The longest frame, in bytes: an entry of the largest size, with room around it.
 pub(crate) const MAX_FRAME_BYTES: usize = 8 << 20;

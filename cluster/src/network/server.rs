@@ -9,19 +9,21 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::BoxFuture;
-use tokio::io::{AsyncWriteExt, BufReader, BufWriter};
+use futures_util::FutureExt;
+use futures_util::future::{self, BoxFuture};
+use tokio::io::{AsyncWriteExt, BufReader, BufWriter, WriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc};
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::{JoinHandle, JoinSet, unconstrained};
 use tokio::time;
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::rustls::server::Acceptor;
 use tokio_rustls::server::{StartHandshake, TlsStream};
 
 use super::client::Client;
-use super::frame::{Frame, Hello, Welcome, read_frame, read_greeting, write_frame, write_greeting};
+use super::frame::{Frame, Hello, Welcome, read_frame_noting, read_greeting, write_frame, write_greeting};
 use super::handshake_slots::{HandshakeSlot, HandshakeSlots};
+use super::silence::{self, Progress};
 use super::tls::{ENROLMENT, Tls};
 use super::{Channel, Enrolment, Peer, Service, Transport, TransportError, socket};
 use crate::identity::NodeId;
@@ -234,30 +236,27 @@ async fn serve(peer: PeerStream, service: Arc<dyn Service>, tls: Tls) {
 
 async fn exchange(stream: TlsStream<TcpStream>, from: NodeId, channel: Channel, service: Arc<dyn Service>) {
     let (read, write) = tokio::io::split(stream);
-    let (answers, mut queue) = mpsc::channel::<Frame>(MAX_AT_ONCE);
-    let mut tasks = JoinSet::new();
-    tasks.spawn(async move {
-        let mut write = BufWriter::new(write);
-        while let Some(frame) = queue.recv().await {
-            let mut next = Some(frame);
-            while let Some(frame) = next {
-                if write_frame(&mut write, &frame).await.is_err() {
-                    return;
-                }
-                next = queue.try_recv().ok();
-            }
-            if write.flush().await.is_err() {
-                return;
-            }
-        }
-    });
+    let (answers, queue) = mpsc::channel::<Frame>(MAX_AT_ONCE);
     let places = Arc::new(Semaphore::new(MAX_AT_ONCE));
+    let progress = Arc::new(Progress::default());
+    let mut tasks = JoinSet::new();
+    let writing = write_answers(write, queue, Arc::clone(&places), Arc::clone(&progress));
+    tasks.spawn(writing.map(drop));
+
     let mut read = BufReader::new(read);
-    // While all places are taken, no request is read. This back-pressure makes the peer's own limits refuse requests.
-    while let Ok(place) = Arc::clone(&places).acquire_owned().await {
-        let Ok(frame) = read_frame(&mut read).await else { break };
+    while let Ok(frame) = read_frame_noting(&mut read, || progress.note()).await {
+        // While all places are taken, no request is read. This back-pressure makes the peer's own limits refuse requests.
+        let Ok(place) = Arc::clone(&places).acquire_owned().await else { break };
         while tasks.try_join_next().is_some() {}
-        let answering = service.answer(from, channel, frame.body);
+
+        let mut answering = service.answer(from, channel, frame.body);
+        // Tasks begin in any order, but entries and parts of a snapshot must keep theirs.
+        if matches!(channel, Channel::Log | Channel::Snapshot)
+            && let Some(body) = unconstrained(&mut answering).now_or_never()
+        {
+            answering = Box::pin(future::ready(body));
+        }
+
         let answers = answers.clone();
         tasks.spawn(async move {
             let body = answering.await;
@@ -267,12 +266,46 @@ async fn exchange(stream: TlsStream<TcpStream>, from: NodeId, channel: Channel, 
     }
 }
 
+/// Writes the answers, and a notice at each tick at which a request is arriving or in progress and nothing was written.
+async fn write_answers(
+    write: WriteHalf<TlsStream<TcpStream>>,
+    mut queue: mpsc::Receiver<Frame>,
+    places: Arc<Semaphore>,
+    progress: Arc<Progress>,
+) -> io::Result<()> {
+    let mut write = BufWriter::new(write);
+    let mut ticks = silence::start_ticks();
+    let mut has_answered = false;
+
+    loop {
+        tokio::select! {
+            biased;
+            frame = queue.recv() => {
+                let Some(frame) = frame else { return Ok(()) };
+                write_frame(&mut write, &frame).await?;
+                while let Ok(frame) = queue.try_recv() {
+                    write_frame(&mut write, &frame).await?;
+                }
+                has_answered = true;
+            }
+            _ = ticks.tick() => {
+                let is_busy = progress.take() || places.available_permits() < MAX_AT_ONCE;
+                if std::mem::take(&mut has_answered) || !is_busy {
+                    continue;
+                }
+                write_frame(&mut write, &Frame::NOTICE).await?;
+            }
+        }
+        write.flush().await?;
+    }
+}
+
 /// Three nodes need eight; the rest is for connections of restarted nodes that have not ended yet.
 const MAX_CONNECTIONS: usize = 256;
 /// Connections whose client has not authenticated yet.
 const MAX_UNKNOWN: usize = 256;
 /// Requests in progress on one connection.
 const MAX_AT_ONCE: usize = 1024;
-/// Timeout for TLS and greeting together.
+/// Timeout for TLS and greeting together, which take two round trips.
 const GREETING: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(100);

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::frame::{Hello, Welcome, read_frame, read_greeting, write_greeting};
+use super::frame::{Frame, Hello, Welcome, read_frame, read_greeting, write_greeting};
 use super::server::TlsTransport;
 use super::tls::Tls;
-use super::{Channel, MAX_FRAME_BYTES, Peer, Service, Transport, TransportError};
+use super::{Channel, MAX_FRAME_BYTES, Peer, Service, Transport, TransportError, UNTIL_SILENT};
 use crate::clock::{Clock, SystemClock};
 use crate::enrol::EnrolmentServer;
 use crate::fence::{Fence, Refused};
@@ -119,7 +119,9 @@ async fn garbage_from_a_member_ends_its_connection_and_no_other() {
         assert!(matches!(welcome, Welcome::Accepted { node: NodeId(1) }));
         stream.write_all(bytes).await.unwrap();
         stream.shutdown().await.unwrap();
-        assert!(read_frame(&mut stream).await.is_err());
+        while let Ok(frame) = read_frame(&mut stream).await {
+            assert_eq!(frame, Frame::NOTICE);
+        }
     }
     assert_eq!(call(tls, Some(1), &addr).await, Ok("2:hi".into()));
 }
@@ -282,6 +284,75 @@ impl Service for Slow {
             tokio::time::sleep(Duration::from_millis(20)).await;
             request
         })
+    }
+}
+
+/// Forwards one connection to `addr`. Once `is_narrow` is set, it carries 1 kB to the server at each of `every`.
+async fn start_narrow_link(addr: String, is_narrow: Arc<AtomicBool>, every: Duration) -> Peer {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let peer = Peer { node: Some(NodeId(1)), addr: listener.local_addr().unwrap().to_string() };
+    tokio::spawn(async move {
+        let (mut from_client, mut to_client) = listener.accept().await.unwrap().0.into_split();
+        let (mut from_server, mut to_server) = TcpStream::connect(addr).await.unwrap().into_split();
+        tokio::spawn(async move { tokio::io::copy(&mut from_server, &mut to_client).await });
+
+        let mut bytes = [0; 1_000];
+        while let Ok(length @ 1..) = from_client.read(&mut bytes).await {
+            if is_narrow.load(Ordering::Relaxed) {
+                tokio::time::sleep(every).await;
+            }
+            drop(to_server.write_all(&bytes[..length]).await);
+        }
+    });
+    peer
+}
+
+#[tokio::test]
+async fn a_slow_connection_is_kept_and_a_silent_one_is_not() {
+    let authority = authority();
+    let (_server, addr) = server(&authority).await;
+    let send_300_kb = async |every| {
+        let is_narrow = Arc::new(AtomicBool::new(false));
+        let peer = start_narrow_link(addr.clone(), Arc::clone(&is_narrow), every).await;
+        let client = TlsTransport::new(tls(&authority, 2));
+        client.call(peer.clone(), Channel::Log, "hi".into(), UNTIL_SILENT).await.unwrap();
+
+        is_narrow.store(true, Ordering::Relaxed);
+        client
+            .call(peer, Channel::Log, vec![0; 300_000].into(), UNTIL_SILENT)
+            .await
+            .map(|answer| answer.len())
+    };
+
+    let (slow, silent) =
+        tokio::join!(send_300_kb(Duration::from_millis(10)), send_300_kb(Duration::from_hours(1)));
+    assert_eq!(slow, Ok(300_002));
+    assert!(matches!(silent, Err(TransportError::NoAnswer { .. })), "{silent:?}");
+}
+
+/// Answers each request with the number of those that have begun before it.
+#[derive(Default)]
+struct Counting(Arc<AtomicU64>);
+
+impl Service for Counting {
+    fn answer(&self, _: NodeId, _: Channel, _: Bytes) -> BoxFuture<'static, Bytes> {
+        let count = Arc::clone(&self.0);
+        Box::pin(async move { count.fetch_add(1, Ordering::Relaxed).to_string().into() })
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn entries_begin_in_the_order_in_which_they_were_sent() {
+    let authority = authority();
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let peer = Peer { node: Some(NodeId(1)), addr: listener.local_addr().unwrap().to_string() };
+    let server = TlsTransport::new(tls(&authority, 1));
+    server.listen(listener, tls(&authority, 1), Arc::<Counting>::default(), Arc::new(EnrolmentServer::new()));
+
+    let client = TlsTransport::new(tls(&authority, 2));
+    let calls = (0..500).map(|_| client.call(peer.clone(), Channel::Log, Bytes::new(), UNTIL_SILENT));
+    for (number, answer) in futures_util::future::join_all(calls).await.into_iter().enumerate() {
+        assert_eq!(answer.unwrap(), number.to_string());
     }
 }
 

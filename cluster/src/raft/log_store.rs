@@ -11,7 +11,8 @@ use tokio::sync::oneshot;
 
 use super::recent::Recent;
 use super::{Entry, LogId, MAX_READ_BYTES, Types, Vote, convert};
-use crate::log::{LogDevice, LogEntry};
+use crate::disk_waits::DiskWaits;
+use crate::log::{Done, LogDevice, LogEntry};
 use crate::state::LogPosition;
 
 /// Returns the index up to which the state database no longer needs the log.
@@ -22,6 +23,7 @@ pub(crate) type DurableIndex = Arc<dyn Fn() -> Option<u64> + Send + Sync>;
 pub(crate) struct LogStore {
     device: Arc<dyn LogDevice>,
     durable: DurableIndex,
+    waits: DiskWaits,
     /// The position up to which entries are purged for openraft, but still on the device, because the state
     /// database may need them after a crash.
     hidden: Arc<Mutex<Option<LogPosition>>>,
@@ -29,8 +31,17 @@ pub(crate) struct LogStore {
 }
 
 impl LogStore {
-    pub(crate) fn new(device: Arc<dyn LogDevice>, durable: DurableIndex) -> Self {
-        Self { device, durable, hidden: Arc::default(), recent: Arc::default() }
+    pub(crate) fn new(device: Arc<dyn LogDevice>, durable: DurableIndex, waits: DiskWaits) -> Self {
+        Self { device, durable, waits, hidden: Arc::default(), recent: Arc::default() }
+    }
+
+    /// The callback of a write, which counts as waiting for the disk until it is called.
+    fn watch_sync(&self, done: impl FnOnce(io::Result<()>) + Send + 'static) -> Done {
+        let wait = self.waits.begin();
+        Box::new(move |outcome| {
+            drop(wait);
+            done(outcome);
+        })
     }
 
     fn hidden(&self) -> Option<LogPosition> {
@@ -113,7 +124,7 @@ impl RaftLogStorage<Types> for LogStore {
         let (done, saved) = oneshot::channel();
         self.device.save_vote(
             convert::vote_record(vote),
-            Box::new(move |outcome| {
+            self.watch_sync(move |outcome| {
                 // The receiver may be gone when the node is stopping.
                 drop(done.send(outcome));
             }),
@@ -145,16 +156,18 @@ impl RaftLogStorage<Types> for LogStore {
                 recent.push(entry, encoded.payload.len());
             }
         }
-        self.device.append(encoded, Box::new(move |outcome| callback.io_completed(outcome)));
+        self.device.append(encoded, self.watch_sync(move |outcome| callback.io_completed(outcome)));
         self.purge_hidden().await
     }
 
     async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
+        let _wait = self.waits.begin();
         self.recent().truncate_after(last.map(|last| last.index));
         self.device.truncate_after(last.map(convert::position)).await
     }
 
     async fn purge(&mut self, upto: LogId) -> io::Result<()> {
+        let _wait = self.waits.begin();
         self.recent().purge(upto.index);
         self.hide(latest(self.hidden(), Some(convert::position(upto))));
         // Entries that the state database does not have yet stay on the device. But a purge beyond the last

@@ -144,7 +144,7 @@ impl RaftSnapshotBuilder<Types> for MachineStore {
         let info = self.store.build_snapshot().await.map_err(fault)?;
         tracing::debug!(applied = ?info.applied, bytes = info.bytes, "built a snapshot");
         // openraft purges the log as soon as it learns of the snapshot.
-        self.transfers.wait_for_receivers().await;
+        self.transfers.wait_for_receivers(&self.space).await;
         Ok(SnapshotOf::<Types, SnapshotData> { meta: meta(&info)?, snapshot: SnapshotData::Built })
     }
 }

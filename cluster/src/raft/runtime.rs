@@ -8,6 +8,7 @@ use futures_util::FutureExt;
 use openraft_rt::deterministic_rng::DeterministicRng;
 use openraft_rt::{AsyncRuntime, OptionalSend};
 use openraft_rt_tokio::TokioRuntime;
+use tokio::runtime::{Handle, RuntimeFlavor};
 
 /// tokio, with a random source that can be seeded.
 #[derive(Debug)]
@@ -22,6 +23,18 @@ thread_local! {
 #[cfg(any(test, feature = "testing"))]
 pub(crate) fn seed_thread(seed: u64) {
     SEED.set(Some(seed));
+}
+
+/// A random number from 0 to 1, from the same source.
+pub(crate) fn draw_fraction() -> f64 {
+    let high_bits = u32::try_from(next_seed() >> 32).unwrap_or(u32::MAX);
+    f64::from(high_bits) / f64::from(u32::MAX)
+}
+
+/// Runs work that may wait for the disk, while another thread takes over the other tasks. A simulation has only one.
+pub(crate) fn block_in_place<T>(work: impl FnOnce() -> T) -> T {
+    let has_workers = Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread;
+    if has_workers { tokio::task::block_in_place(work) } else { work() }
 }
 
 fn next_seed() -> u64 {

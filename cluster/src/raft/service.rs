@@ -1,23 +1,24 @@
 //! Answers the Raft requests of other nodes.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest, VoteResponse,
-};
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderRequest, VoteRequest, VoteResponse};
 use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
 use tokio::time;
 
 use super::convert::{self, log_id, position, vote, vote_record};
 use super::machine_store::SnapshotData;
+use super::runtime::block_in_place;
 use super::{Raft, Types};
 use crate::identity::NodeId;
 use crate::log::{LogEntry, VoteRecord};
 use crate::state::{LogPosition, SnapshotWriter, Store};
-use crate::wire::{AppendAnswer, Candidacy, Request, Response};
+use crate::wire::{AppendAnswer, Candidacy, Request, Response, Trailing};
 
 /// Passes requests to the Raft of this node.
 pub(crate) struct RaftService {
@@ -25,6 +26,7 @@ pub(crate) struct RaftService {
     store: Store,
     /// The snapshot that is arriving.
     arriving: Mutex<Option<Arriving>>,
+    snapshot_bytes: AtomicU64,
 }
 
 struct Arriving {
@@ -62,26 +64,44 @@ pub(crate) struct SnapshotEnd {
 
 impl RaftService {
     pub(crate) fn new(raft: Raft, store: Store) -> Arc<Self> {
-        Arc::new(Self { raft, store, arriving: Mutex::new(None) })
+        Arc::new(Self { raft, store, arriving: Mutex::new(None), snapshot_bytes: AtomicU64::new(0) })
+    }
+
+    /// The bytes of all snapshots that have arrived since the start.
+    pub(crate) fn snapshot_bytes(&self) -> u64 {
+        self.snapshot_bytes.load(Ordering::Relaxed)
     }
 
     /// Answers a request. `Err` says why there is no proper answer; the sender tries again later.
     pub(crate) async fn answer(&self, from: NodeId, request: Request) -> Result<Response, String> {
+        // These share their connection with the pings. If Raft hangs, they must not pile up there.
+        let is_beat = match &request {
+            Request::Append { entries, .. } => entries.is_empty(),
+            other => matches!(other, Request::Vote(_) | Request::PreVote(_) | Request::Transfer { .. }),
+        };
+        let answering = self.pass_on(from, request);
+        if !is_beat {
+            return answering.await;
+        }
+        time::timeout(HUNG, answering).await.unwrap_or_else(|_| Err("Raft does not respond".to_owned()))
+    }
+
+    async fn pass_on(&self, from: NodeId, request: Request) -> Result<Response, String> {
         match request {
             Request::Append { vote, prev, entries, committed } => {
                 self.append(vote, prev, entries, committed).await
             }
             Request::Vote(candidacy) => {
-                let answer = self.raft.vote(vote_request(candidacy)).await.map_err(text)?;
+                let answer = self.raft.vote(self.vote_request(candidacy)).await.map_err(text)?;
                 Ok(vote_response(&answer))
             }
             Request::PreVote(candidacy) => {
-                let answer = self.raft.pre_vote(vote_request(candidacy)).await.map_err(text)?;
+                let answer = self.raft.pre_vote(self.vote_request(candidacy)).await.map_err(text)?;
                 Ok(vote_response(&answer))
             }
             Request::Transfer { from, to, last } => self.transfer(from, to, last).await,
             Request::SnapshotPart { session, offset, bytes } => {
-                self.snapshot_part(from, session, offset, &bytes)
+                block_in_place(|| self.snapshot_part(from, session, offset, &bytes))
             }
             Request::SnapshotEnd { session, length, vote, last, membership } => {
                 self.snapshot_end(from, SnapshotEnd { session, length, vote, last, membership }).await
@@ -118,11 +138,23 @@ impl RaftService {
         };
         let answer = self.raft.append_entries(request).await.map_err(text)?;
         Ok(Response::Append(match answer {
-            AppendEntriesResponse::Success => AppendAnswer::Success,
-            AppendEntriesResponse::PartialSuccess(upto) => AppendAnswer::Partial(upto.map(position)),
-            AppendEntriesResponse::Conflict => AppendAnswer::Conflict,
-            AppendEntriesResponse::HigherVote(higher) => AppendAnswer::HigherVote(vote_record(&higher)),
+            Ok(_) => AppendAnswer::Success,
+            Err(AppendError::Conflict { hint, .. }) => {
+                let positions = hint.map(|hint| hint.log_ids.into_iter().map(position).collect());
+                AppendAnswer::Conflict(Trailing(positions))
+            }
+            Err(AppendError::HigherVote(higher)) => AppendAnswer::HigherVote(vote_record(&higher)),
         }))
+    }
+
+    fn vote_request(&self, candidacy: Candidacy) -> VoteRequest<Types> {
+        // The message does not say which leader has handed over. No read relies on a lease, so it may end any.
+        let followed = self.raft.server_metrics().borrow_watched().vote;
+        VoteRequest {
+            vote: vote(candidacy.vote),
+            last_log_id: candidacy.last.map(log_id),
+            leadership_transfer_from: candidacy.is_transfer.then_some(followed),
+        }
     }
 
     async fn transfer(
@@ -167,13 +199,14 @@ impl RaftService {
             *arriving = None;
             return Err(text(error));
         }
+        self.snapshot_bytes.fetch_add(bytes.len() as u64, Ordering::Relaxed);
         Ok(Response::SnapshotPart { next })
     }
 
-    /// Installs the snapshot that has arrived. If that takes longer, the sender is told so and asks again. So it can
-    /// use a short timeout, and soon notices a lost message.
+    /// Installs the snapshot that has arrived. If that takes longer, the sender is told so and asks again. So it
+    /// knows to keep its log, and releases before 0.6 do not time out.
     async fn snapshot_end(&self, from: NodeId, end: SnapshotEnd) -> Result<Response, String> {
-        match time::timeout(INSTALL_STEP, self.installing(from, &end)?).await {
+        match time::timeout(INSTALL_STEP, block_in_place(|| self.installing(from, &end))?).await {
             Ok(installed) => Ok(Response::Snapshot { vote: installed? }),
             Err(_) => Ok(Response::SnapshotPart { next: end.length }),
         }
@@ -212,14 +245,6 @@ impl RaftService {
     }
 }
 
-fn vote_request(candidacy: Candidacy) -> VoteRequest<Types> {
-    VoteRequest {
-        vote: vote(candidacy.vote),
-        last_log_id: candidacy.last.map(log_id),
-        leadership_transfer: candidacy.is_transfer,
-    }
-}
-
 fn vote_response(answer: &VoteResponse<Types>) -> Response {
     Response::Vote {
         vote: vote_record(&answer.vote),
@@ -235,3 +260,4 @@ fn text(error: impl ToString) -> String {
 
 /// How long a sender waits for a snapshot to be installed, before it is told that this takes longer.
 const INSTALL_STEP: Duration = Duration::from_secs(1);
+const HUNG: Duration = Duration::from_secs(10);

@@ -11,6 +11,8 @@ use std::time::Duration;
 
 use tokio::time::{self, Instant};
 
+use crate::disk_space::DiskSpace;
+
 /// Until when receivers need the log. Clones share it.
 #[derive(Clone, Default)]
 pub(crate) struct Transfers(Arc<Mutex<Option<Instant>>>);
@@ -24,13 +26,13 @@ impl Transfers {
         *needed_until = (*needed_until).max(Some(until));
     }
 
-    /// Returns once no receiver needs the log, or after [`LONGEST_WAIT`].
-    pub(super) async fn wait_for_receivers(&self) {
+    /// Returns once no receiver needs the log, the disk runs short of space, or after [`LONGEST_WAIT`].
+    pub(super) async fn wait_for_receivers(&self, space: &DiskSpace) {
         let latest = Instant::now() + LONGEST_WAIT;
-        loop {
+        while space.is_ample() {
             let until = (*self.needed_until()).min(Some(latest));
             let Some(until) = until.filter(|until| *until > Instant::now()) else { return };
-            time::sleep_until(until).await;
+            time::sleep_until(until.min(Instant::now() + BETWEEN_CHECKS)).await;
         }
     }
 
@@ -39,15 +41,18 @@ impl Transfers {
     }
 }
 
-/// A receiver that never finishes must not fill the leader's disk.
-const LONGEST_WAIT: Duration = Duration::from_mins(10);
+/// A receiver may never finish, and the index of the log is in memory.
+const LONGEST_WAIT: Duration = Duration::from_hours(6);
+const BETWEEN_CHECKS: Duration = Duration::from_secs(1);
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
     /// How long a snapshot waits that is finished ten seconds into a transfer of this duration.
-    async fn measure_wait(transfer_s: u64) -> u64 {
+    async fn measure_wait(transfer_s: u64, free_mib: u64) -> u64 {
+        let space = DiskSpace::default();
+        space.see(free_mib << 20, 0);
         let transfers = Transfers::default();
         let begun = Instant::now();
         let sending = async {
@@ -58,7 +63,7 @@ mod tests {
         };
         let waiting = async {
             time::sleep(Duration::from_secs(10)).await;
-            transfers.wait_for_receivers().await;
+            transfers.wait_for_receivers(&space).await;
             begun.elapsed().as_secs() - 10
         };
         tokio::join!(sending, waiting).1
@@ -66,9 +71,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn the_log_is_kept_while_a_receiver_makes_progress_but_not_forever() {
-        assert_eq!(measure_wait(0).await, 0);
-        assert_eq!(measure_wait(4).await, 0);
-        assert_eq!(measure_wait(60).await, 110);
-        assert_eq!(measure_wait(2_000).await, LONGEST_WAIT.as_secs());
+        assert_eq!(measure_wait(0, 1_000).await, 0);
+        assert_eq!(measure_wait(4, 1_000).await, 0);
+        assert_eq!(measure_wait(60, 1_000).await, 110);
+        assert_eq!(measure_wait(60, 100).await, 0);
+        assert_eq!(measure_wait(20_000, 1_000).await, LONGEST_WAIT.as_secs());
     }
 }

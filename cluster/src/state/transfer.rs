@@ -21,8 +21,7 @@ impl SnapshotReader {
         Self { input, has_failed }
     }
 
-    /// The next bytes, at most `max_bytes`; `None` at the end. Reads a file: with blocks of up to 1 MiB that
-    /// is short enough for a runtime's worker.
+    /// The next bytes, at most `max_bytes`; `None` at the end. Blocks while it reads a file.
     ///
     /// # Errors
     /// When the file cannot be read.

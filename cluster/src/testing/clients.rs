@@ -156,6 +156,10 @@ impl Client {
     fn command(&self, n: u64) -> Option<Command> {
         let number = self.number;
         Some(match self.random.below(20) {
+            // Long enough to be slow on a narrow link.
+            0 if self.random.per_mille(200) => {
+                Command::Put { key: format!("long-{number}-{n}"), value: "x".repeat(LONG_BYTES) }
+            }
             0..=5 => {
                 let value = format!("{:x}", self.random.next());
                 Command::Put { key: format!("put-{number}-{n}"), value }
@@ -191,7 +195,7 @@ impl Client {
                 proposal.request = request(number, attempt);
             }
             let bytes = Bytes::from(postcard::to_stdvec(&proposal).unwrap());
-            let deadline = Instant::now() + random.millis(50, 2000);
+            let deadline = Instant::now() + random.millis(50, 2000) * world.pace();
             if let Ok(called) = random.pick(&running).call_leader(|| bytes.clone(), deadline).await {
                 return history.note(number, command, &postcard::from_bytes(&called.answer).unwrap());
             }
@@ -220,9 +224,8 @@ impl Client {
         let view = if self.bug == Bug::ReadWithoutBarrier {
             node.view()
         } else {
-            let Ok(view) = node.read_barrier(Instant::now() + Duration::from_secs(1)).await else {
-                return Ok(());
-            };
+            let deadline = Instant::now() + Duration::from_secs(1) * world.pace();
+            let Ok(view) = node.read_barrier(deadline).await else { return Ok(()) };
             view
         };
         let mut told = history.0.lock().unwrap();
@@ -237,6 +240,8 @@ impl Client {
         expected.iter().try_for_each(|(key, value)| expect(&view, key, value))
     }
 }
+
+const LONG_BYTES: usize = 50_000;
 
 /// The id of a request, which all its attempts share.
 fn request(number: u64, attempt: u64) -> RequestId {

@@ -1,11 +1,12 @@
 //! A simulated log device that loses unsynced writes at a crash: all of them, or all after some point, which may be
-//! within an append. Its next sync can be made to fail. It does not simulate damage: its entries have no checksum,
+//! within an append. Its syncs can be made to fail or to hang. It does not simulate damage: its entries have no checksum,
 //! so the tests of the real log cover that.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 
 use futures_util::future::{self, BoxFuture};
 use tokio::time;
@@ -49,6 +50,8 @@ struct Content {
     broken: Option<String>,
     /// Longest sync, in milliseconds.
     slowness: u64,
+    /// No sync ends.
+    is_hung: bool,
 }
 
 #[derive(Clone, Default)]
@@ -83,6 +86,7 @@ impl SimDisk {
             promised: None,
             broken: None,
             slowness: USUAL_SYNC_MS,
+            is_hung: false,
         })))
     }
 
@@ -133,6 +137,10 @@ impl SimDisk {
 
     pub(crate) fn slow_down(&self, most_ms: u64) {
         self.content().slowness = most_ms;
+    }
+
+    pub(crate) fn hang(&self, is_hung: bool) {
+        self.content().is_hung = is_hung;
     }
 
     /// Opens the disk for a new run of the node.
@@ -188,6 +196,9 @@ impl SimDisk {
                 (content.unsynced.len(), content.random.micros(100, slowness * 1000))
             };
             time::sleep(delay).await;
+            while self.content().is_hung {
+                time::sleep(HANG_STEP).await;
+            }
             let dones = {
                 let mut content = self.content();
                 if content.run != run {
@@ -377,5 +388,7 @@ fn broken() -> io::Error {
     io::Error::other("the simulated disk reports an error")
 }
 
+/// How often a hung sync checks whether it may end.
+const HANG_STEP: Duration = Duration::from_millis(20);
 /// Longest sync of a healthy disk, in milliseconds.
 pub(crate) const USUAL_SYNC_MS: u64 = 3;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::bug::Bug;
+use super::distance::Distance;
 use crate::clock::Clock;
 use crate::handle::Cluster;
 use crate::identity::NodeId;
@@ -16,6 +17,10 @@ pub struct Setup {
     pub founders: u64,
     /// More nodes, which have never run and may join later.
     pub spares: u64,
+    /// How far apart they are.
+    pub distance: Distance,
+    /// The leader priorities of nodes 1 and on; the others have the default.
+    pub leader_priorities: Vec<u8>,
     /// Whether a leader makes voters of nodes that join; see [`crate::Config::promotes`].
     pub promotes: bool,
     /// Entries between two snapshots. Few, so that every run has snapshots.
@@ -37,6 +42,8 @@ impl Setup {
         Self {
             founders,
             spares: 0,
+            distance: Distance::RACK,
+            leader_priorities: Vec::new(),
             promotes: true,
             snapshot_every: 60,
             log_kept: 20,

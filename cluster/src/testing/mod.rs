@@ -3,7 +3,8 @@
 //! The nodes are the real ones: only the transport, the log device, the disk of the state and the clock are simulated.
 //! During a run, clients record the answers that they get, and a nemesis injects faults: it cuts links, delays and
 //! loses messages, crashes nodes and skews clocks. At the end all faults are removed, and the recorded answers are
-//! checked.
+//! checked. The machines are from one rack to 300 ms apart ([`Distance`]), and no election may happen without a fault
+//! ([`keeps_leader`]).
 //!
 //! [`run`] runs a story, which is one test scenario, from a seed. A story founds a [`World`] of nodes with a [`Layer`]
 //! on each, runs clients while [`nemesis`] injects faults, and compares the nodes all the time ([`World::compare`]). At
@@ -30,6 +31,7 @@
 mod bug;
 mod clock;
 mod disk;
+mod distance;
 mod files;
 mod layer;
 mod nemesis;
@@ -58,17 +60,24 @@ mod membership;
 #[cfg(test)]
 mod outcomes;
 #[cfg(test)]
+mod regions;
+#[cfg(test)]
+mod sickness;
+#[cfg(test)]
 mod simulation;
 #[cfg(test)]
 mod snapshots;
 #[cfg(test)]
+mod stories;
+#[cfg(test)]
 mod suite;
 
 pub use bug::{Bug, FORGOTTEN};
+pub use distance::Distance;
 pub use files::files_in_memory;
 pub use layer::{Layer, Setup};
 pub use nemesis::nemesis;
-pub use peace::{agrees, serves};
+pub use peace::{agrees, keeps_leader, serves};
 pub use random::Random;
 pub use run::run;
 pub use world::World;

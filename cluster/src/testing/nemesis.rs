@@ -39,6 +39,8 @@ enum Harm {
     /// All nodes are off for up to two years.
     LongStop,
     SlowDisk,
+    /// No sync of the log ends.
+    HungDisk,
     /// A sync of the log fails: the node must stop.
     FailSync,
     /// Bits flip in the state database of a node that is down, or in its newest snapshot.
@@ -48,7 +50,7 @@ enum Harm {
     Heal,
 }
 
-const HARMS: [Harm; 18] = [
+const HARMS: [Harm; 19] = [
     Harm::Crash,
     Harm::PowerCut,
     Harm::CrashLeader,
@@ -63,6 +65,7 @@ const HARMS: [Harm; 18] = [
     Harm::Repeat,
     Harm::Skew,
     Harm::SlowDisk,
+    Harm::HungDisk,
     Harm::FailSync,
     Harm::Rot,
     Harm::Snapshot,
@@ -82,7 +85,7 @@ pub async fn nemesis(world: World, random: Random, end: Instant) -> Result<(), S
     let has_spares = !world.spares().is_empty();
     let changing = has_spares.then(|| tokio::spawn(operator::operate(world.clone(), random.fork(), end)));
     while Instant::now() < end {
-        time::sleep(random.millis(20, slowest_ms)).await;
+        time::sleep(random.millis(20, slowest_ms) * world.pace()).await;
         let ids = world.enrolled();
         if !ids.is_empty() {
             harm(&world, &random, *random.pick(&harms), &ids).await?;
@@ -135,7 +138,7 @@ async fn harm(world: &World, random: &Random, harm: Harm, ids: &[NodeId]) -> Res
         Harm::Swizzle => swizzle(world, random, ids).await,
         Harm::Hold => {
             world.network().hold(id);
-            time::sleep(random.millis(100, 1_500)).await;
+            time::sleep(random.millis(100, 1_500) * world.pace()).await;
             world.network().release(id);
         }
         Harm::Worsen => world.worsen(random.below(300), 2_000 + random.below(60_000)),
@@ -143,6 +146,7 @@ async fn harm(world: &World, random: &Random, harm: Harm, ids: &[NodeId]) -> Res
         Harm::Skew => skew_one(world, random, ids),
         Harm::LongStop => stop_for_long(world, random, ids).await?,
         Harm::SlowDisk => world.slow_down(id, USUAL_SYNC_MS + random.below(300)),
+        Harm::HungDisk => world.log(id).hang(true),
         Harm::FailSync => fail_sync(world, random, id).await?,
         Harm::Rot => {
             world.crash(id);

@@ -1,6 +1,8 @@
-//! A simulated network that delays, loses, repeats and holds messages, and cuts links, one direction at a time. Each
-//! message has its own delay, so a later one may arrive first; so may its repetition. A message on its way still
-//! arrives when its sender gives up or crashes.
+//! A simulated network that delays, loses, repeats and holds messages, and cuts links, one direction at a time.
+//!
+//! Without faults, the messages of a connection share its bandwidth and arrive in order. With faults, a later one may
+//! arrive first, as when a connection is replaced. A message on its way still arrives when its sender gives up or
+//! crashes. A request whose message is lost fails after a while, as on a real connection that has become silent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -8,9 +10,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::{self, BoxFuture};
-use tokio::sync::mpsc;
-use tokio::time;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{self, Instant};
 
+use super::distance::Distance;
 use super::random::Random;
 use crate::identity::NodeId;
 use crate::network::{Channel, Peer, Service, Transport, TransportError};
@@ -21,6 +24,9 @@ pub(crate) struct SimNetwork(Arc<Mutex<Net>>);
 
 struct Net {
     random: Random,
+    distance: Distance,
+    /// The last message of each connection and direction.
+    last: BTreeMap<Route, LastMessage>,
     /// The service that answers on each machine, with its run and its node. Machines have the numbers of their nodes;
     /// one with a copy of a disk has a number of its own.
     services: BTreeMap<NodeId, (u64, NodeId, Arc<dyn Service>)>,
@@ -40,6 +46,31 @@ struct Net {
     unheard: Option<BTreeSet<Bytes>>,
 }
 
+/// One direction of a connection.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Route {
+    from: NodeId,
+    to: NodeId,
+    channel: Channel,
+    is_response: bool,
+}
+
+struct LastMessage {
+    /// When it has left its sender.
+    departure: Instant,
+    /// Ends when it has arrived.
+    arrival: oneshot::Receiver<()>,
+}
+
+/// A message on its way.
+struct Flight {
+    arrival: Instant,
+    /// Ends when the message before it has arrived.
+    predecessor: Option<oneshot::Receiver<()>>,
+    /// Dropped on arrival.
+    _successor: oneshot::Sender<()>,
+}
+
 /// The result of a request, as its caller gets it.
 type Heard = Result<Bytes, TransportError>;
 
@@ -53,9 +84,11 @@ pub(crate) struct SimTransport {
 }
 
 impl SimNetwork {
-    pub(crate) fn new(random: Random) -> Self {
+    pub(crate) fn new(random: Random, distance: Distance) -> Self {
         Self(Arc::new(Mutex::new(Net {
             random,
+            distance,
+            last: BTreeMap::new(),
             services: BTreeMap::new(),
             runs: 0,
             current: BTreeMap::new(),
@@ -152,13 +185,25 @@ impl SimNetwork {
         self.0.lock().unwrap()
     }
 
-    /// The delay of a message; `None` when it never arrives.
-    fn leg(&self, from: NodeId, to: NodeId) -> Option<Duration> {
-        let net = self.net();
+    /// Sends a message on its way; `None` when it never arrives.
+    fn depart(&self, route: Route, bytes: usize) -> Option<Flight> {
+        let mut net = self.net();
+        let Route { from, to, .. } = route;
         if net.cut.contains(&(from, to)) || net.random.per_mille(net.loss_per_mille) {
             return None;
         }
-        Some(net.random.micros(50, net.longest_us))
+
+        let last = net.last.remove(&route);
+        let is_free_at = last.as_ref().map_or(Instant::now(), |last| last.departure.max(Instant::now()));
+        let departure = is_free_at + net.distance.transmission(from, to, bytes);
+        let latency =
+            net.distance.draw_latency(from, to, &net.random) + net.random.micros(50, net.longest_us);
+        let (successor, arrival) = oneshot::channel();
+        net.last.insert(route, LastMessage { departure, arrival });
+
+        let keeps_order = net.longest_us == USUAL_LONGEST_US && net.repeats_per_mille == 0;
+        let predecessor = last.filter(|_| keeps_order).map(|last| last.arrival);
+        Some(Flight { arrival: departure + latency, predecessor, _successor: successor })
     }
 
     /// How often a message is delivered.
@@ -167,18 +212,28 @@ impl SimNetwork {
         if net.repeats_per_mille > 0 && net.random.per_mille(net.repeats_per_mille) { 2 } else { 1 }
     }
 
-    async fn pass(&self, from: NodeId, to: NodeId) -> bool {
-        let Some(delay) = self.leg(from, to) else { return false };
-        time::sleep(delay).await;
-        loop {
-            {
-                let net = self.net();
-                if !net.held.contains(&from) && !net.held.contains(&to) {
-                    return true;
-                }
-            }
+    /// Carries a message; false when it is lost.
+    async fn pass(&self, route: Route, bytes: usize) -> bool {
+        let Some(mut flight) = self.depart(route, bytes) else { return false };
+        time::sleep_until(flight.arrival).await;
+        while self.is_held(route) {
             time::sleep(HOLD_STEP).await;
         }
+        if let Some(predecessor) = flight.predecessor.take() {
+            let _ = predecessor.await;
+        }
+        true
+    }
+
+    fn is_held(&self, route: Route) -> bool {
+        let net = self.net();
+        net.held.contains(&route.from) || net.held.contains(&route.to)
+    }
+
+    /// How long the caller waits for a lost message. The connection may have been silent before.
+    fn draw_silence(&self) -> Duration {
+        let net = self.net();
+        net.random.millis(100, 1_000) + net.distance.longest_round_trip() * 4
     }
 
     fn is_unheard(&self, channel: Channel, request: Bytes) -> bool {
@@ -229,13 +284,18 @@ impl SimTransport {
                 Err(TransportError::NoAnswer { addr, reason })
             }
             Some(answer) => answer,
-            None => future::pending().await,
+            None => {
+                time::sleep(self.network.draw_silence()).await;
+                Err(TransportError::NoAnswer { addr, reason: "the peer is silent".to_owned() })
+            }
         }
     }
 
     /// Delivers a request, and returns its result; `None` when the caller never gets one.
     async fn deliver(self, target: NodeId, addr: String, channel: Channel, request: Bytes) -> Option<Heard> {
-        if !self.is_on() || !self.network.pass(self.machine, target).await {
+        let there = Route { from: self.machine, to: target, channel, is_response: false };
+        let back = Route { from: target, to: self.machine, channel, is_response: true };
+        if !self.is_on() || !self.network.pass(there, request.len()).await {
             return None;
         }
         let Some((run, _, service)) = self.network.service(target) else {
@@ -248,7 +308,7 @@ impl SimTransport {
         if self.network.service(target).is_none_or(|(now, ..)| now != run) {
             return Some(Err(TransportError::NoAnswer { addr, reason: "it crashed".to_owned() }));
         }
-        let arrives = self.network.pass(target, self.machine).await;
+        let arrives = self.network.pass(back, answer.len()).await;
         (arrives && self.is_on()).then_some(Ok(answer))
     }
 }

@@ -13,7 +13,7 @@ use crate::status::Status;
 /// Adds spare nodes and removes others, until `end`: three to five voters, two for a while when one is replaced.
 pub(crate) async fn operate(world: World, random: Random, end: Instant) -> Result<(), String> {
     while Instant::now() < end {
-        time::sleep(random.millis(200, 1500)).await;
+        time::sleep(random.millis(200, 1500) * world.pace()).await;
         let Some(leader) = world.leader() else { continue };
         let members = leader.status().members;
         let spare = world.spares().into_iter().next();
@@ -21,7 +21,7 @@ pub(crate) async fn operate(world: World, random: Random, end: Instant) -> Resul
             Some(spare) if members.len() < 3 || (members.len() < 5 && random.per_mille(500)) => {
                 world.start(spare).await?;
                 // `settle` finishes a join that does not succeed soon.
-                let _ = world.join(spare, Duration::from_secs(3)).await;
+                let _ = world.join(spare, Duration::from_secs(3) * world.pace()).await;
             }
             _ if members.len() > 2 => {
                 let going = random.pick(&members).node;

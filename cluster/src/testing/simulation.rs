@@ -10,16 +10,18 @@ use tokio::time::{self, Instant};
 
 use super::bug::Bug;
 use super::clients::{Client, History};
+use super::distance::Distance;
 use super::layer::Setup;
 use super::machine::NamesLayer;
 use super::nemesis::nemesis;
-use super::peace::{agrees, serves};
+use super::peace::{agrees, keeps_leader, serves};
 use super::random::Random;
 use super::world::World;
 
 /// The result of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Outcome {
+    distance: Distance,
     acknowledged: usize,
     reads: u64,
     revision: u64,
@@ -37,12 +39,12 @@ async fn fight(random: Random, bug: Bug) -> Result<Outcome, String> {
     // In some runs members change too; those need more time.
     let spares = if random.per_mille(250) { 3 } else { 0 };
     // While members change, there may be two voters: then one wrong clock is too many after years.
-    let mut setup = Setup { spares, bug, stops_for_years: spares == 0, ..Setup::of(3) };
+    let distance = Distance::draw(&random);
+    let mut setup = Setup { spares, distance, bug, stops_for_years: spares == 0, ..Setup::of(3) };
     // Once a request is forgotten, its retry is a new request.
     setup.limits.requests_ms = u64::MAX;
     let world = World::found(&random, setup, Arc::new(NamesLayer { bug })).await;
     let history = History::default();
-    let end = Instant::now() + FIGHT;
     let client = |number| Client {
         world: world.clone(),
         random: random.fork(),
@@ -50,12 +52,22 @@ async fn fight(random: Random, bug: Bug) -> Result<Outcome, String> {
         history: history.clone(),
         bug,
     };
+
+    // Steady writes would hide late heartbeats, so the cluster is idle first.
+    serves(&world, |_| Ok(())).await?;
+    let calm = async {
+        time::sleep(CALM * world.pace()).await;
+        client(CLIENTS + 2).work(Instant::now() + CALM * world.pace() / 4).await
+    };
+    keeps_leader(&world, calm).await??;
+
+    let end = Instant::now() + FIGHT * world.pace();
     let mut tasks: Vec<JoinHandle<Result<(), String>>> = Vec::new();
     tasks.extend((1..=CLIENTS).map(|number| tokio::spawn(client(number).work(end))));
     tasks.push(tokio::spawn(nemesis(world.clone(), random.fork(), end)));
     while tasks.iter().any(|task| !task.is_finished()) {
         world.compare()?;
-        time::sleep(Duration::from_millis(5)).await;
+        time::sleep(Duration::from_millis(5) * world.pace()).await;
     }
     for task in tasks {
         task.await.map_err(|error| error.to_string())??;
@@ -67,8 +79,10 @@ async fn fight(random: Random, bug: Bug) -> Result<Outcome, String> {
     client(CLIENTS + 1).work(Instant::now() + Duration::from_millis(500)).await?;
     world.tells_time()?;
     let (revision, digest) = agrees(&world, |view| history.check(view)).await?;
+    keeps_leader(&world, time::sleep(CALM * world.pace())).await?;
+
     let (acknowledged, reads) = (history.acknowledged(), history.reads());
-    Ok(Outcome { acknowledged, reads, revision, digest, healed_ms, members: world.running().len() })
+    Ok(Outcome { distance, acknowledged, reads, revision, digest, healed_ms, members: world.running().len() })
 }
 
 /// Runs all of these seeds, on both cores of a small machine.
@@ -134,3 +148,4 @@ const SEEDS: u64 = 30;
 const THREADS: u64 = 2;
 const CLIENTS: u64 = 4;
 const FIGHT: Duration = Duration::from_secs(4);
+const CALM: Duration = Duration::from_secs(1);

@@ -49,9 +49,6 @@ fn a_snapshot_whose_answers_are_lost_still_arrives_soon() {
     for seed in 1..=5 {
         let took = run(seed, lose_answers).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
         println!("seed {seed}: {took:?}");
-        // Two answers are lost, and after each there is a wait of two seconds. One run in thirteen took 2.3 s for one
-        // seed. The cause is unknown: perhaps its snapshot had all committed entries, and the reader need not wait
-        // again.
-        assert!((2..8).contains(&took.as_secs()), "seed {seed}: it took {took:?}");
+        assert!(took < Duration::from_secs(5), "seed {seed}: it took {took:?}");
     }
 }

@@ -11,6 +11,7 @@ use super::disk::SimDisk;
 use super::keys::TestKeys;
 use super::machine::Names;
 use super::random::Random;
+use crate::disk_waits::DiskWaits;
 use crate::identity::{ClusterId, Identity, NodeId};
 use crate::log::LogDevice;
 use crate::log::disk::DiskLog;
@@ -29,7 +30,7 @@ fn stores(log: Arc<dyn LogDevice>, disk: &Disk) -> (LogStore, MachineStore) {
     let durability = store.durability();
     let durable = Arc::new(move || durability.borrow().durable.map(|position| position.index));
     (
-        LogStore::new(log, durable),
+        LogStore::new(log, durable, DiskWaits::default()),
         MachineStore::new(store, Arc::new(|_| ()), Arc::default(), Transfers::default()),
     )
 }

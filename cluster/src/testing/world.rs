@@ -16,7 +16,7 @@ use super::layer::{Layer, Setup};
 use super::network::SimNetwork;
 use super::random::Random;
 use super::watch::{SURE_MS, Watch};
-use crate::config::Config;
+use crate::config::{Config, Placement};
 use crate::fence::Fence;
 use crate::handle::Cluster;
 use crate::identity::{ClusterId, Identity, Member, NodeId};
@@ -100,7 +100,7 @@ impl World {
             SimNode::new(NodeId(id), NodeId(id), log, MemoryDisk::new())
         });
         let world = Self(Arc::new(Inner {
-            network: SimNetwork::new(random.fork()),
+            network: SimNetwork::new(random.fork(), setup.distance),
             nodes: nodes.collect(),
             setup,
             layer,
@@ -129,6 +129,11 @@ impl World {
 
     pub(crate) fn network(&self) -> &SimNetwork {
         &self.0.network
+    }
+
+    /// See [`super::Distance::pace`].
+    pub fn pace(&self) -> u32 {
+        self.0.setup.distance.pace()
     }
 
     /// Cuts the link from `from` to `to`; the other direction stays.
@@ -165,11 +170,12 @@ impl World {
         self.0.setup.bug == Bug::IgnoredSyncError
     }
 
-    /// Removes all faults of network and clocks, and slow disks. Crashed nodes stay crashed.
+    /// Removes all faults of network and clocks, and slow or hung disks. Crashed nodes stay crashed.
     pub fn heal(&self) {
         self.0.network.heal();
         for node in &self.0.nodes {
             node.log.slow_down(USUAL_SYNC_MS);
+            node.log.hang(false);
             node.clock.skew(0);
         }
     }
@@ -359,7 +365,10 @@ impl World {
         };
         let identity = Identity { cluster: ClusterId::from_random([7; 16]), node: id };
         let nowhere = SocketAddr::from(([0, 0, 0, 0], 0));
+        let priority = self.0.setup.leader_priorities.get(usize::try_from(id.0 - 1).unwrap());
+        let leader_priority = priority.copied().unwrap_or(Placement::DEFAULT_PRIORITY);
         let config = Config {
+            placement: Placement { zone: None, leader_priority },
             names,
             snapshot_every,
             log_kept,

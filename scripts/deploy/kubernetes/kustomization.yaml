@@ -18,4 +18,4 @@ resources:
 images:
   - name: conclave
     newName: registry.example.com/conclave
-    newTag: "0.5.0"
+    newTag: "0.6.0"

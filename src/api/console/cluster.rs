@@ -42,7 +42,7 @@ pub(super) struct Operator {
 /// The tabs of the cluster pages: path, label, and whether it is the current one.
 pub(super) type Tabs = [(&'static str, &'static str, bool); 7];
 
-/// How long a page waits for the leader before it shows the state that this node knows.
+/// How long a page waits for the leader, beyond the round trips, before it shows the state that this node knows.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long the overview waits for the state of the nodes.
 const POLL_TIMEOUT: Duration = Duration::from_secs(3);
@@ -92,7 +92,8 @@ impl Authorized for Operator {
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let is_read = call.route.starts_with("GET ");
         let deadline = call.context.deadline;
-        let soon = if is_read { deadline.min(Instant::now() + LEADER_TIMEOUT) } else { deadline };
+        let timeout = LEADER_TIMEOUT + api.app.cluster.network_delay();
+        let soon = if is_read { deadline.min(Instant::now() + timeout) } else { deadline };
         let (view, has_leader) = match api.app.view(Consistency::Linearizable, soon).await {
             Ok(view) => (view, true),
             // Operators need these pages most when there is no leader.
@@ -176,8 +177,10 @@ pub(super) async fn degradation(page: &Page<'_>) -> Result<Option<(&'static str,
 
 /// The class and the text of the badge in the sidebar. It never waits for the other nodes.
 pub(super) fn badge(page: &Page<'_>) -> Option<(&'static str, &'static str)> {
-    if !page.app.cluster.is_ready() {
-        return Some(("bad", "No leader"));
+    let cluster = &page.app.cluster;
+    if !cluster.is_ready() {
+        let is_sick = cluster.unreadiness().is_some() && !cluster.has_lost_quorum();
+        return Some(if is_sick { ("warn", "Degraded") } else { ("bad", "No leader") });
     }
     let overview = page.app.last_cluster_overview()?;
     labels::is_degraded(&overview).then_some(("warn", "Degraded"))

@@ -1,5 +1,7 @@
 //! Accounts: opens and shows them, and rotates their signing keys.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -181,11 +183,14 @@ async fn show(api: &Api, _: &Call, signed: &Signed) -> Answer {
 
 /// Deliberately public (RFC 7517): programs that verify tokens offline need the keys.
 async fn jwks(api: &Api, call: &Call, account: &str) -> Answer {
-    let view = api.app.view(call.consistency()?, call.context.deadline).await?;
-    let keys = api.app.jwks(&view, account_id(account)?)?;
-    let mut reply = reply::at(view.revision(), StatusCode::OK, &keys);
-    let kept = format!("public, max-age={}", KEYS_KEPT.0 / 1_000);
-    reply.headers_mut().insert(CACHE_CONTROL, HeaderValue::try_from(kept).map_err(|_| Problem::internal())?);
+    let rows = api.read_cacheable(call, call.consistency()?, Duration::from_millis(KEYS_KEPT.0)).await?;
+    let keys = api
+        .app
+        .jwks(&rows.view, account_id(account)?)
+        .or_else(|failure| rows.require_fresh().and(Err(failure)))?;
+    let mut reply = reply::at(rows.view.revision(), StatusCode::OK, &keys);
+    let cache_control = HeaderValue::try_from(rows.cache_control()).map_err(|_| Problem::internal())?;
+    reply.headers_mut().insert(CACHE_CONTROL, cache_control);
     Ok(reply)
 }
 

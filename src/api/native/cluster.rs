@@ -15,7 +15,7 @@ use crate::app::nodes::report::Reported;
 use crate::app::trails::TrailStatus;
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::node::{self, MemberRole, Node, NodeNumber};
-use conclave_cluster::{MemberStatus, Role, Status};
+use conclave_cluster::{Condition, MemberStatus, Role, Status};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -53,6 +53,11 @@ struct MembersView {
     voters: usize,
     /// How many more voters can fail without quorum loss. Missing while there is no leader.
     tolerance: Option<usize>,
+    /// Whether the cluster keeps its quorum if all nodes of any one zone fail now. Missing while there is no leader, and
+    /// if no voter has a zone.
+    survives_zone_loss: Option<bool>,
+    /// How long the leader may be silent before this node starts an election. It follows the round trips between voters.
+    election_timeout_ms: u64,
     /// Why this node is no longer a member, if the others reject it.
     refused: Option<String>,
     /// All members of the cluster.
@@ -82,8 +87,16 @@ struct MemberView {
     lag: Option<u64>,
     /// Milliseconds since it last responded to the leader.
     last_contact_ms: Option<u64>,
-    /// Whether it is reachable and caught up.
+    /// Whether it is reachable and caught up, and its disk is not stalled.
     is_healthy: Option<bool>,
+    /// The problems that it reports: `disk_stalled`, `quorum_lost`, `disk_full` or `log_output_blocked`.
+    conditions: Vec<&'static str>,
+    /// Its setting `zone`. Missing if it has none, or has not responded since this node started.
+    zone: Option<String>,
+    /// Its setting `leader_priority`, from 0 to 100. Missing if it has not responded since this node started.
+    leader_priority: Option<u8>,
+    /// Its round trips to the other members, as it last reported them.
+    round_trips: Vec<RoundTripView>,
     /// When its peer certificate expires (RFC 3339), if it responds.
     #[schema(format = DateTime)]
     certificate_expires_at: Option<String>,
@@ -91,6 +104,15 @@ struct MemberView {
     missing_files: Option<u64>,
     /// The number of audit archive files that no member has: their records are lost.
     lost_files: Option<u64>,
+}
+
+#[derive(Serialize, ToSchema)]
+#[schema(as = RoundTrip)]
+struct RoundTripView {
+    /// The ID of the other member.
+    node: u64,
+    /// The median of the last pings.
+    microseconds: u64,
 }
 
 /// Data about the members beside the membership itself.
@@ -110,6 +132,10 @@ impl MemberView {
         let row = known.rows.iter().find(|(number, _)| number.0 == node).map(|(_, row)| row);
         let trails = known.trails.get(&node).copied().flatten();
         let is_leader = leader == Some(node);
+        let round_trips = member.round_trips.iter().map(|(other, round_trip)| RoundTripView {
+            node: other.0,
+            microseconds: u64::try_from(round_trip.as_micros()).unwrap_or(u64::MAX),
+        });
         Self {
             node,
             is_voter: member.is_voter,
@@ -122,6 +148,10 @@ impl MemberView {
             lag: if is_leader { Some(0) } else { seen.and_then(|seen| seen.lag) },
             last_contact_ms: if is_leader { Some(0) } else { seen.and_then(|seen| seen.contact_ms) },
             is_healthy: seen.and_then(|seen| seen.is_healthy),
+            conditions: member.conditions.iter().map(Condition::name).collect(),
+            zone: member.zone().map(str::to_owned),
+            leader_priority: member.placement.as_ref().map(|placement| placement.leader_priority),
+            round_trips: round_trips.collect(),
             certificate_expires_at: report.map(|report| rfc3339(LogTime(report.certificate_expires_ms))),
             missing_files: trails.map(|status| status.lacks),
             lost_files: trails.map(|status| status.lost),
@@ -156,6 +186,11 @@ impl MembersView {
             durable: status.durable_index.unwrap_or_default(),
             voters,
             tolerance: known.seen.is_some().then(|| healthy.saturating_sub(voters / 2 + 1)),
+            survives_zone_loss: known
+                .seen
+                .as_ref()
+                .and_then(|seen| Seen::zones(seen, status).survives_any_loss()),
+            election_timeout_ms: u64::try_from(status.election_timeout.as_millis()).unwrap_or(u64::MAX),
             refused: status.refused.clone(),
             members,
         }

@@ -32,7 +32,9 @@ pub(super) fn operations() -> Vec<Operation> {
             .about("Its ID is never reused. This is rejected if the cluster would lose its quorum."),
         route!(POST "/v1/cluster/step-down", operator => step_down)
             .local("stepDown", "Transfers leadership to another voter")
-            .about("By default, the one with the newest data.")
+            .about(
+                "By default, the healthy one with the highest `leader_priority`, then with the newest data.",
+            )
             .may_take::<Successor>(json!({"to": 2})),
     ]
     .map(|operation| operation.stamped().gives::<ChangedView>().refuses(&[400, 409, 503]));
@@ -68,7 +70,7 @@ struct Replacement {
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Successor {
-    /// The ID of the new leader, a voter. Default: the one with the most complete log.
+    /// The ID of the new leader, a voter. Default: the one with the highest priority and the most complete log.
     to: Option<u64>,
 }
 

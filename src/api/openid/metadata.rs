@@ -1,5 +1,7 @@
 //! The metadata and the keys of an issuer, which applications read first.
 
+use std::time::Duration;
+
 use conclave_cluster::state::View;
 use serde_json::{Value, json};
 use warp::http::StatusCode;
@@ -11,6 +13,7 @@ use crate::api::call::Call;
 use crate::api::signed::account_id;
 use crate::api::{Answer, Api};
 use crate::app::Failure;
+use crate::app::cacheable::CacheableView;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::proof::PROVEN_WITH;
 use crate::app::openid::published::{Document, Published};
@@ -22,6 +25,9 @@ use crate::http::json::set;
 use crate::http::problem::Problem;
 use crate::http::query::all_pairs;
 use crate::replica::{Consistency, MAX_STALENESS};
+
+/// How long clients may cache the documents.
+pub(super) const MAX_AGE: Duration = Duration::from_mins(5);
 
 /// The metadata of the account whose issuer is the address of the cluster itself.
 pub(super) async fn discovery_of_root(api: &Api, call: &Call) -> Answer {
@@ -61,18 +67,27 @@ pub(super) async fn jwks(api: &Api, call: &Call, account: &str) -> Answer {
 /// Returns a document. To confirm the cached one, rows that are a second old are enough, because clients cache it for some
 /// minutes anyway. But only the newest rows can show that something is missing: applications may ask right after a change.
 async fn publish(api: &Api, call: &Call, account: &str, document: Document) -> Answer {
-    let (account, deadline) = (account_id(account)?, call.context.deadline);
-    let view = api.app.view(Consistency::Bounded(MAX_STALENESS), deadline).await?;
-    if let Some(published) = api.app.published(&view, account, document) {
-        return public(call, &published);
+    let account = account_id(account)?;
+    let mut rows = api.read_cacheable(call, Consistency::Bounded(MAX_STALENESS), MAX_AGE).await?;
+    if let Some(published) = api.app.published(&rows.view, account, document) {
+        return public(call, &published, &rows);
     }
-    let view = api.app.view(Consistency::Linearizable, deadline).await?;
-    let urls = api.app.openid_place(&view, account)?.ok_or_else(not_configured)?;
-    let value = match document {
-        Document::Metadata => metadata(&view, account, &urls)?,
-        Document::Keys => api.app.openid_jwks(&view, account)?,
+
+    if !rows.is_stale() {
+        rows = api.read_cacheable(call, Consistency::Linearizable, MAX_AGE).await?;
+    }
+    let Some(urls) = api.app.openid_place(&rows.view, account)? else {
+        rows.require_fresh()?;
+        return Err(not_configured());
     };
-    public(call, &api.app.publish(&view, account, document, &value))
+    let value = match document {
+        Document::Metadata => metadata(&rows.view, account, &urls)?,
+        Document::Keys => api.app.openid_jwks(&rows.view, account)?,
+    };
+    if value.get("keys") == Some(&json!([])) {
+        rows.require_fresh()?;
+    }
+    public(call, &api.app.publish(&rows.view, account, document, &value), &rows)
 }
 
 fn metadata(view: &View, account: AccountId, urls: &IssuerUrls) -> Result<Value, Problem> {
@@ -131,7 +146,7 @@ fn metadata(view: &View, account: AccountId, urls: &IssuerUrls) -> Result<Value,
     Ok(document)
 }
 
-fn public(call: &Call, published: &Published) -> Answer {
+fn public(call: &Call, published: &Published, rows: &CacheableView) -> Answer {
     let tag = &published.tag;
     let mut known = call.headers().get_all(IF_NONE_MATCH).iter().filter_map(|value| value.to_str().ok());
     let is_known = known.any(|tags| tags.trim() == "*" || tags.contains(tag.as_str()));
@@ -141,7 +156,8 @@ fn public(call: &Call, published: &Published) -> Answer {
         crate::http::response(StatusCode::OK, "application/json", published.text.clone())
     };
     let headers = response.headers_mut();
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=300"));
+    headers
+        .insert(CACHE_CONTROL, HeaderValue::try_from(rows.cache_control()).map_err(|_| Problem::internal())?);
     headers.insert(
         ETAG,
         HeaderValue::from_str(tag).map_err(|_| Failure::Internal("an ETag is not a valid header value"))?,

@@ -214,8 +214,9 @@ pub(in crate::api) fn not_configured() -> Problem {
 /// The account whose issuer is the address of the cluster itself.
 async fn root(api: &Api, call: &Call) -> Result<AccountId, Problem> {
     let deadline = call.context.deadline;
-    let view = api.app.view(Consistency::Bounded(MAX_STALENESS), deadline).await?;
-    let mut base = api.app.openid_base(&view)?;
+    let rows =
+        api.app.cacheable_view(Consistency::Bounded(MAX_STALENESS), metadata::MAX_AGE, deadline).await?;
+    let mut base = api.app.openid_base(&rows.view)?;
     if base.as_ref().is_none_or(|base| base.root.is_none()) {
         // Only the newest rows can show that there is none.
         let newest = api.app.view(Consistency::Linearizable, deadline).await?;

@@ -225,7 +225,7 @@ pub(super) fn form_fields(
     pending.hidden().into_iter().chain(pending_link::announced(visit)).chain(kept).collect()
 }
 
-/// Opens a session for the browser.
+/// Opens a session for the browser. `visit` must come from [`Visit::new`].
 pub(super) async fn open_session(
     visit: &Visit<'_>,
     pending: &PendingRequest,
@@ -235,7 +235,7 @@ pub(super) async fn open_session(
 ) -> Result<Tokens, Failure> {
     let who = Who::Anyone(visit.account, login.trim().to_owned());
     let (terms, request) = (browser_terms(visit, pending, keep_signed_in), visit.call.request_once());
-    in_time(visit, visit.api.app.sign_in(&who, password, &terms, &request)).await
+    in_time(visit, visit.api.app.sign_in_after_read(&who, password, &terms, &request)).await
 }
 
 pub(super) fn browser_terms(visit: &Visit<'_>, pending: &PendingRequest, keep_signed_in: bool) -> Terms {

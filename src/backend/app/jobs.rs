@@ -16,6 +16,7 @@ pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>) -> JoinSet<()> {
     let mut jobs = JoinSet::new();
     jobs.spawn(app().keep_nodes());
     jobs.spawn(app().keep_level());
+    jobs.spawn(app().watch_log_output());
     jobs.spawn(app().compare_token_secrets());
     jobs.spawn(app().send_notices());
     jobs.spawn(app().continue_sweeps());
@@ -48,6 +49,16 @@ pub struct Senders {
 
 impl Senders {
     pub fn start(app: &Arc<App>) -> Self {
+        let weak = Arc::downgrade(app);
+        app.cluster.prepare_handovers_with(move |deadline| {
+            let app = weak.upgrade();
+            Box::pin(async move {
+                if let Some(app) = app {
+                    app.hand_over_sending(deadline).await;
+                }
+            })
+        });
+
         Self {
             audit: tokio::spawn(Arc::clone(app).record()),
             emails: tokio::spawn(Arc::clone(app).send_mails()),

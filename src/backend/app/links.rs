@@ -83,15 +83,15 @@ pub struct NewPerson {
 /// The step of a request that records a wrong code.
 const WRONG_CODE: u32 = 103;
 
-/// Far longer than a write usually takes, and too short for a person to notice.
+/// Far longer than a write usually takes in one site, and too short for a person to notice.
 const PADDED_RESPONSE_TIME: Duration = Duration::from_millis(50);
 
-/// Starts a timer before work that depends on whether a user exists. Awaiting it afterwards hides how long that work took.
-pub(super) fn start_padding() -> Sleep {
-    sleep(PADDED_RESPONSE_TIME)
-}
-
 impl App {
+    /// Starts a timer before work that depends on whether a user exists. Awaiting it afterwards hides how long that work took.
+    pub(super) fn start_padding(&self) -> Sleep {
+        sleep(PADDED_RESPONSE_TIME + self.cluster.network_delay())
+    }
+
     /// What a link offers now; `None` if the link was used, is too old, or was never sent.
     pub async fn open_link(
         &self,
@@ -217,7 +217,7 @@ impl App {
             return Err(Rejection::NoMail.into());
         }
 
-        let padding = start_padding();
+        let padding = self.start_padding();
         let login = as_stored(login);
         let known = match (account, Email::parse(&login)) {
             (Some(account), _) => account::find(&view, account)?.map(|_| account),
@@ -394,7 +394,7 @@ impl App {
             return Err(Rejection::NoMail.into());
         }
 
-        let padding = start_padding();
+        let padding = self.start_padding();
         let command = LinkCommand::AskRegistration { email, language: label(language)? };
         let outcome = self.execute_anonymously(account, command, request).await;
         padding.await;

@@ -9,7 +9,7 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::links::{as_stored, label, start_padding};
+use super::links::{as_stored, label};
 use super::sign_in::Opening;
 use super::terms::Terms;
 use super::tokens::Tokens;
@@ -63,7 +63,7 @@ impl App {
         self.admit(gate, None, request).await?;
         sign_in::must_be_offered(&self.rows_for(request).await?, account)?;
 
-        let padding = start_padding();
+        let padding = self.start_padding();
         let login = as_stored(login);
         let others = user::other_spellings(&login);
         let command = LinkCommand::AskSignIn { login: login.clone(), others, language: label(language)? };
@@ -117,7 +117,7 @@ impl App {
         (code, terms): (&str, &Terms),
         request: &Request,
     ) -> Result<Tokens, Failure> {
-        let padding = start_padding();
+        let padding = self.start_padding();
         let (found, link) = (user::find_by_login(view, account, &begun.login)?, begun.mail);
         let user = found.unwrap_or(UserId::new(Uuid::nil()));
         let name = LinkName { purpose: Purpose::SignIn, user, link };

@@ -13,6 +13,7 @@ pub mod admit;
 pub mod backups;
 pub mod bootstrap;
 mod cache;
+pub mod cacheable;
 pub mod caller;
 mod changed_accounts;
 pub mod checks;

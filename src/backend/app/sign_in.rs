@@ -130,6 +130,20 @@ impl App {
         tokens
     }
 
+    /// Like [`App::sign_in`], for a caller that has made a linearizable read for this request. It saves a trip to a quorum.
+    pub async fn sign_in_after_read(
+        self: &Arc<Self>,
+        who: &Who,
+        password: Password,
+        terms: &Terms,
+        request: &Request,
+    ) -> Result<Tokens, Failure> {
+        self.admit(terms.gate(), Some(who.tried()), request).await?;
+        let tokens = self.try_password(who, password, terms, Purpose::StayAfterRead, request).await;
+        self.counts.tried(&tokens);
+        tokens
+    }
+
     /// Like [`App::sign_in`], but only for a change of that password, which may have expired. No client sees the token, which
     /// is valid for a minute.
     pub(super) async fn sign_in_to_change(
@@ -171,7 +185,10 @@ impl App {
         let mut who = Cow::Borrowed(who);
         for attempt in 0..ATTEMPTS {
             let view = match purpose {
-                Purpose::Stay => self.view(Consistency::Linearizable, request.deadline).await?,
+                Purpose::StayAfterRead if attempt == 0 => self.cluster.view(),
+                Purpose::Stay | Purpose::StayAfterRead => {
+                    self.view(Consistency::Linearizable, request.deadline).await?
+                }
                 // A retry contains the password that its first try has replaced.
                 Purpose::Change => self.rows_for(request).await?,
             };
@@ -221,7 +238,7 @@ impl App {
                 return Err(self.refuse(&view, Some(account), refused, request).await);
             }
             let passwords = settings::of(&view, account)?.passwords;
-            if purpose == Purpose::Stay && passwords.has_expired(stored.value.set_at, self.now(&view)) {
+            if purpose != Purpose::Change && passwords.has_expired(stored.value.set_at, self.now(&view)) {
                 let refused = RefusedSignIn::new(Some(user), who.login(), Why::PasswordExpired);
                 return Err(self.refuse(&view, Some(account), refused, request).await);
             }
@@ -238,7 +255,7 @@ impl App {
                 Ok(Some(_)) | Err(Failure::FactorNeeded(_)) => {
                     // Nodes of the previous release do not know the current form of hashed passwords.
                     let all_know_it = self.level().is_ok_and(|level| level >= ORDINARY_LIFE);
-                    if needs_rehash && all_know_it && purpose == Purpose::Stay {
+                    if needs_rehash && all_know_it && purpose != Purpose::Change {
                         self.rehash(account, user, stored.revision, password, request);
                     }
                 }
@@ -517,6 +534,8 @@ impl App {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Purpose {
     Stay,
+    /// The same, and the rows of this node are known to be fresh.
+    StayAfterRead,
     /// To change this password.
     Change,
 }

@@ -117,11 +117,13 @@ pub struct Config {
     pub snapshot_every: u64,
     /// The schedule of automatic backups.
     pub backup: Option<BackupSchedule>,
+    /// The zone of this node, and its priority as a leader.
+    pub placement: conclave_cluster::Placement,
     /// The interval of the leader's heartbeats.
     pub heartbeat: Duration,
-    /// The shortest time without a heartbeat after which a node starts an election.
+    /// How long a node waits after `election_max` before it starts an election.
     pub election_min: Duration,
-    /// The longest such time.
+    /// The least time without a heartbeat after which a node gives up its leader.
     pub election_max: Duration,
     /// The log filter, in the syntax of `tracing`.
     pub log_level: String,

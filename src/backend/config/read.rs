@@ -80,6 +80,10 @@ pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, Con
         max_in_flight_per_account: read.required("max_in_flight_per_account", number(1..=1_000_000))?,
         snapshot_every: read.required("snapshot_every", number(100..=10_000_000))?,
         backup: backup(&mut read)?,
+        placement: conclave_cluster::Placement {
+            zone: read.optional("zone", zone)?,
+            leader_priority: read.required("leader_priority", number(0..=100))?,
+        },
         heartbeat: read.required("heartbeat", duration(ms(10)..=ms(5_000)))?,
         election_min: read.required("election_min", duration(ms(20)..=ms(30_000)))?,
         election_max: read.required("election_max", duration(ms(30)..=ms(60_000)))?,
@@ -336,6 +340,16 @@ fn encryption_key(text: &str) -> Result<Secret<String>, String> {
     } else {
         Err("is not 32 bytes in base64; generate a key with `openssl rand -base64 32`".to_owned())
     }
+}
+
+/// In lower case: two spellings of one site would count as two zones, and promise a tolerance that is not there.
+fn zone(text: &str) -> Result<String, String> {
+    let zone = text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
+    let is_allowed = |letter: char| letter.is_alphanumeric() || " -_./:".contains(letter);
+    if (1..=63).contains(&zone.chars().count()) && zone.chars().all(is_allowed) {
+        return Ok(zone);
+    }
+    Err("must be up to 63 letters, digits, spaces or any of - _ . / :".to_owned())
 }
 
 fn log_format(text: &str) -> Result<LogFormat, String> {

@@ -61,7 +61,7 @@ const fn secret(name: &'static str, help: &'static str) -> Setting {
 }
 
 /// All settings.
-pub const SETTINGS: [Setting; 79] = [
+pub const SETTINGS: [Setting; 81] = [
     setting("data_dir", "conclave-data", "directory for the node's data"),
     setting(
         "http_listen",
@@ -294,13 +294,29 @@ pub const SETTINGS: [Setting; 79] = [
         "7",
         "number of scheduled backups to keep; older ones are deleted once a newer one is verified",
     ),
+    setting(
+        "zone",
+        "",
+        "label for the nodes that can fail together, such as a data center or an availability zone; default: none",
+    ),
+    setting(
+        "leader_priority",
+        "50",
+        "0 to 100: the healthy voter with the highest priority becomes the leader; with 0, a node leads only until it \
+         can transfer leadership",
+    ),
     setting("heartbeat", "50ms", "interval of the leader's Raft heartbeats"),
     setting(
         "election_min",
         "150ms",
-        "minimum Raft election timeout: the time without a heartbeat after which a node starts an election",
+        "time that a node waits after election_max before it starts a Raft election",
     ),
-    setting("election_max", "300ms", "maximum Raft election timeout"),
+    setting(
+        "election_max",
+        "300ms",
+        "time without a heartbeat after which a node gives up its leader; it rises automatically with the round trip \
+         between voters",
+    ),
     setting("log_level", "info", "log level: error, warn, info, debug, trace, or module=level, ..."),
     setting("log_format", "text", "log format: text or json"),
     setting(

@@ -127,14 +127,19 @@ impl Leader {
                 (postcard::from_bytes(&answer).map_err(|_| LeaderError::InvalidResponse)?, false)
             }
         };
-        match answer {
-            LeaderResponse::FromNode(answer) => Ok((answer, may_have_acted_before)),
-            LeaderResponse::Applied(_)
-            | LeaderResponse::Busy { .. }
-            | LeaderResponse::NotDone
-            | LeaderResponse::Unknown
-            | LeaderResponse::Counted(_) => Err(LeaderError::InvalidResponse),
-        }
+        Ok((from_node(answer)?, may_have_acted_before))
+    }
+
+    /// Like [`Leader::ask_node`], for a long response of another node: see [`Cluster::download`].
+    pub async fn download(
+        &self,
+        node: NodeId,
+        request: Vec<u8>,
+        deadline: Instant,
+    ) -> Result<Vec<u8>, LeaderError> {
+        let request = LeaderRequest::ToNode { request, remaining_ms: 0 }.encode(deadline);
+        let answer = self.cluster.download(node, request, deadline).await?;
+        from_node(postcard::from_bytes(&answer).map_err(|_| LeaderError::InvalidResponse)?)
     }
 
     fn histogram() -> Histogram {
@@ -214,6 +219,10 @@ impl Leader {
         let answer = postcard::from_bytes(&answer).map_err(|_| LeaderError::InvalidResponse)?;
         Ok((answer, may_have_acted_before))
     }
+}
+
+fn from_node(answer: LeaderResponse) -> Result<Vec<u8>, LeaderError> {
+    if let LeaderResponse::FromNode(answer) = answer { Ok(answer) } else { Err(LeaderError::InvalidResponse) }
 }
 
 /// Submits a command with `ask` until its outcome is known or the deadline passes. Each attempt has the same request

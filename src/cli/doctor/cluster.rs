@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use conclave_cluster::{Clock, SystemClock};
+use conclave_cluster::{Clock, Condition, SystemClock};
 use serde::Deserialize;
 use tokio::time::sleep;
 
-use super::{Check, Health, local, pending};
+use super::{Check, Health, local, pending, sites};
 use crate::clock::parse_rfc3339;
 use crate::config::Config;
 use crate::members::{self, Members};
@@ -53,8 +53,12 @@ pub(super) async fn look(config: &Config) -> (bool, Vec<Check>) {
         }
     };
     let mut checks = vec![Check::ok("node", format!("node {} responds", reports.node))];
-    match members(config).await {
-        Ok(members) => checks.extend(membership(&members)),
+    match members::fetch(config).await {
+        Ok(members) => {
+            checks.extend(membership(&members));
+            checks.extend(sites::check_zones(&members));
+            checks.extend(sites::check_round_trips(&members));
+        }
         Err(error) => {
             checks.push(Check::is("membership", Health::Fail, error.to_string(), "check the node's log"));
         }
@@ -75,10 +79,6 @@ pub(super) async fn look(config: &Config) -> (bool, Vec<Check>) {
 
 async fn reports(config: &Config) -> Result<Reports, Failure> {
     Ok(serde_json::from_str(&operator::ask(config, "GET", "/v1/cluster/reports").await?)?)
-}
-
-async fn members(config: &Config) -> Result<Members, Failure> {
-    Ok(serde_json::from_str(&operator::ask(config, "GET", members::PATH).await?)?)
 }
 
 /// Checks whether the cluster works, and whether it continues to work when a node fails.
@@ -108,6 +108,9 @@ fn membership(members: &Members) -> Vec<Check> {
         let (health, figure, remedy) = if member.is_leaving {
             let remedy = "it is removed once the quorum allows it: see `conclave members`";
             (Health::Warn, format!("node {} is leaving", member.node), remedy)
+        } else if let Some(condition) = member.conditions().next() {
+            let (health, remedy) = judge_condition(condition);
+            (health, format!("node {} {}", member.node, condition.describe()), remedy)
         } else if member.is_healthy == Some(false) {
             let remedy = "bring it back, or replace it: `conclave replace`";
             (Health::Warn, format!("node {} is unreachable or slow", member.node), remedy)
@@ -130,6 +133,21 @@ fn membership(members: &Members) -> Vec<Check> {
         checks.push(Check::is("audit log", Health::Warn, figure, remedy));
     }
     checks
+}
+
+const fn judge_condition(condition: Condition) -> (Health, &'static str) {
+    match condition {
+        Condition::DiskStalled => {
+            (Health::Fail, "check its disk and the kernel's log, or replace it: `conclave replace`")
+        }
+        Condition::QuorumLost => {
+            (Health::Fail, "check the network between it and the leader, and the other voters")
+        }
+        Condition::DiskFull => (Health::Warn, "free some space, or enlarge its disk"),
+        Condition::LogOutputBlocked => {
+            (Health::Warn, "restart what reads its standard error, such as journald")
+        }
+    }
 }
 
 /// Checks whether this node can reach the ports of all others.

@@ -13,6 +13,7 @@ mod old_records;
 mod replacing;
 mod restarts;
 mod setup;
+mod zones;
 
 use std::fs::{self, OpenOptions};
 use std::net::SocketAddr;
@@ -81,15 +82,21 @@ impl Crew {
     /// A cluster of so many voters, made by one `start` and as many tokens and joins as it takes.
     async fn grown(machines: usize, more: &str) -> Self {
         let mut crew = Self::new(machines, more);
-        crew.spawn(0, &["start"], None);
-        crew.ready(0).await;
-        for machine in 1..machines {
-            let token = crew.token(0, &[]);
-            crew.join(machine, &token);
-            crew.ready(machine).await;
-        }
-        crew.voters(0, machines).await;
+        crew.grow().await;
         crew
+    }
+
+    /// Starts the first machine, and joins all others as voters.
+    async fn grow(&mut self) {
+        let machines = self.machines.len();
+        self.start(0);
+        self.ready(0).await;
+        for machine in 1..machines {
+            let token = self.token(0, &[]);
+            self.join(machine, &token);
+            self.ready(machine).await;
+        }
+        self.voters(0, machines).await;
     }
 
     fn settings(&self, machine: usize) -> &Path {

@@ -22,7 +22,7 @@ mod system;
 use std::sync::Arc;
 use std::time::Duration;
 
-use conclave_cluster::testing::{self, Random, Setup, World, nemesis};
+use conclave_cluster::testing::{self, Distance, Random, Setup, World, nemesis};
 use tokio::task::JoinHandle;
 use tokio::time::{self, Instant};
 
@@ -42,7 +42,7 @@ async fn fight(random: Random, bug: Bug) -> Result<Outcome, String> {
     // These runs take longer.
     let has_old_records = random.per_mille(400) || matches!(bug, Bug::ReleasedAfterOne | Bug::EndedTooEarly);
     let system = System::new(bug);
-    let mut setup = Setup::of(3);
+    let mut setup = Setup { distance: Distance::draw(&random), ..Setup::of(3) };
     // A clock that jumps by an hour makes nodes forget what is older: then a retry is a new request, and what was so at
     // a revision is not known any more. How long things are remembered is not in question here.
     (setup.limits.requests_ms, setup.limits.history_ms) = (24 * 3_600_000, 24 * 3_600_000);
@@ -51,32 +51,34 @@ async fn fight(random: Random, bug: Bug) -> Result<Outcome, String> {
     if bug == Bug::ReleasedAfterOne {
         old_records::release_after_one(&system, &history).await;
     }
-    let end = Instant::now() + FIGHT;
+    let fight = FIGHT * world.pace();
+    let end = Instant::now() + fight;
     let person = |number| Person::new(number, system.clone(), random.fork(), history.clone());
     let mut tasks: Vec<JoinHandle<Result<(), String>>> = Vec::new();
     tasks.extend((0..PEOPLE).map(|number| tokio::spawn(person(number).live(end))));
     if has_old_records {
         // What is left of it when the faults go is soon done.
-        tasks.push(tokio::spawn(person(PEOPLE + 1).observe(end + FIGHT)));
+        tasks.push(tokio::spawn(person(PEOPLE + 1).observe(end + fight)));
         let losing = old_records::lose_files(world.clone(), system.clone(), random.fork(), end);
         tasks.push(tokio::spawn(losing));
     }
     tasks.push(tokio::spawn(nemesis(world.clone(), random.fork(), end)));
     while tasks.iter().any(|task| !task.is_finished()) {
         world.compare()?;
-        time::sleep(Duration::from_millis(10)).await;
+        time::sleep(Duration::from_millis(10) * world.pace()).await;
     }
     for task in tasks {
         task.await.map_err(|error| error.to_string())??;
     }
     testing::serves(&world, |view| history.holds(view)).await?;
     let before = history.changes();
-    person(PEOPLE).live(Instant::now() + Duration::from_millis(500)).await?;
+    person(PEOPLE).live(Instant::now() + Duration::from_millis(500) * world.pace() * world.pace()).await?;
     if history.changes() == before {
         return Err("nothing can be changed in peace".to_owned());
     }
     old_records::come_back(&system, &history).await?;
     let (revision, _) = testing::agrees(&world, |view| history.holds(view)).await?;
+    testing::keeps_leader(&world, time::sleep(Duration::from_secs(1) * world.pace())).await?;
     Ok(Outcome { changes: history.changes(), checks: history.checks(), revision })
 }
 

@@ -4,8 +4,8 @@ use proptest::prelude::*;
 
 use super::*;
 
-/// `1 2! 3? l4 l5~ x6`: node 1 leads; 2 is silent, 3 does not keep up, 4 is a learner that has caught up, 5 one that
-/// has not, 6 was removed.
+/// `1 2! 3? l4 l5~ x6 7#`: node 1 leads; 2 is silent, 3 does not keep up, 4 is a learner that has caught up, 5 one that
+/// has not, 6 was removed, 7 has a stalled disk.
 fn situation(text: &str) -> Situation {
     let mut situation = Situation {
         leader: NodeId(1),
@@ -28,7 +28,11 @@ fn situation(text: &str) -> Situation {
             3
         };
         let is_voter = !word.starts_with('l');
-        situation.members.insert(node, Standing { is_voter, silence: Some(silence), lag: Some(lag) });
+        let mut conditions = Conditions::default();
+        conditions.set(Condition::DiskStalled, word.ends_with('#'));
+        let standing =
+            Standing { is_voter, silence: Some(silence), lag: Some(lag), conditions, leader_priority: 50 };
+        situation.members.insert(node, standing);
     }
     situation
 }
@@ -69,6 +73,9 @@ fn what_is_granted() {
         ("1 2 3! 4", "remove 3", "1, 2, 4; can lose 1"),
         ("1 2 3! l4", "remove 3", "1, 2; can lose 0"),
         ("1 2 3! l4", "demote 3", "1, 2; can lose 0"),
+        // A stalled disk counts as a failure, also that of the leader.
+        ("1 2 3# l4", "promote 4", "1, 2, 3, 4; can lose 0"),
+        ("1# 2 3 l4", "remove 4", "1, 2, 3; can lose 0"),
         // Removing voters until one is left.
         ("1 2 3 4 5", "remove 5", "1, 2, 3, 4; can lose 1"),
         ("1 2 3 4", "remove 4", "1, 2, 3; can lose 1"),
@@ -160,7 +167,10 @@ fn what_is_refused_and_why() {
     let refusal = given_up.check(change("promote 4")).unwrap_err();
     assert!(refusal.contains("never reused"), "{refusal}");
     let mut unheard = situation("1 2 l3");
-    unheard.members.insert(NodeId(3), Standing { is_voter: false, silence: None, lag: None });
+    unheard.members.insert(
+        NodeId(3),
+        Standing { is_voter: false, silence: None, lag: None, ..unheard.members[&NodeId(1)] },
+    );
     let refusal = unheard.check(change("promote 3")).unwrap_err();
     assert!(refusal.starts_with("node 3 has not responded to node 1, the leader"), "{refusal}");
 }

@@ -1,10 +1,11 @@
 //! Commands of operators about the nodes. Each page shows the effect first, and requires a reason and recent MFA.
 
 use askama::Template;
+use conclave_cluster::NodeId;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::labels::{standing, voters, with_another};
+use super::labels::{capitalize, standing, voters, with_another};
 use super::{Operator, add_factor, record};
 use crate::api::Answer;
 use crate::api::call::Call;
@@ -42,6 +43,8 @@ struct CommandForm {
     frame: Frame,
     /// The effects, one sentence each.
     effects: Vec<String>,
+    /// That the command gives up the tolerance for the loss of a zone.
+    warning: Option<String>,
     /// Why the command is not possible now.
     refusal: Option<String>,
     /// The page to add a second factor, for an operator who has none.
@@ -176,6 +179,18 @@ impl ClusterCommand {
         }
     }
 
+    fn warn_of_zones(self, overview: &Overview) -> Option<String> {
+        let zones = &overview.zones;
+        let warning = match self {
+            Self::Add => zones.warn_of_join(None),
+            Self::Replace(node) => zones.warn_of_join(Some(NodeId(node))),
+            Self::Promote(node) => zones.warn_of_change(Some(NodeId(node)), None),
+            Self::Demote(node) | Self::Remove(node) => zones.warn_of_change(None, Some(NodeId(node))),
+            Self::StepDown | Self::Renew(_) | Self::Revoke(_) => None,
+        };
+        warning.map(capitalize)
+    }
+
     /// The effects of the command, or why it is not possible.
     async fn effects(self, page: &Page<'_>, overview: &Overview) -> Result<Vec<String>, Failure> {
         let (all, spare) = (voters(overview), overview.tolerance.unwrap_or_default());
@@ -257,6 +272,7 @@ async fn ask_for(
     let template = CommandForm {
         frame: Frame::new(page, Section::Cluster, command.title())?,
         effects,
+        warning: command.warn_of_zones(overview),
         refusal,
         add_factor: add_factor(page, operator),
         confirmation: if let ClusterCommand::Remove(node) = command { Some(node) } else { None },
@@ -413,6 +429,10 @@ fn progress(token: &node::JoinToken, overview: &Overview, now: Timestamp) -> Str
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
+    use conclave_cluster::{Conditions, Zones};
+
     use std::time::Duration;
 
     use super::*;
@@ -436,9 +456,19 @@ mod tests {
             clock_ahead_ms: 0,
             certificate: Duration::ZERO,
             health: MemberHealth::default(),
+            placement: None,
+            conditions: Conditions::default(),
+            round_trips: BTreeMap::new(),
         };
         let members = members.iter().map(member).collect();
-        let overview = Overview { at: now, tolerance: Some(1), members, backup: None, states: Health::Good };
+        let overview = Overview {
+            at: now,
+            tolerance: Some(1),
+            members,
+            zones: Zones::default(),
+            backup: None,
+            states: Health::Good,
+        };
         let token = JoinToken {
             secret: SecretHash::new([0; 32]),
             created_at: Timestamp(1),

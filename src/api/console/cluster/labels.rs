@@ -3,9 +3,11 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
+use conclave_cluster::{Condition, Placement};
+
 use crate::api::console::numbers::{bytes, grouped, span};
 use crate::app::console::cluster::{Member, Overview};
-use crate::app::console::cluster_health::{Health, of_backup, of_tolerance};
+use crate::app::console::cluster_health::{Health, of_backup, of_condition, of_tolerance};
 
 /// A problem that an operator should look at.
 pub(super) struct Need {
@@ -18,6 +20,9 @@ pub(super) struct Need {
 
 /// A figure of a node: its name, its value, and the CSS class for its health.
 pub(super) type Fact = (&'static str, String, &'static str);
+
+/// The class of a figure that is not rated.
+const PLAIN: &str = "";
 
 /// The CSS class for a health.
 pub(super) const fn class(health: Health) -> &'static str {
@@ -78,6 +83,28 @@ pub(super) fn quorum(overview: &Overview) -> String {
     format!("{online} {kind} online, {} needed", voters(overview) / 2 + 1)
 }
 
+/// Whether a zone can fail; `None` if that is unknown.
+pub(super) fn zone_tolerance(overview: &Overview) -> Option<String> {
+    Some(match (overview.zones.survives_any_loss()?, overview.zones.describe_needed()) {
+        (true, _) => "Any one zone can fail".to_owned(),
+        (false, Some(needed)) => format!("Does not survive the loss of {needed}"),
+        (false, None) => "No zone can fail".to_owned(),
+    })
+}
+
+pub(super) fn round_trip(time: Duration) -> String {
+    let ms = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+    if ms == 0 { "<1 ms".to_owned() } else { format!("{} ms", grouped(ms)) }
+}
+
+/// Makes a sentence of a text that begins in lower case.
+pub(super) fn capitalize(mut text: String) -> String {
+    if let Some(letter) = text.get_mut(..1) {
+        letter.make_ascii_uppercase();
+    }
+    text
+}
+
 /// How many nodes may fail after one healthy voter is added.
 pub(super) fn with_another(overview: &Overview) -> Option<String> {
     let (all, spare) = (voters(overview), overview.tolerance?);
@@ -100,12 +127,21 @@ pub(super) fn standing(when: &str, voters: u64, tolerance: u64) -> String {
 /// The figures of a node.
 pub(super) fn facts(member: &Member) -> Vec<Fact> {
     let health = member.health;
-    let mut facts = vec![("Replication", replication(member), class(health.log))];
+    let mut facts = Vec::new();
+    if let Some(placement) = &member.placement {
+        facts.extend(placement.zone.clone().map(|zone| ("Zone", zone, PLAIN)));
+        if *placement != Placement::default() {
+            facts.push(("Leader priority", placement.leader_priority.to_string(), PLAIN));
+        }
+    }
+    facts.push(("Replication", replication(member), class(health.log)));
     let Ok(report) = &member.report else { return facts };
     if let Some(free) = report.disk_free_bytes {
         facts.push(("Disk", format!("{} free", bytes(free)), class(health.disk)));
     }
-    if let Some(us) = report.sync_us {
+    if member.conditions.contains(Condition::DiskStalled) {
+        facts.push(("Disk sync", "Stalled".to_owned(), class(Health::Bad)));
+    } else if let Some(us) = report.sync_us {
         let text = if us < 1_000 { "Below 1 ms".to_owned() } else { format!("{} ms", grouped(us / 1_000)) };
         facts.push(("Disk sync", text, class(health.sync)));
     }
@@ -115,16 +151,12 @@ pub(super) fn facts(member: &Member) -> Vec<Fact> {
         format!("Expires in {}", span(member.certificate)),
         class(health.certificate),
     ));
-    facts.push(("Version", report.version.clone(), ""));
+    facts.push(("Version", report.version.clone(), PLAIN));
     facts
 }
 
 fn replication(member: &Member) -> String {
-    let mut text = if member.report.is_ok() { log(member) } else { "no response".to_owned() };
-    if let Some(letter) = text.get_mut(..1) {
-        letter.make_ascii_uppercase();
-    }
-    text
+    capitalize(if member.report.is_ok() { log(member) } else { "no response".to_owned() })
 }
 
 fn log(member: &Member) -> String {
@@ -151,6 +183,10 @@ pub(super) fn needs(overview: &Overview) -> Vec<Need> {
     if of_tolerance(overview.tolerance) == Health::Warning && voters(overview) > 1 {
         let text = "If one more node fails, the cluster loses quorum. Restart or replace nodes that are offline, or add one.";
         found.push((Health::Warning, "No fault tolerance".to_owned(), text.to_owned()));
+    }
+    if let Some(needed) = overview.zones.describe_needed() {
+        let text = format!("The loss of {needed} stops the cluster. Spread healthy voters over three zones.");
+        found.push((Health::Warning, "No zone tolerance".to_owned(), text));
     }
     if overview.states == Health::Bad {
         let text = "Nodes at the same revision have different data. One of them resynchronizes automatically: \
@@ -200,11 +236,35 @@ fn of_member(member: &Member) -> Vec<(Health, String, String)> {
         (health.clock, format!("Clock of node {node}"), wrong),
         (health.certificate, format!("Certificate of node {node}"), ends),
     ];
-    all.into_iter().filter(|(how, ..)| *how != Health::Good).collect()
+    let conditions = member.conditions.iter().filter_map(|condition| {
+        let what = format!("Node {node} {}", condition.describe());
+        Some((of_condition(condition), what, advise(condition)?.to_owned()))
+    });
+    conditions.chain(all).filter(|(how, ..)| *how != Health::Good).collect()
+}
+
+/// `None` if a figure of the node shows the problem already.
+const fn advise(condition: Condition) -> Option<&'static str> {
+    match condition {
+        Condition::DiskStalled => Some(
+            "It is not ready, and does not count toward fault tolerance. Check its disk, or replace the node.",
+        ),
+        Condition::QuorumLost => {
+            Some("It rejects requests. Check the network between it and the other nodes.")
+        }
+        Condition::LogOutputBlocked => {
+            Some("Its log lines may be dropped. Restart what reads its standard error, such as journald.")
+        }
+        Condition::DiskFull => None,
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
+    use conclave_cluster::{Conditions, Zones};
+
     use super::*;
     use crate::app::console::cluster::MemberHealth;
     use crate::domain::Timestamp;
@@ -217,6 +277,9 @@ mod tests {
             is_leader: node == 1,
             replaces: None,
             lag: Some(0),
+            placement: None,
+            conditions: Conditions::default(),
+            round_trips: BTreeMap::new(),
             report: Err("does not answer".to_owned()),
             clock_ahead_ms: 0,
             certificate: Duration::ZERO,
@@ -224,11 +287,20 @@ mod tests {
         }
     }
 
+    fn overview(members: Vec<Member>, tolerance: Option<u64>) -> Overview {
+        Overview {
+            at: Timestamp(1),
+            tolerance,
+            members,
+            zones: Zones::default(),
+            backup: None,
+            states: Health::Good,
+        }
+    }
+
     #[test]
     fn the_first_sentence_is_what_matters_most() {
-        let of = |members: Vec<Member>, tolerance| {
-            summary(&Overview { at: Timestamp(1), tolerance, members, backup: None, states: Health::Good })
-        };
+        let of = |members, tolerance| summary(&overview(members, tolerance));
         let three = || (1..4).map(|node| member(node, true)).collect::<Vec<_>>();
         assert_eq!(of(three(), Some(1)).text, "One of its 3 nodes can fail without downtime.");
         assert_eq!(of(three(), Some(1)).title, "The cluster is degraded", "no member responds");
@@ -242,13 +314,7 @@ mod tests {
     fn a_fourth_node_lets_no_more_fail_and_a_fifth_does() {
         let of = |nodes: u64, tolerance| {
             let members = (0..nodes).map(|node| member(node, true)).collect();
-            with_another(&Overview {
-                at: Timestamp(1),
-                tolerance,
-                members,
-                backup: None,
-                states: Health::Good,
-            })
+            with_another(&overview(members, tolerance))
         };
         for (nodes, tolerance, after) in [
             (1, 0, "2 nodes vote, and none"),
@@ -267,8 +333,7 @@ mod tests {
         let mut slow = member(2, true);
         slow.health = MemberHealth { sync: Health::Warning, ..MemberHealth::default() };
         let members = vec![slow, member(3, true)];
-        let overview =
-            Overview { at: Timestamp(1), tolerance: Some(1), members, backup: None, states: Health::Good };
+        let overview = overview(members, Some(1));
         let needs: Vec<(&str, String)> =
             needs(&overview).into_iter().map(|need| (need.class, need.what)).collect();
         let named = ["Node 3", "Backup", "Slow disk of node 2"].map(str::to_owned);

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use askama::Template;
 
 use super::labels::{
-    Fact, Need, Summary, class, facts, needs, online_voters, quorum, summary, voters, with_another,
+    Fact, Need, Summary, capitalize, class, facts, needs, online_voters, quorum, round_trip, summary, voters,
+    with_another, zone_tolerance,
 };
 use super::{Operator, Tabs, tabs};
 use crate::api::console::frame::{Frame, Section};
@@ -26,6 +27,7 @@ struct Nodes {
     host: String,
     summary: Summary,
     quorum: String,
+    zones: Option<String>,
     /// The position of this node in the Raft log.
     log: String,
     /// The time of the state, if there is no leader: exact, and as the time of day.
@@ -35,11 +37,15 @@ struct Nodes {
     map: Vec<Dot>,
     needs: Vec<Need>,
     cards: Vec<Card>,
+    /// For each node, its round trip to each node, in the order of `cards`.
+    round_trips: Vec<(u64, Vec<Option<String>>)>,
+    election_timeout: String,
     /// The ID and the expiry of each join token that can still be used.
     tokens: Vec<(String, Moment)>,
     may_order: bool,
     /// The effect of adding a node.
     afterwards: Option<String>,
+    zone_warning: Option<String>,
 }
 
 /// A node.
@@ -108,6 +114,15 @@ fn map(members: &[Member]) -> Vec<Dot> {
     dots.collect()
 }
 
+/// Leaves out offline nodes, whose last round trips may be old.
+fn list_round_trips(members: &[Member]) -> Vec<(u64, Vec<Option<String>>)> {
+    let measure = |from: &Member, to: &Member| {
+        let measured = from.round_trips.get(&to.node).or_else(|| to.round_trips.get(&from.node));
+        measured.filter(|_| from.report.is_ok() && to.report.is_ok()).copied().map(round_trip)
+    };
+    members.iter().map(|from| (from.node, members.iter().map(|to| measure(from, to)).collect())).collect()
+}
+
 pub(super) async fn show(page: &Page<'_>, operator: &Operator) -> Answer {
     let mut overview = Arc::unwrap_or_clone(page.app.cluster_overview(page.deadline).await?);
     if !operator.has_leader {
@@ -133,15 +148,19 @@ pub(super) async fn show(page: &Page<'_>, operator: &Operator) -> Answer {
         host: host_of(&page.issuer.endpoints).to_owned(),
         summary: summary(&overview),
         quorum: quorum(&overview),
+        zones: overview.tolerance.and_then(|_| zone_tolerance(&overview)),
         log: format!("Term {}, index {}", grouped(status.term), grouped(index)),
         as_of,
         backup: overview.backup.map(|backup| (Moment::new(backup.at, overview.at), backup.node)),
         map: map(&overview.members),
         needs: needs(&overview),
         cards: overview.members.iter().map(Card::new).collect(),
+        round_trips: list_round_trips(&overview.members),
+        election_timeout: round_trip(status.election_timeout),
         tokens: tokens.map(|(id, token)| (id.0.to_string(), Moment::new(token.expires_at, now))).collect(),
         may_order: operator.may_order(),
         afterwards: with_another(&overview),
+        zone_warning: overview.zones.warn_of_join(None).map(capitalize),
     };
     page.show(&template)
 }

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use conclave_cluster::state::View;
-use conclave_cluster::{MemberStatus, Unavailable};
+use conclave_cluster::{Conditions, MemberStatus, Placement, Unavailable, Zones};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -36,6 +36,8 @@ pub struct Overview {
     /// How many more voters may fail before the cluster stops; `None` without a leader.
     pub tolerance: Option<u64>,
     pub members: Vec<Member>,
+    /// Empty without a leader.
+    pub zones: Zones,
     /// The newest of the scheduled backups.
     pub backup: Option<SavedBackup>,
     /// Whether nodes at the same revision have the same data.
@@ -53,6 +55,11 @@ pub struct Member {
     pub replaces: Option<u64>,
     /// The log entries that the member has not confirmed yet, as reported by the leader.
     pub lag: Option<u64>,
+    /// Its zone and priority, if they are known.
+    pub placement: Option<Placement>,
+    pub conditions: Conditions,
+    /// Its round trips to the other members.
+    pub round_trips: BTreeMap<u64, Duration>,
     /// The member's own report, or why there is none.
     pub report: Result<Report, String>,
     /// How far the clock of the member is ahead of the majority's, in milliseconds; negative when it is behind.
@@ -70,6 +77,7 @@ pub struct MemberHealth {
     pub sync: Health,
     pub clock: Health,
     pub certificate: Health,
+    pub conditions: Health,
 }
 
 /// A scheduled backup, as the cluster's audit log has recorded it.
@@ -143,8 +151,8 @@ impl Memory {
 impl MemberHealth {
     /// The worst of the figures.
     pub fn worst(self) -> Health {
-        let Self { log, disk, sync, clock, certificate } = self;
-        log.max(disk).max(sync).max(clock).max(certificate)
+        let Self { log, disk, sync, clock, certificate, conditions } = self;
+        log.max(disk).max(sync).max(clock).max(certificate).max(conditions)
     }
 }
 
@@ -215,10 +223,9 @@ impl App {
 
     async fn look_at_cluster(&self, memory: &mut Memory) -> Result<Overview, Failure> {
         let deadline = Instant::now() + BETWEEN;
-        let cluster = self.cluster.clone();
-        let usage = tokio::task::spawn_blocking(move || cluster.disk_usage());
+        let usage = self.cluster.measure_disk();
         let (seen, reports, usage) = tokio::join!(self.seen_members(deadline), self.reports(deadline), usage);
-        let snapshot = usage.ok().flatten().map_or(0, |usage| usage.snapshot_bytes);
+        let snapshot = usage.map_or(0, |usage| usage.snapshot_bytes);
         self.find_backup(memory, Instant::now() + BETWEEN).await?;
         let (status, rows) = (self.cluster.status(), node::list(&self.cluster.view())?);
         let leader = status.leader.as_ref().map(|leader| leader.node.0).filter(|_| seen.is_some());
@@ -240,9 +247,10 @@ impl App {
         let told = members.iter().filter_map(|member| member.report.as_ref().ok());
         let told: Vec<(u64, &str)> = told.map(|report| (report.revision, report.digest.as_str())).collect();
         let states = judge::of_states(&told);
+        let zones = seen.as_ref().map(|seen| Seen::zones(seen, &status)).unwrap_or_default();
         let tolerance = seen.map(|seen| tolerance(&seen));
         let at = Timestamp(self.cluster.now().0);
-        Ok(Overview { at, tolerance, backup: memory.backup, states, members })
+        Ok(Overview { at, tolerance, backup: memory.backup, states, members, zones })
     }
 
     fn member(
@@ -267,6 +275,7 @@ impl App {
         let clock_ahead_ms = reported.and_then(|reported| reported.clock_ahead_ms).unwrap_or_default();
         let clock_ahead_ms = clock_ahead_ms.saturating_add(difference(self.clock.now().0, wall));
         let mut health = MemberHealth { log: judge::of_log(behind, silent), ..MemberHealth::default() };
+        health.conditions = member.conditions.iter().map(judge::of_condition).max().unwrap_or_default();
         let mut certificate = Duration::ZERO;
         if let Ok(report) = &report {
             // The member read its clock at an unknown time between the request and the response.
@@ -285,6 +294,13 @@ impl App {
             is_leader: false,
             replaces: None,
             lag,
+            placement: member.placement.clone(),
+            conditions: member.conditions,
+            round_trips: member
+                .round_trips
+                .iter()
+                .map(|(other, round_trip)| (other.0, *round_trip))
+                .collect(),
             report,
             clock_ahead_ms,
             certificate,

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use conclave_cluster::Condition;
+
 /// A rating, the worst last.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Health {
@@ -33,6 +35,14 @@ pub fn of_log(behind: Duration, silent: Duration) -> Health {
         return Health::Bad;
     }
     rising(behind, BEHIND_FOR, Duration::from_mins(1))
+}
+
+/// Rates a problem that a node reports.
+pub fn of_condition(condition: Condition) -> Health {
+    match condition {
+        Condition::DiskStalled | Condition::QuorumLost | Condition::DiskFull => Health::Bad,
+        Condition::LogOutputBlocked => Health::Warning,
+    }
 }
 
 /// Rates the free bytes. The leader hands over when there is too little space for another snapshot and a reserve.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use conclave_cluster::{MembershipChange, NodeId, Refused};
+use conclave_cluster::{MembershipChange, NodeId, Refused, Status, Zones};
 use tokio::time::Instant;
 
 use super::messages::{Change, Changed, NodeRequest, NodeResponse, Seen};
@@ -392,6 +392,15 @@ impl App {
                 is_healthy: member.is_healthy,
             })
             .collect()
+    }
+}
+
+impl Seen {
+    /// The zones of the members, with their health as the leader sees it.
+    pub fn zones(seen: &[Self], status: &Status) -> Zones {
+        status.zones(|member| {
+            seen.iter().any(|seen| seen.node == member.node.0 && seen.is_healthy == Some(true))
+        })
     }
 }
 

@@ -18,6 +18,7 @@ pub mod change;
 mod discovery;
 mod enrolment;
 mod keeper;
+mod log_output;
 pub mod messages;
 pub mod report;
 mod requests;

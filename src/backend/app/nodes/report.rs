@@ -44,8 +44,7 @@ impl App {
         let status = self.cluster.status();
         let certificate = self.cluster.certificate();
         let syncs = self.cluster.log_syncs();
-        let cluster = self.cluster.clone();
-        let usage = tokio::task::spawn_blocking(move || cluster.disk_usage()).await.ok().flatten();
+        let usage = self.cluster.measure_disk().await;
         Report {
             node: status.node.0,
             version: RELEASE.to_owned(),

@@ -57,6 +57,17 @@ impl App {
         Ok((answer, may_have_acted_before))
     }
 
+    /// Like [`App::ask_node`], for a long response of another node. It fails early if that node is silent.
+    pub(in crate::app) async fn download_from_node(
+        &self,
+        node: NodeId,
+        asked: &NodeRequest,
+        deadline: Instant,
+    ) -> Result<NodeResponse, Failure> {
+        let answer = self.leader.download(node, messages::encode(asked), deadline).await?;
+        messages::decode(&answer).ok_or(Failure::Internal("malformed response from a node"))
+    }
+
     async fn answer_node(
         self: Arc<Self>,
         from: NodeId,

@@ -22,7 +22,7 @@ use conclave_cluster::{NodeId, Unavailable};
 use tokio::time::{Instant, sleep};
 
 use super::files::{Extent, Proof, Stored};
-use super::{ANSWER, App, Failure, ROUND, Trails, on_disk};
+use super::{App, Failure, ROUND, Trails, on_disk};
 use crate::app::nodes::messages::{NodeRequest, NodeResponse};
 use crate::domain::audit::block::RECORDS;
 use crate::domain::audit::{Chain, MAX_TEXT, Released};
@@ -91,7 +91,7 @@ impl App {
         let blobs = self.cluster.blobs();
         let names = on_disk(move || blobs.names("")).await?;
         // These rows are newer than the names. So an account that is being restored is in the rows, or was before.
-        let rows = self.view(Consistency::Linearizable, Instant::now() + COPY_TIMEOUT).await?;
+        let rows = self.view(Consistency::Linearizable, Instant::now() + ROUND).await?;
         let blobs = self.cluster.blobs();
         on_disk(move || {
             for name in names {
@@ -203,7 +203,7 @@ impl App {
         deadline: Instant,
     ) -> Result<Option<Bytes>, Failure> {
         let asked = NodeRequest::ReadBlock { account: chain.account, trail: chain.trail, sequence };
-        let failure = match self.ask_node(Some(node), &asked, deadline.min(Instant::now() + ANSWER)).await {
+        let failure = match self.download_from_node(node, &asked, deadline).await {
             Ok(NodeResponse::Block(bytes)) => return Ok(bytes),
             Ok(_) => Failure::Internal("unexpected response from a node"),
             Err(failure) => failure,
@@ -282,7 +282,7 @@ const _: () = assert!(RECORDS * (2 * MAX_TEXT as u64 + 600) < MAX_BYTES as u64);
 
 /// The time between two removals of files of unknown accounts.
 const BETWEEN_SWEEPS: Duration = Duration::from_hours(1);
-/// The time to copy a file, from all members together.
-const COPY_TIMEOUT: Duration = Duration::from_secs(10);
+/// The time to copy a file, from all members together. It allows for a narrow link; a silent member fails long before.
+const COPY_TIMEOUT: Duration = Duration::from_mins(5);
 /// Number of tries to store records, if older ones must be copied first.
 const TRIES: usize = 2;

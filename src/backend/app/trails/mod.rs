@@ -159,14 +159,15 @@ impl App {
         TrailFiles::new(self.cluster.blobs(), chain, Arc::clone(&self.trails.writing))
     }
 
-    /// The other members, beginning with the next higher id, so that not all nodes ask the same one first.
+    /// The other members, beginning with the next higher id, so that not all nodes ask the same one first. Sick and
+    /// unreachable ones come last, because they may hang.
     fn other_members(&self) -> Vec<NodeId> {
         let own = self.cluster.identity().node;
-        let members = self.cluster.status().members;
-        let mut others: Vec<NodeId> =
-            members.iter().map(|member| member.node).filter(|node| *node != own).collect();
-        others.sort_unstable_by_key(|node| (*node < own, *node));
-        others
+        let mut members = self.cluster.status().members;
+        members.sort_unstable_by_key(|member| {
+            (!member.is_reachable, !member.conditions.is_empty(), member.node < own, member.node)
+        });
+        members.into_iter().map(|member| member.node).filter(|node| *node != own).collect()
     }
 }
 
