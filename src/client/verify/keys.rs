@@ -1,6 +1,7 @@
 //! Fetches and caches the public keys of an account.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use reqwest::Method;
 use serde::Deserialize;
 use tokio::time::Instant;
 
+use crate::Consistency;
 use crate::call::success;
 use crate::flight::Flight;
 use crate::native::{Account, Jwk, Jwks};
@@ -105,9 +107,14 @@ impl Keys {
         read: fn(Raw) -> Result<Fetched, Error>,
     ) -> Self {
         let (client, id) = (account.client().clone(), account.id().to_owned());
+        let has_asked = AtomicBool::new(false);
         Self::fetched_by(Arc::new(move || {
             let target = Target::new(prefix).name(&id).word("jwks.json");
-            let call = Call::reading(&client, &Proof::Nobody, Method::GET, target, read);
+            let mut call = Call::reading(&client, &Proof::Nobody, Method::GET, target, read);
+            // A node that is cut off would otherwise serve its old keys, while another node has the current ones.
+            if has_asked.swap(true, Ordering::Relaxed) {
+                call = call.consistency(Consistency::Linearizable);
+            }
             Box::pin(call.deadline(FETCH_DEADLINE).into_future())
         }))
     }

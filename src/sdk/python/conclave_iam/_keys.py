@@ -8,7 +8,7 @@ from typing import Any
 import jwt
 
 from ._cache import Cache
-from ._call import Call
+from ._call import Call, ReadOptions
 from ._client import Client
 from ._errors import ConclaveError, InvalidTokenError
 from ._principal import Claims
@@ -29,6 +29,7 @@ class Keys:
         self._client, self._issuer, self._leeway, self._is_oidc = client, issuer, leeway, is_oidc
         self._cache = Cache("the signing keys", self._fetch, refresh_after=30, max_age=60)
         self._missed_at = -math.inf
+        self._has_keys = False
 
     def decode(
         self, token: str, typ: str, audience: str | None, *, block: bool = True, keycloak_format: bool = False
@@ -76,11 +77,14 @@ class Keys:
             keys = {key["kid"]: jwt.PyJWK(key) for key in self._get("jwks.json")["keys"] if key["alg"] in _ALGORITHMS}
         except (KeyError, TypeError, jwt.PyJWTError) as error:
             raise ConclaveError("The issuer's metadata or key set is malformed.") from error
+        self._has_keys = True
         return _KeySet(issuer, keys), time.time() + _KEPT_IN_OUTAGE
 
     def _get(self, name: str) -> Any:
         path = ("/oidc/{account}/" if self._is_oidc else "/v1/accounts/{account}/") + name
-        call = Call("GET", path, options={"timeout": TIMEOUT}, attempt_timeout=ATTEMPT_TIMEOUT, authenticated=False)
+        # A node that is cut off would otherwise serve its old keys, while another node has the current ones.
+        options = {"timeout": TIMEOUT, "consistency": "linearizable" if self._has_keys else None}
+        call = Call("GET", path, ReadOptions, options, attempt_timeout=ATTEMPT_TIMEOUT, authenticated=False)
         return self._client._json(call)
 
 

@@ -166,6 +166,15 @@ def test_a_new_key_works_at_once_and_unknown_ones_share_a_request(issuer):
     assert issuer.count("jwks.json") == 2
 
 
+def test_only_the_first_request_for_the_keys_accepts_stale_ones(issuer):
+    verifier = issuer.verifier()
+    verifier.verify(issuer.token())
+    issuer.rotate("second")
+    verifier.verify(issuer.token())
+    requests = [one for one in issuer.requests if one.url.path.endswith("jwks.json")]
+    assert [one.headers.get("conclave-consistency") for one in requests] == [None, "linearizable"]
+
+
 @pytest.mark.filterwarnings("ignore:.*multi-threaded.*fork")
 def test_a_process_that_was_forked_during_a_refresh_sees_revocations(issuer, clock):
     verifier, token = issuer.verifier(), issuer.token()

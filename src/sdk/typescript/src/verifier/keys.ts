@@ -87,9 +87,11 @@ export class KeySet {
   }
 
   private get<T>(endpoint: string): Promise<T> {
-    if (this.api === "oidc") return this.transport.sendToOidc(this.account, endpoint, { method: "GET" });
+    // A node that is cut off would otherwise serve its old keys, while another node has the current ones.
+    const headers: Record<string, string> = this.keys.size > 0 ? { "conclave-consistency": "linearizable" } : {};
+    if (this.api === "oidc") return this.transport.sendToOidc(this.account, endpoint, { method: "GET", headers });
     const target = path`/v1/accounts/${this.account}/` + endpoint;
-    return this.transport.send<T>({ method: "GET", target, read: readJson });
+    return this.transport.send<T>({ method: "GET", target, headers, read: readJson });
   }
 }
 
