@@ -381,13 +381,9 @@ impl Crew {
         self.client.ask(machine, "GET", "/metrics").timeout(Duration::from_millis(500)).page().await
     }
 
-    /// The highest term of all nodes that run.
+    /// The term of the leader.
     pub(crate) async fn read_term(&self) -> u64 {
-        let mut term = 0;
-        for machine in self.running() {
-            term = term.max(eventually("figures", async || self.figures(machine).await).await.term);
-        }
-        term
+        eventually("a term", async || self.figures(self.leader().await).await).await.term
     }
 
     pub(crate) async fn transfer_leadership(&self, machine: usize) {

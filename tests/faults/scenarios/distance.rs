@@ -151,15 +151,15 @@ async fn watch_reads(site: &Site, probe: &Probe, duration: Duration) -> Period {
     }
 }
 
-/// Kills the leader. Between regions, it is usually machine 0, and the other two are the farthest apart.
+/// Kills the leader. It is machine 0, so that between regions the two that are farthest apart must agree.
 async fn fail_over(site: &mut Site, probe: &Probe, limit: Duration) {
-    let (leader, others) = site.leader_and_others().await;
-    site.kill(leader);
-    expect_within(site, limit, "service is back", async || probe.is_served(others[0]).await).await;
+    site.crew.transfer_leadership(0).await;
+    site.kill(0);
+    expect_within(site, limit, "service is back", async || probe.is_served(1).await).await;
 
     // Only the failover is under test, and the rest is quicker without distance.
     site.remove_distance();
-    site.revive(leader).await;
+    site.revive(0).await;
 }
 
 async fn is_healthy(site: &Site, leader: usize, node: u64) -> bool {

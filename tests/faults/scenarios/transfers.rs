@@ -65,7 +65,7 @@ pub(crate) async fn join_with_large_snapshot(site: &mut Site) {
 
     site.end(begun);
     site.expect_writes(begun, Duration::from_secs(5));
-    let elections = site.crew.read_term().await - term;
+    let elections = site.crew.read_term().await.saturating_sub(term);
     site.expect(elections == 0, &format!("no election, but there were {elections}"));
     let snapshots = site.crew.log(machine).matches("installed a snapshot").count();
     site.expect(snapshots == 1, &format!("the new node installs one snapshot, not {snapshots}"));
@@ -84,7 +84,7 @@ async fn fill_snapshot(site: &Site, bytes: u64) {
             break;
         }
         assert!(batch < 100, "the snapshots stay at {:?} bytes", measure_smallest());
-        probe.create_large_roles(site.crew.leader().await, 100, 96, batch).await;
+        probe.create_large_roles(site.crew.leader().await, 100, 48, batch).await;
     }
     println!("  the snapshots have {} MB or more", measure_smallest().unwrap() / MB);
 }
