@@ -6,25 +6,20 @@ import time
 from random import Random
 
 import tally
-from nodes import PEER_PORTS, Cluster, Node
+from nodes import Cluster, Node
 from outcomes import Unknown, retry
 
 KINDS = ("kill leader", "kill follower", "cut off leader", "cut off follower", "replace leader", "replace follower")
 OUTAGE_S = (6, 15)
 
 # Clients and the provisioned application stay reachable, so a node that is cut off can still do harm.
-# Packets are dropped on arrival: on departure, the sender would get an error.
+# Only packets between machines cross the bridge's forward hook.
 FIREWALL = """
-table ip soak {{
-  chain output {{
-    type filter hook output priority 0
-    meta skgid {node.group_id} tcp dport {ports.start}-{last_port} meta mark set 1
-  }}
-  chain input {{
-    type filter hook input priority 0
-    meta mark 1 drop
-    tcp dport {node.peer_port} drop
-    tcp sport {node.peer_port} drop
+table bridge soak {{
+  chain forward {{
+    type filter hook forward priority 0
+    ip saddr {ip} drop
+    ip daddr {ip} drop
   }}
 }}
 """
@@ -74,13 +69,13 @@ class Faults:
         node.start()
 
     def cut_off_node(self, node: Node, outage_s: float) -> None:
-        rules = FIREWALL.format(node=node, ports=PEER_PORTS, last_port=PEER_PORTS[-1])
+        rules = FIREWALL.format(ip=node.machine.peer_ip)
         subprocess.run(["nft", "-f", "-"], input=rules, text=True, check=True)
         node.is_cut_off = True
         time.sleep(outage_s)
 
         node.is_cut_off = False
-        subprocess.run(["nft", "delete", "table", "ip", "soak"], check=True)
+        subprocess.run(["nft", "delete", "table", "bridge", "soak"], check=True)
         node.wait_until_ready()
 
     def replace_node(self, node: Node, outage_s: float) -> None:
@@ -90,4 +85,4 @@ class Faults:
 
         token = retry(lambda: self.cluster.survivor.operate("replace", str(node_id), "--no-wait"))
         self.cluster.nodes = [other for other in self.cluster.nodes if other is not node]
-        self.cluster.add_node(token)
+        self.cluster.add_node(node.machine, token)

@@ -12,7 +12,6 @@ import argparse
 import secrets
 import shutil
 import signal
-import subprocess
 import threading
 from collections.abc import Callable
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
@@ -23,7 +22,8 @@ import report
 from account import Account
 from checks import Checks
 from faults import Faults
-from nodes import Cluster
+from network import Network
+from nodes import SIZE, Cluster
 from outcomes import interrupt_run, require
 from people import Person
 from personnel import Personnel
@@ -36,7 +36,10 @@ TEAMS: dict[str, Source] = {"amber": "API", "birch": "API", "cedar": "API", "del
 MIN_MINUTES = 4
 
 
-def run_soak(cluster: Cluster, application: ScimApplication, output: Path, minutes: int, seed: int) -> None:
+def run_soak(network: Network, cluster: Cluster, application: ScimApplication, options: argparse.Namespace) -> None:
+    minutes = options.minutes
+    seed = options.seed
+    round_trip_ms = network.set_links(options.links)
     cluster.start()
     account = Account(cluster)
     # A lockout would hide a password that still works.
@@ -47,15 +50,17 @@ def run_soak(cluster: Cluster, application: ScimApplication, output: Path, minut
 
     teams = [Team(name, source, Random(f"{seed} {name}"), personnel, checks) for name, source in TEAMS.items()]
     faults = Faults(cluster, Random(seed), pause_s=min(30, 2.5 * minutes))
-    resources = Resources(cluster, output / "resources.csv")
+    resources = Resources(cluster, options.output / "resources.csv")
     run_side_by_side([faults.run, resources.run, *(team.run for team in teams)], minutes, resources)
 
     people = [person for team in teams for person in team.everybody]
     print("Waiting for the provisioned application")
     application.wait_for_state(people)
+    # The final checks are thousands of reads in a row.
+    network.set_links("")
     check_final_state(checks, people)
 
-    rows = [*report.judge_counts(minutes), *resources.judge_growth()]
+    rows = [*report.judge_counts(minutes, round_trip_ms), *resources.judge_growth()]
     for text, has_passed in rows:
         print("ok    " if has_passed else "FAILED", text)
     require(all(has_passed for _, has_passed in rows), "see the table")
@@ -96,12 +101,11 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("output", type=Path)
     parser.add_argument("minutes", type=int, nargs="?", default=60)
     parser.add_argument("seed", type=int, nargs="?", default=secrets.randbelow(1_000_000))
-    options = parser.parse_args()
+    parser.add_argument("--links", default="", metavar="PROFILE")
+    options = parser.parse_intermixed_args()
 
     if options.minutes < MIN_MINUTES:
         parser.error(f"all faults take {MIN_MINUTES} minutes")
-    if "127.0.0.1" in subprocess.check_output(["ip", "address"], text=True):
-        parser.error("this changes the firewall, so it requires a new network namespace: use run.sh")
     return options
 
 
@@ -109,15 +113,15 @@ def main() -> None:
     options = parse_options()
     work = options.output / "work"
     work.mkdir(parents=True)
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, interrupt_run)
-    print(f"{options.minutes} minutes, seed {options.seed}")
+    print(f"{options.minutes} minutes, seed {options.seed}, links: {options.links or 'no distance'}")
 
-    cluster = Cluster(work)
+    network = Network(SIZE, options.seed)
+    cluster = Cluster(work, network.machines)
     application = ScimApplication(work)
     try:
-        run_soak(cluster, application, options.output, options.minutes, options.seed)
+        run_soak(network, cluster, application, options)
     except BaseException:
         print(f"FAILED with seed {options.seed}. Logs and data are in {work}")
         raise

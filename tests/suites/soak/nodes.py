@@ -10,13 +10,13 @@ from pathlib import Path
 from typing import Any
 
 import tally
+from network import Machine
 from outcomes import Unknown, require, retry, wait_until
 from wire import send
 
 SIZE = 3
 # Issuers begin with this, as with the URL of a load balancer. Nothing listens there.
 BASE_URL = "http://localhost:8000"
-PEER_PORTS = range(9000, 10000)
 SETTINGS = {
     "outbound_allow": "127.0.0.1",
     "argon2_memory_kib": "7168",
@@ -31,13 +31,11 @@ SETTINGS = {
 
 
 class Node:
-    def __init__(self, directory: Path, number: int) -> None:
+    def __init__(self, directory: Path, number: int, machine: Machine) -> None:
         self.name = f"node-{number}"
         self.http_port = 8000 + number
-        self.peer_port = PEER_PORTS[number]
         self.ldap_port = 10000 + number
-        # The firewall tells a node's outgoing connections by the group of its process.
-        self.group_id = 60000 + number
+        self.machine = machine
         self.data = directory / self.name
         self.log = directory / f"{self.name}.log"
         self.config = directory / f"{self.name}.toml"
@@ -47,19 +45,18 @@ class Node:
         settings = SETTINGS | {
             "data_dir": str(self.data),
             "key_file": str(directory / f"{self.name}.kek"),
-            "http_listen": f"127.0.0.1:{self.http_port}",
-            "peer_listen": f"127.0.0.1:{self.peer_port}",
-            "ldap_listen": f"127.0.0.1:{self.ldap_port}",
+            "http_listen": f"{machine.client_ip}:{self.http_port}",
+            "peer_listen": f"{machine.peer_ip}:{9000 + number}",
+            "ldap_listen": f"{machine.client_ip}:{self.ldap_port}",
         }
         self.config.write_text("".join(f'{name} = "{value}"\n' for name, value in settings.items()))
+        machine.publish_ports(self.http_port, self.ldap_port)
 
     def start(self, join_token: str = "") -> None:
-        command = [os.environ["BIN"], "join" if join_token else "start", "--config", str(self.config)]
+        command = self.machine.wrap_command(os.environ["BIN"], "join" if join_token else "start", "--config", self.config)
         environment = os.environ | ({"CONCLAVE_JOIN_TOKEN": join_token} if join_token else {})
         with self.log.open("ab") as log:
-            self.process = subprocess.Popen(
-                command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment, group=self.group_id
-            )
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
         self.wait_until_ready()
 
     def wait_until_ready(self) -> None:
@@ -96,8 +93,9 @@ class Node:
 
 
 class Cluster:
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, machines: list[Machine]) -> None:
         self.directory = directory
+        self.machines = machines
         self.numbers = itertools.count(1)
         self.turns = itertools.count()
         # Replaced as a whole, because other threads iterate over it.
@@ -113,9 +111,9 @@ class Cluster:
         return [node for node in self.nodes if not node.is_cut_off]
 
     def start(self) -> None:
-        self.add_node()
-        for _ in range(SIZE - 1):
-            self.add_node(retry(lambda: self.survivor.operate("token", "create")))
+        self.add_node(self.machines[0])
+        for machine in self.machines[1:]:
+            self.add_node(machine, retry(lambda: self.survivor.operate("token", "create")))
         self.wait_until_healthy()
         retry(lambda: self.survivor.operate("openid", "base", BASE_URL))
 
@@ -123,8 +121,8 @@ class Cluster:
         for node in self.nodes:
             node.kill()
 
-    def add_node(self, join_token: str = "") -> None:
-        node = Node(self.directory, next(self.numbers))
+    def add_node(self, machine: Machine, join_token: str = "") -> None:
+        node = Node(self.directory, next(self.numbers), machine)
         self.nodes = [*self.nodes, node]
         node.start(join_token)
 

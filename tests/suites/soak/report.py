@@ -29,10 +29,12 @@ FLOORS = {
 }
 
 
-def judge_counts(minutes: float) -> Iterator[tuple[str, bool]]:
+def judge_counts(minutes: float, round_trip_ms: int) -> Iterator[tuple[str, bool]]:
+    # A team sends one request after another, so distance sets its pace.
+    slowdown = 1 + round_trip_ms / 50
     for event, per_minute in FLOORS.items():
         count = tally.total(event)
-        floor = max(1, int(per_minute * minutes))
+        floor = max(1, int(per_minute * minutes / slowdown))
         yield f"{event:36} {count:>12,}   at least {floor:,}", count >= floor
 
 
