@@ -7,7 +7,12 @@
 # OLD and NEW are two binaries. By default NEW is BIN, and OLD from the commit of the last release
 # (scripts/build_release.sh). If OLD is 0.3.0 or later, users also sign in with OIDC, MFA and email links at every stage.
 # SAME_LEVEL=1 if both have the same feature level: then nothing is new to OLD. Needs bash, curl and Python 3.
+#
+# LINKS=PROFILE, such as rtt=20, puts distance between the nodes (scripts/faults/profiles.py). That requires root, and an OLD
+# of 0.5.0 or later.
 set -euo pipefail
+faults=$(realpath "$(dirname "$0")/../../../scripts/faults")
+[ -z "${LINKS:-}" ] || [ -n "${IS_IN_HUB:-}" ] || IS_IN_HUB=1 exec "$faults/network.sh" run "$0"
 source "$(dirname "$0")/../../../scripts/lib.sh"
 
 if [ -z "${NEW:-}" ]; then
@@ -32,9 +37,15 @@ port=${PORT:-18330} nodes=3
 urls=()
 for i in 0 1 2; do urls+=("http://127.0.0.1:$((port + i))"); done
 
+# exec_on NODE COMMAND...: replaces this shell with a command on the machine of that node.
+exec_on() {
+  cd "$work"
+  [ -z "${LINKS:-}" ] || exec nsenter "--net=/run/netns/machine-$(($1 - 1))" "${@:2}"
+  exec "${@:2}"
+}
 # run NODE PROGRAM: starts a node, as often as it takes while its ports are let go of.
 run() {
-  (cd "$work" && exec "$2" start --config "$work/dev/node-$1.toml" >> "$work/dev/node-$1.log" 2>&1 < /dev/null) &
+  (exec_on "$1" "$2" start --config "$work/dev/node-$1.toml" >> "$work/dev/node-$1.log" 2>&1 < /dev/null) &
   printf '%s' "$!" > "$work/pid-$1"
 }
 ready() { ask GET "${urls[$1 - 1]}/ready" > /dev/null; [ "$(cat "$status_file")" = 200 ]; }
@@ -54,8 +65,27 @@ change() {
   say "node $1 runs $3; away for $(($(now_ms) - begun)) ms"
 }
 
+# Moves each node to a machine of its own. Clients keep their URLs.
+separate_nodes() {
+  local machine round_trip_ms
+  for machine in 0 1 2; do
+    "$faults/network.sh" add "$machine"
+    "$faults/network.sh" publish "$machine" $((port + machine))
+    sed -i "s/127.0.0.1:$((port + 1000 + machine))/192.0.2.$((11 + machine)):$((port + 1000 + machine))/" "$work"/dev/node-?.toml
+    sed -i -E "/^(http|ldap)_listen/s/127.0.0.1/127.0.1.$((11 + machine))/" "$work/dev/node-$((machine + 1)).toml"
+  done
+
+  # The links last until this script and its nodes have ended.
+  mkfifo "$work/links"
+  exec {links_input}> >(exec "$faults/links.py" > "$work/links")
+  echo "$LINKS" >&"$links_input"
+  read -r round_trip_ms < "$work/links" || die "LINKS=$LINKS cannot be applied"
+  say "the longest round trip between nodes is $round_trip_ms ms"
+}
+
 # The released program knows only the earlier names: `prepare`, `--data`, and `data` in the files that it writes.
 "$OLD" prepare --nodes 3 --port "$port" --data "$work/dev" > /dev/null
+[ -z "${LINKS:-}" ] || separate_nodes
 for node in 1 2 3; do run "$node" "$OLD"; done
 for node in 1 2 3; do until_ok 30 ready "$node" || die "node $node does not start: $(tail -n 5 "$work/dev/node-$node.log")"; done
 say "three nodes run the old program; node $(leader) leads"
@@ -295,7 +325,7 @@ if [ -z "${SAME_LEVEL:-}" ]; then
   # The leader looks for old records every ten seconds.
   until_ok 30 has_files || die "old audit records do not go into files"
   halt 3
-  said=$(cd "$work" && timeout 30 "$OLD" start --config "$work/dev/node-3.toml" 2>&1 < /dev/null) && die "the old program starts on new data"
+  said=$(exec_on 3 timeout 30 "$OLD" start --config "$work/dev/node-3.toml" 2>&1 < /dev/null) && die "the old program starts on new data"
   grep -qE 'newer release|newer than this (program|binary)' <<< "$said" || die "not refused in so many words: $said"
   say "the old program does not start any more: $(tail -n 1 <<< "$said")"
   run 3 "$NEW"
