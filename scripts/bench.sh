@@ -37,7 +37,7 @@
 # that clock, BIN must be linked dynamically, as `cargo build --release --features jemalloc` does.
 #
 # groups also compares checks of a user without groups with those of an earlier release, if OLD=FILE is its binary.
-# import_rate does the same for an import of USERS (1000000).
+# import_rate does the same for an import of USERS (1000000), and gap for the pause after a killed leader.
 # bindings compares a node that has BINDINGS (1000000) role bindings with one that has 1000.
 #
 # decisions compares AuthZEN evaluations with those of OPA's server, which micromamba installs from conda-forge. Its large
@@ -57,11 +57,14 @@
 #
 # credentials measures the memory of LIVE (100000) tokens, then rates. With BESIDE=FILE, it does so for that binary too.
 #
+# regions runs Conclave and etcd in network namespaces, with round trips of 70, 100 and 150 ms. It kills each leader TIMES
+# times, and lets a follower catch up ROUNDS times. It requires root.
+#
 # Users bring their hashes with them, so that some 10,000 are made in a second.
 set -euo pipefail
 here=$(cd "$(dirname "$0")/.." && pwd)
 venv=$here/target/bench/venv
-export PYTHONDONTWRITEBYTECODE=1
+export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$here/scripts/faults
 
 die() { printf 'bench.sh: %s\n' "$*" >&2; exit 1; }
 
@@ -77,7 +80,8 @@ runs() {
 install_tools() {
   local missing=() was_there=1
   command -v wrk > /dev/null || missing+=(wrk)
-  if runs writes; then
+  if runs regions; then hash ip nft curl 2> /dev/null || missing+=(iproute2 nftables curl); fi
+  if runs writes regions; then
     command -v etcd > /dev/null || { was_there= && missing+=(etcd-server); }
     command -v etcdctl > /dev/null || missing+=(etcd-client)
   fi
@@ -120,4 +124,6 @@ if runs plot; then examples+=(--example plot); fi
 [ "${#examples[@]}" -eq 0 ] || (cd "$here" && cargo build --quiet --release --locked -p conclave --features bench,jemalloc "${examples[@]}")
 if runs ldap; then (cd "$here" && cargo build --quiet --release --locked -p conclave-ldap --features bench --example ldap_load); fi
 export BIN=${BIN:-$here/target/release/conclave}
-exec python3 "$here/scripts/bench/main.py" "$@"
+hub=()
+if runs regions; then hub=("$here/scripts/faults/network.sh" run); fi
+exec "${hub[@]}" python3 "$here/scripts/bench/main.py" "$@"

@@ -8,10 +8,12 @@ import signal
 import statistics
 import threading
 import time
+from typing import Any
 
 import seed
 from checks import asking
 from cluster import CHEAP, Cluster, ask
+from earlier import find_earlier
 from load import Saw, median, wrk
 from processes import until
 from table import Table
@@ -28,8 +30,7 @@ def writes(url, account, timeout=0.3):
     return ask(url, "POST", f"{account.base}/roles", account.root, body, timeout)[0] == 201
 
 
-def gap(bench):
-    table = Table("gap", f"writes after kill -9 of the leader of three nodes, {TIMES} times")
+def measure_gaps(bench: Any) -> list[float]:
     gaps = []
     with Cluster(bench, bench.port) as cluster:
         account = seed.account(cluster.leader().url)
@@ -44,6 +45,16 @@ def gap(bench):
             dead.end()
             dead.start()
             cluster.wait()
+    return gaps
+
+
+def gap(bench):
+    table = Table("gap", f"writes after kill -9 of the leader of three nodes, {TIMES} times")
+    if earlier := find_earlier(bench):
+        old = measure_gaps(earlier)
+        table.add("old: until the next write, median", ratio=statistics.median(old), unit="ms")
+        table.add("old: until the next write, longest", ratio=max(old), unit="ms")
+    gaps = measure_gaps(bench)
     table.add("until the next write, median", ratio=statistics.median(gaps), unit="ms")
     table.add("until the next write, longest", ratio=max(gaps), unit="ms")
     table.finish()

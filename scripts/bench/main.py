@@ -40,6 +40,7 @@ import openid
 import passwords
 import permissions
 import provisioning
+import regions
 import revocation
 import saml
 import scale
@@ -100,6 +101,7 @@ RUNS = {
     "provisioning": (provisioning.provisioning, "from disabling to the SCIM request, also in a sync of USERS (100000)"),
     "end_dates": (end_dates.end_dates, "MEMBERS (100000) expire at once: how long others wait; checks against OLD=FILE"),
     "gap": (faults.gap, "the time without writes after kill -9 of the leader, TIMES (10) times"),
+    "regions": (regions.regions, "70, 100 and 150 ms apart: failover, reads, writes and catching up against etcd"),
     "handover": (faults.handover, "writes while the leader steps down, TIMES times"),
     "config": (configuration.configuration, "`conclave config diff` and `apply` of 500 objects"),
     "rolling": (faults.rolling, "writes while each node is started again"),
