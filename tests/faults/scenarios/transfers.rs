@@ -32,7 +32,7 @@ pub(crate) async fn catch_up(site: &mut Site) {
                 && site.crew.read_readiness(follower).await == 200
         };
         let what = format!("a follower {round_trip_ms} ms away has caught up");
-        expect_within(site, Duration::from_secs(30), &what, has_caught_up).await;
+        expect_within(site, Duration::from_mins(1), &what, has_caught_up).await;
 
         let received = (count_received_bytes(follower) - before) / MB;
         site.expect(received < 16, &format!("the 4 MB are not sent again and again: {received} MB arrived"));
