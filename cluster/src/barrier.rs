@@ -5,13 +5,15 @@
 //! A barrier asks the leader for its commit index, after a majority has confirmed that it still leads, and waits
 //! until this node has applied that index. One round serves all callers that were waiting when it began. Later
 //! callers wait for the next round, because the answer of the current round may be too old for them. So a thousand
-//! readers cost two rounds, not a thousand.
+//! readers cost two rounds, not a thousand. Slow rounds overlap: otherwise a read far from the leader would wait for up
+//! to twice its round trips.
 //!
 //! A round does not wait for more callers. That would save some processor time, but no more reads would be answered.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use futures_util::stream::{FuturesUnordered, StreamExt};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{self, Instant};
 
@@ -20,6 +22,7 @@ use crate::core::{Asked, Core};
 use crate::error::Unavailable;
 use crate::network::Channel;
 use crate::node::Node;
+use crate::read_index;
 use crate::state::View;
 use crate::wire::{Request, Response};
 
@@ -83,50 +86,59 @@ pub(crate) async fn keep_fresh(node: Weak<Node>) {
 }
 
 async fn run(core: Arc<Core>, mut queue: mpsc::Receiver<Caller>, began: watch::Sender<Option<Duration>>) {
-    let mut callers: Vec<Caller> = Vec::new();
-    let mut attempt = 0;
+    let mut rounds = FuturesUnordered::new();
+    let mut next_at = Instant::now();
     loop {
-        if callers.is_empty() {
-            attempt = 0;
-            match queue.recv().await {
-                Some(caller) => callers.push(caller),
-                None => return,
+        let not_before = (!rounds.is_empty()).then_some(next_at);
+        tokio::select! {
+            biased;
+            Some(()) = rounds.next() => {}
+            callers = gather(&mut queue, not_before), if rounds.len() < MAX_ROUNDS => {
+                if callers.is_empty() {
+                    return;
+                }
+                next_at = Instant::now() + BETWEEN_ROUNDS;
+                rounds.push(serve(&core, callers, &began));
             }
         }
-        while let Ok(caller) = queue.try_recv() {
-            callers.push(caller);
-        }
+    }
+}
+
+/// The waiting callers, once there is one; none if the barrier was dropped. Cancelling this loses no caller.
+async fn gather(queue: &mut mpsc::Receiver<Caller>, not_before: Option<Instant>) -> Vec<Caller> {
+    if let Some(at) = not_before {
+        time::sleep_until(at).await;
+    }
+    let mut callers = Vec::new();
+    queue.recv_many(&mut callers, MAX_CALLERS).await;
+    callers
+}
+
+/// Repeats a round until it succeeds, or until that is of no use to these callers.
+async fn serve(core: &Arc<Core>, mut callers: Vec<Caller>, began: &watch::Sender<Option<Duration>>) {
+    let mut attempt = 0;
+    let result = loop {
         callers.retain(|caller| !caller.reply.is_closed());
-        let Some(latest) = callers.iter().map(|caller| caller.deadline).max() else { continue };
+        let Some(latest) = callers.iter().map(|caller| caller.deadline).max() else { return };
+
         let start = core.clock.steady();
-        let result = round(&core, latest).await;
-        match result {
-            Ok(()) => {
-                began.send_replace(Some(start));
-                let view = core.store.view();
-                for caller in callers.drain(..) {
-                    // A caller may have given up.
-                    drop(caller.reply.send(Ok(view.clone())));
-                }
-            }
-            Err(Unavailable::Stopping) => reject(&mut callers, Unavailable::Stopping),
-            Err(error) => {
-                if !core.pause(attempt, latest).await {
-                    reject(&mut callers, error);
-                }
-                attempt += 1;
-            }
+        let Err(error) = round(core, latest).await else {
+            began.send_modify(|began| *began = Some(start).max(*began));
+            break Ok(core.store.view());
+        };
+        if error == Unavailable::Stopping || !core.pause(attempt, latest).await {
+            break Err(error);
         }
+        attempt += 1;
+    };
+
+    for caller in callers {
+        // A caller may have given up.
+        drop(caller.reply.send(result.clone()));
     }
 }
 
-fn reject(callers: &mut Vec<Caller>, error: Unavailable) {
-    for caller in callers.drain(..) {
-        drop(caller.reply.send(Err(error)));
-    }
-}
-
-async fn round(core: &Core, deadline: Instant) -> Result<(), Unavailable> {
+async fn round(core: &Arc<Core>, deadline: Instant) -> Result<(), Unavailable> {
     if core.is_stopping() {
         return Err(Unavailable::Stopping);
     }
@@ -134,10 +146,12 @@ async fn round(core: &Core, deadline: Instant) -> Result<(), Unavailable> {
     let until = deadline.min(Instant::now() + core.timeouts().read());
     let index = match core.reachable_leader() {
         None => return Err(Unavailable::NoLeader),
-        Some(leader) if leader == core.node() => match time::timeout_at(until, core.own_read_index()).await {
-            Ok(position) => position?.index,
-            Err(_) => return Err(Unavailable::Timeout { outcome_unknown: false }),
-        },
+        Some(leader) if leader == core.node() => {
+            match time::timeout_at(until, read_index::find(core)).await {
+                Ok(position) => position?.index,
+                Err(_) => return Err(Unavailable::Timeout { outcome_unknown: false }),
+            }
+        }
         Some(leader) => {
             let peer = core.peer(leader).ok_or(Unavailable::NoLeader)?;
             let within = until.saturating_duration_since(Instant::now());
@@ -156,4 +170,7 @@ async fn round(core: &Core, deadline: Instant) -> Result<(), Unavailable> {
 }
 
 const BETWEEN_IDLE_ROUNDS: Duration = Duration::from_secs(1);
+/// The next round begins when the last one ends, or after this time.
+const BETWEEN_ROUNDS: Duration = Duration::from_millis(10);
+const MAX_ROUNDS: usize = 128;
 const MAX_CALLERS: usize = 16_384;

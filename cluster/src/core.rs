@@ -11,8 +11,7 @@ use std::time::Duration;
 use futures_util::future::{self, Either};
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
-use openraft::raft::ReadPolicy;
+use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, RaftError};
 use tokio::sync::{Mutex, watch};
 use tokio::time::{self, Instant};
 
@@ -33,7 +32,7 @@ use crate::network::{Channel, Peer, Transport, TransportError};
 use crate::raft::addresses::AddressBook;
 use crate::raft::{Answers, EntryCommands, MAX_ENTRY_BYTES, Raft, StoredMembership, Types, convert};
 use crate::reports::Reports;
-use crate::state::{LogPosition, Store};
+use crate::state::Store;
 use crate::time::Time;
 use crate::wire::{Request, Response};
 
@@ -305,7 +304,7 @@ impl Core {
 
     /// A leader refuses right after its election and without a quorum, and then names itself or no leader: a retry
     /// is worthwhile. Otherwise another node leads.
-    fn check_forward(&self, forward: &ForwardToLeader<Types>) -> Result<(), Unavailable> {
+    pub(crate) fn check_forward(&self, forward: &ForwardToLeader<Types>) -> Result<(), Unavailable> {
         match forward.reason {
             ForwardReason::LeaseExpired | ForwardReason::LeadershipTransfer => return Ok(()),
             ForwardReason::NotLeader => {}
@@ -317,19 +316,6 @@ impl Core {
             Some(_) => Ok(()),
             None if self.leads() => Ok(()),
             None => Err(Unavailable::NoLeader),
-        }
-    }
-
-    /// On the leader: the log position that a read which starts now must include.
-    pub(crate) async fn own_read_index(&self) -> Result<LogPosition, Unavailable> {
-        match self.raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
-            Ok(linearizer) => Ok(convert::position(*linearizer.read_log_id().log_id())),
-            Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
-                self.check_forward(&forward)?;
-                Err(Unavailable::NoLeader)
-            }
-            Err(RaftError::APIError(LinearizableReadError::QuorumNotEnough(_))) => Err(Unavailable::NoLeader),
-            Err(RaftError::Fatal(_)) => Err(Unavailable::Stopping),
         }
     }
 

@@ -8,7 +8,7 @@
 //!
 //! # The parts
 //!
-//! [`Cluster`] is the handle. Below it: `core` (proposals, requests to peers), `barrier` (linearizable reads), [`call`]
+//! [`Cluster`] is the handle. Below it: `core` (proposals, requests to peers), `barrier` and `read_index` (linearizable reads), [`call`]
 //! (calls between nodes), [`membership`], `liveness` (heartbeats, elections, sick nodes), [`status`].
 //! `node` connects them to a transport (`network`), a log device
 //! (`log`), a [`state::Store`], files beside it ([`blobs`]) and a [`Clock`]; `start` does so for a real [`folder`].
@@ -88,6 +88,7 @@ mod node;
 pub mod offline;
 pub mod pki;
 mod raft;
+mod read_index;
 mod reports;
 pub mod seal;
 mod start;

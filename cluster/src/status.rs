@@ -106,7 +106,7 @@ pub struct MemberStatus {
     pub is_reachable: bool,
     /// What it reports to be wrong with it.
     pub conditions: Conditions,
-    /// Its round trips to the other members, as it has last reported them.
+    /// Its round trips to the members that respond to it, as it has last reported them.
     pub round_trips: BTreeMap<NodeId, Duration>,
     /// Known to the leader only: entries it has yet to confirm, without those of the last two round trips.
     pub lag: Option<u64>,

@@ -152,7 +152,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Trailing<T> {
 pub(crate) struct Vitals {
     pub(crate) placement: Placement,
     pub(crate) conditions: Conditions,
-    /// Its round trips to the other members.
+    /// Its round trips to the members that respond to it.
     pub(crate) round_trips: BTreeMap<NodeId, Duration>,
 }
 

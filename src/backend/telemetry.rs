@@ -154,10 +154,9 @@ fn filter(log_level: &str) -> Result<EnvFilter, ParseError> {
     EnvFilter::try_new(of_crates.fold(all, |all, more| all + &more))
 }
 
-/// These log each failed request to a member. The cluster logs one line when a member is unreachable, and one when it is back.
+/// openraft logs each failed request to a member. The cluster logs one line when a member is unreachable, and one when it is back.
 /// It also logs why a member rejects entries or a snapshot.
-const REPEATING: [&str; 3] =
-    ["openraft::replication=off", "openraft::core::heartbeat=off", "openraft::core::raft_core=error"];
+const REPEATING: [&str; 3] = ["openraft=error", "openraft::replication=off", "openraft::core::heartbeat=off"];
 
 fn log_panic(info: &PanicHookInfo<'_>) {
     let place = info.location().map(ToString::to_string).unwrap_or_default();
@@ -210,7 +209,7 @@ mod tests {
             [("info", false), ("warn", false), ("debug", true), ("info,openraft=debug", true)]
         {
             let subscriber = tracing_subscriber::registry().with(filter(log_level).unwrap());
-            let shows = || tracing::enabled!(target: "openraft::replication", tracing::Level::WARN);
+            let shows = || tracing::enabled!(target: "openraft::engine", tracing::Level::WARN);
             assert_eq!(tracing::subscriber::with_default(subscriber, shows), is_shown, "{log_level}");
         }
     }

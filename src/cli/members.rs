@@ -88,6 +88,12 @@ impl Members {
         let of_voters = self.all.iter().filter(|member| member.is_voter);
         let healthy = of_voters.filter(|member| member.is_healthy == Some(true)).count();
         match (self.leader, self.tolerance) {
+            _ if self.is_outdated() => format!(
+                "{voters} {noun}; this node has a stalled disk, so this list may be outdated: check another node"
+            ),
+            (Some(leader), None) if leader == self.node => {
+                format!("{voters} {noun}; this node has no quorum")
+            }
             (Some(_), Some(_)) if healthy <= voters / 2 => format!(
                 "{voters} {noun}, and only {healthy} of them healthy: no quorum, so no reads or writes until {} are",
                 voters / 2 + 1
@@ -99,6 +105,13 @@ impl Members {
             (Some(_), Some(lose)) => format!("{voters} {noun}, can lose {lose}"),
             (Some(_), None) => format!("{voters} {noun}; this node cannot reach the leader"),
         }
+    }
+
+    /// A leader whose disk hangs does not learn of its successor.
+    fn is_outdated(&self) -> bool {
+        let mut own = self.all.iter().filter(|member| member.node == self.node).flat_map(Member::conditions);
+        self.leader.is_none_or(|leader| leader == self.node)
+            && own.any(|condition| condition == Condition::DiskStalled)
     }
 
     pub(super) fn zones(&self) -> Zones {
@@ -148,7 +161,7 @@ fn table(members: &Members) -> String {
     let mut lines = align(&rows);
 
     lines.push(format!("\n{}", members.summary()));
-    lines.extend(members.describe_zones());
+    lines.extend(members.describe_zones().filter(|_| !members.is_outdated()));
     for member in &members.all {
         lines.extend(
             member.conditions().map(|condition| format!("node {} {}", member.node, condition.describe())),
@@ -277,6 +290,8 @@ the cluster has lost 3 files of archived audit records: see `conclave doctor`
         assert_eq!(table(&all), expected);
         let alone = cluster(Some(2), 3, vec![member(1, true), member(2, true)]);
         assert!(alone.summary().contains("only 1 of them healthy"), "{}", alone.summary());
+        let stalled = cluster(Some(1), 3, vec![member(1, true)]);
+        assert!(stalled.summary().ends_with("check another node"), "{}", stalled.summary());
         let none = cluster(None, 3, Vec::new());
         assert!(none.summary().starts_with("3 voters, no leader now"), "{}", none.summary());
     }

@@ -149,11 +149,18 @@ pub(super) async fn demote(config: &Config, args: &NodeArgs) -> Result<(), Failu
 }
 
 pub(super) async fn step_down(config: &Config, args: &StepDownArgs) -> Result<(), Failure> {
+    const PATH: &str = "/v1/cluster/step-down";
     let body = json!({ "to": args.to }).to_string();
     let texts = ("another node leads", "it leads already");
-    request_change(config, "POST", "/v1/cluster/step-down", Some(&body), args.json, texts).await
+    if args.to.is_some() {
+        return request_change(config, "POST", PATH, Some(&body), args.json, texts).await;
+    }
+
+    // If this were repeated, the next leader would step down too.
+    print_change(&operator::send(config, "POST", PATH, Some(&body)).await?, args.json, texts)
 }
 
+/// Repeats the request if it times out: between distant nodes, a change can take longer than one request may.
 async fn request_change(
     config: &Config,
     method: &str,
@@ -162,11 +169,26 @@ async fn request_change(
     json: bool,
     (done, was): (&str, &str),
 ) -> Result<(), Failure> {
-    let answer = operator::send(config, method, path, body).await?;
+    const ATTEMPTS: u32 = 3;
+    let has_timed_out = |failure: &Failure| {
+        ["(outcome_unknown)", "(timed_out)"].iter().any(|code| failure.to_string().ends_with(code))
+    };
+
+    let mut attempt = 1;
+    loop {
+        match operator::send(config, method, path, body).await {
+            Ok(answer) => return print_change(&answer, json, (done, if attempt == 1 { was } else { done })),
+            Err(failure) if attempt < ATTEMPTS && has_timed_out(&failure) => attempt += 1,
+            Err(failure) => return Err(failure),
+        }
+    }
+}
+
+fn print_change(answer: &str, json: bool, (done, was): (&str, &str)) -> Result<(), Failure> {
     if json {
         say(answer.trim_end());
     } else {
-        read::<Changed>(&answer)?.print(done, was);
+        read::<Changed>(answer)?.print(done, was);
     }
     Ok(())
 }

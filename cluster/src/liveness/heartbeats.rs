@@ -81,7 +81,8 @@ async fn send_heartbeat(core: Weak<Core>, node: NodeId, vote: VoteRecord, _slot:
     drop(core.raft.trigger().heartbeat().await);
 }
 
-async fn ask(core: &Weak<Core>, node: NodeId, vote: VoteRecord) -> Option<AppendAnswer> {
+/// Sends one heartbeat, and returns the response.
+pub(crate) async fn ask(core: &Weak<Core>, node: NodeId, vote: VoteRecord) -> Option<AppendAnswer> {
     let request = Request::Append { vote, prev: None, entries: Vec::new(), committed: None };
     let request = convert::encode(&request).ok()?;
     let calling = {

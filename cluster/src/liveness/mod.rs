@@ -1,4 +1,4 @@
-//! Decides which members are alive, and when to elect a leader. This module affects only availability: whatever it gets
+//! Decides which members are alive, and when to elect a leader. Its timers affect only availability: whatever they get
 //! wrong, Raft stays safe.
 //!
 //! Every member pings all others (`pings`), and so knows their round trips and their vitals (`peers`). The timeouts
@@ -12,10 +12,10 @@
 //! make every failover in a rack take seconds. So openraft gets long timers as a backstop, and a follower ends the
 //! leader's lease itself. That is safe because no read relies on the lease.
 //!
-//! openraft also keeps one heartbeat in flight for each follower, so its heartbeats are a round trip apart, and a
-//! linearizable read would queue behind one. Ours do not wait for responses. So the gaps between them do not grow with
-//! distance, and a read costs one round trip.
+//! openraft also keeps one heartbeat in flight for each follower, so its heartbeats are a round trip apart. Ours do not
+//! wait for responses, so the gaps between them do not grow with distance.
 
+use std::collections::BTreeSet;
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -24,6 +24,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 
 use crate::core::Core;
 use crate::identity::NodeId;
+use crate::raft::StoredMembership;
 use conditions::{Condition, Conditions, Unready};
 use peers::Observed;
 use timeouts::Timeouts;
@@ -132,14 +133,18 @@ impl Core {
 
     /// Whether this node and the voters that `counts` selects are a quorum.
     fn is_quorum_with(&self, counts: impl Fn(&Observed) -> bool) -> bool {
-        let is_counted = |voter: NodeId| voter == self.node() || self.peers.read(voter, &counts);
-        // During a change of the voters, each of two sets needs its majority.
-        self.membership().get_joint_config().iter().all(|voters| {
-            voters.iter().filter(|voter| is_counted(NodeId(**voter))).count() > voters.len() / 2
-        })
+        is_quorum(&self.membership(), |voter| voter == self.node() || self.peers.read(voter, &counts))
     }
 
     fn lock_conditions(&self) -> MutexGuard<'_, Conditions> {
         self.conditions.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Whether the voters that `counts` selects are a quorum. During a change of the voters, each of two sets needs its majority.
+pub(crate) fn is_quorum(membership: &StoredMembership, counts: impl Fn(NodeId) -> bool) -> bool {
+    let has_majority = |voters: &BTreeSet<u64>| {
+        voters.iter().filter(|voter| counts(NodeId(**voter))).count() > voters.len() / 2
+    };
+    membership.get_joint_config().iter().all(has_majority)
 }

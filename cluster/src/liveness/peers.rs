@@ -120,9 +120,12 @@ impl Peers {
     /// Whether several messages may be on their way to a member. Releases before 0.6 do not keep their order. A member
     /// nearby responds so soon that it is better to wait, and to send one larger batch.
     pub(crate) fn wants_pipelining(&self, node: NodeId) -> bool {
-        let is_far =
-            |observed: &Observed| observed.round_trips.iter().min().is_some_and(|least| *least >= NEAR);
-        self.read(node, |observed| observed.vitals.is_some() && is_far(observed))
+        self.is_distant(node) && self.read(node, |observed| observed.vitals.is_some())
+    }
+
+    /// Whether even the fastest of the last pings shows a distance. The others may only show a busy machine.
+    pub(crate) fn is_distant(&self, node: NodeId) -> bool {
+        self.read(node, |observed| observed.round_trips.iter().min().is_some_and(|least| *least >= NEAR))
     }
 
     /// Whether this node leads, and no quorum responds. It then sends nothing that would keep its followers from electing

@@ -17,11 +17,9 @@ use crate::wire::{Request, Response, Vitals};
 
 /// The report of this node, for the response to a ping.
 pub(crate) fn read_vitals(core: &Core) -> Vitals {
-    Vitals {
-        placement: core.placement.clone(),
-        conditions: core.conditions(),
-        round_trips: core.peers.round_trips(),
-    }
+    let mut round_trips = core.peers.round_trips();
+    round_trips.retain(|node, _| core.is_reachable(*node));
+    Vitals { placement: core.placement.clone(), conditions: core.conditions(), round_trips }
 }
 
 /// Runs one task for each other member, until the node stops.

@@ -67,7 +67,7 @@ pub(crate) fn now(core: &Core) -> Option<Situation> {
     situation(core, &metrics)
 }
 
-/// As [`situation`], once every member has answered this leader, or had the time to.
+/// As [`situation`], once every member has answered this leader and confirmed an entry, or had the time to.
 pub(crate) async fn known(core: &Core) -> Result<(Situation, RaftMetrics<Types>), Unavailable> {
     let patience = core.timeouts().member();
     let enough = Instant::now() + patience;
@@ -76,7 +76,7 @@ pub(crate) async fn known(core: &Core) -> Result<(Situation, RaftMetrics<Types>)
         let situation = situation(core, &metrics).ok_or_else(|| core.not_leader())?;
         let vote = convert::vote_record(&metrics.vote);
         let is_known = |(node, standing): (&NodeId, &Standing)| {
-            standing.silence.is_some()
+            (standing.silence.is_some() && standing.lag.is_some())
                 || core.peers.read(*node, |observed| observed.addressed_for(vote)) >= patience
         };
         if situation.members.iter().all(is_known) || Instant::now() >= enough {

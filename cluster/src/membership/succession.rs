@@ -26,8 +26,10 @@ pub(crate) async fn watch(core: Weak<Core>) {
             continue;
         };
 
-        let candidates = situation.list_successors().into_iter().filter(|node| situation.is_fit(*node));
-        let candidates: Vec<NodeId> = candidates.collect();
+        let is_sick = !situation.is_fit(core.node());
+        let mut candidates = situation.list_successors();
+        candidates
+            .retain(|node| situation.is_fit(*node) && (is_sick || reaches_voters(&core, &situation, *node)));
         fit_since.retain(|node, _| candidates.contains(node));
         let mut fit_for = |node| fit_since.entry(node).or_insert_with(Instant::now).elapsed();
         let candidates: Vec<_> = candidates.into_iter().map(|node| (node, fit_for(node))).collect();
@@ -38,6 +40,15 @@ pub(crate) async fn watch(core: Weak<Core>) {
             ticks.reset_after(BETWEEN_TRIES);
         }
     }
+}
+
+/// Whether a node reaches all healthy voters. Otherwise one of them would lose the quorum if that node led.
+fn reaches_voters(core: &Core, situation: &Situation, node: NodeId) -> bool {
+    // A release before 0.6 does not report that.
+    let Some(vitals) = core.peers.read(node, |observed| observed.vitals.clone()) else { return true };
+    let mut others =
+        situation.voters().into_iter().filter(|voter| *voter != node && situation.is_healthy(*voter));
+    others.all(|voter| vitals.round_trips.contains_key(&voter))
 }
 
 /// The node to hand over to, and why. `candidates` are the fit voters, the best first, with how long they have been fit.

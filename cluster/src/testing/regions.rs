@@ -40,6 +40,32 @@ fn a_read_or_write_costs_one_trip_to_the_leader_and_one_to_a_quorum() {
 }
 
 #[test]
+fn a_read_does_not_wait_for_the_trips_of_others() {
+    tell(&setup(REGIONS), async |world| {
+        move_leader(&world, 1).await;
+        let reads = (0..90).map(async |number: u64| {
+            let (node, trips_ms) = [(1, 70), (2, 140), (3, 170)][usize::try_from(number % 3).unwrap()];
+            let node = world.node(NodeId(node)).unwrap();
+            time::sleep(Duration::from_millis(number * 7)).await;
+
+            let took_ms = measure_ms(async { node.read_barrier(soon()).await.unwrap() }).await;
+            assert!((trips_ms..trips_ms + 30).contains(&took_ms), "{trips_ms}: {took_ms} ms");
+        });
+        future::join_all(reads).await;
+    });
+}
+
+#[test]
+fn a_distant_leader_that_is_cut_off_confirms_no_read() {
+    tell(&setup(REGIONS), async |world| {
+        let leader = move_leader(&world, 1).await;
+        world.cut(NodeId(1), NodeId(2));
+        world.cut(NodeId(1), NodeId(3));
+        assert!(leader.read_barrier(soon()).await.is_err());
+    });
+}
+
+#[test]
 fn a_dead_leader_is_replaced_as_fast_as_the_distance_allows() {
     for (distance, most_ms) in [(Distance::RACK, 600), (REGIONS, 1_700), (Distance::even(300, 50), 3_200)] {
         tell(&setup(distance), async |world| {
@@ -178,6 +204,16 @@ fn the_voter_with_the_highest_priority_leads_once_it_has_been_healthy_for_a_whil
         assert!((30_000..35_000).contains(&took_ms), "{took_ms} ms");
         time::sleep(Duration::from_secs(2)).await;
         keeps_leader(&world, time::sleep(Duration::from_secs(35))).await.unwrap();
+    });
+}
+
+#[test]
+fn a_preferred_voter_does_not_take_over_while_it_cannot_reach_another() {
+    tell(&Setup { leader_priorities: vec![100, 50, 50], ..setup(REGIONS) }, async |world| {
+        move_leader(&world, 2).await;
+        world.cut(NodeId(1), NodeId(3));
+        world.cut(NodeId(3), NodeId(1));
+        keeps_leader(&world, time::sleep(Duration::from_secs(40))).await.unwrap();
     });
 }
 

@@ -21,6 +21,8 @@ use crate::config::Config;
 use crate::http::OWN_FILES;
 use crate::http::tls::Tls;
 
+const HUNG: Duration = Duration::from_secs(15);
+
 /// Runs all local checks.
 pub(super) async fn look(config: &Config) -> Vec<Check> {
     let config = config.clone();
@@ -35,7 +37,13 @@ pub(super) async fn look(config: &Config) -> Vec<Check> {
         checks.push(files(open_files(), config.max_connections, "of this shell"));
         checks
     });
-    looking.await.unwrap_or_else(|_| {
+    let Ok(looked) = tokio::time::timeout(HUNG, looking).await else {
+        let figure = format!("no response within {} s", HUNG.as_secs());
+        let remedy =
+            "the disk hangs or is very slow: check the kernel log, and whether its file system is frozen";
+        return vec![Check::is("disk sync", Health::Fail, figure, remedy)];
+    };
+    looked.unwrap_or_else(|_| {
         vec![Check::is("this machine", Health::Fail, "the check panicked", "run it with RUST_BACKTRACE=1")]
     })
 }

@@ -75,10 +75,14 @@ async fn leadership_goes_where_it_is_told() {
         .await;
     }
     // Each try by itself: on a busy machine an election may come between, or one that failed may have been carried out.
-    eventually("another one leads", async || {
+    eventually("another one leads, after one election", async || {
         let before = crew.leader(2).await;
-        let output = crew.run(2, &["step-down"]);
-        (output.status.success() && crew.leader(2).await != before).then_some(())
+        let follower = (before + 1) % 3;
+        let read_term = || crew.members(follower)?["term"].as_u64();
+        let term = read_term()?;
+        let output = crew.run(follower, &["step-down"]);
+        let has_changed = output.status.success() && crew.leader(follower).await != before;
+        (has_changed && read_term()? == term + 1).then_some(())
     })
     .await;
     eventually("whoever leads may be told to", async || {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use conclave_cluster::{MembershipChange, NodeId, Refused, Status, Zones};
+use conclave_cluster::{MembershipChange, NodeId, Refused, Status, Unavailable, Zones};
 use tokio::time::Instant;
 
 use super::messages::{Change, Changed, NodeRequest, NodeResponse, Seen};
@@ -126,11 +126,27 @@ impl App {
             | Change::Replace { .. } => {
                 self.needs_level(OPERATIONS, deadline).await?;
             }
-            Change::StepDown { .. } => {}
+            Change::StepDown { to: None } => return self.replace_leader(deadline).await,
+            Change::StepDown { to: Some(_) } => {}
         }
         let mut may_have_begun = false;
         let changed = self.try_to_change(change, deadline, &mut may_have_begun).await;
         changed.map_err(|failure| if may_have_begun { after_a_try(failure) } else { failure })
+    }
+
+    /// Makes the present leader step down. Unlike other changes, this is not sent to the next one, which would step down too.
+    async fn replace_leader(&self, deadline: Instant) -> Result<Changed, Failure> {
+        let find_leader = || self.cluster.status().leader.map(|leader| leader.node);
+        self.view(Consistency::Linearizable, deadline).await?;
+        let leader = find_leader().ok_or(Unavailable::NoLeader)?;
+
+        let request = NodeRequest::Change(Change::StepDown { to: None });
+        match self.ask_node(Some(leader), &request, deadline).await {
+            Ok(NodeResponse::Changed(changed)) => Ok(changed),
+            _ if find_leader().is_some_and(|now| now != leader) => Ok(self.standing(true)),
+            Ok(other) => Err(super::requests::refusal(other)),
+            Err(failure) => Err(failure),
+        }
     }
 
     /// Sends the change until a leader has executed it. `may_have_begun` becomes true if a leader may have begun it without
@@ -168,7 +184,8 @@ impl App {
                 Err(failure) => return Err(failure),
             };
             match another_leads(change, changed) {
-                None => return Ok(changed),
+                // The last leader finds nothing left to do if an earlier one has done it.
+                None => return Ok(Changed { is_changed: changed.is_changed || *may_have_begun, ..changed }),
                 // Another node became the leader first. The next try asks it to hand over.
                 Some(_) if is_time => {
                     *may_have_begun = true;
@@ -283,6 +300,8 @@ impl App {
             Change::StepDown { to: Some(to) }
                 if to == self.cluster.identity().node.0 && self.cluster.is_leader() =>
             {
+                // A new leader knows the fault tolerance only after this.
+                self.cluster.preview(MembershipChange::Promote(NodeId(to))).await?;
                 false
             }
             Change::StepDown { to } => {
@@ -327,7 +346,7 @@ impl App {
             // The next leader removes this node: the caller tries again, and if not, the keeper does it.
             self.hand_over_sending(request.deadline.min(Instant::now() + HAND_OVER)).await;
             self.cluster.transfer_leader(None, request.deadline).await?;
-            return Err(conclave_cluster::Unavailable::NotLeader { leader: None }.into());
+            return Err(Unavailable::NotLeader { leader: None }.into());
         }
         if known.is_none() {
             let role = MemberRole::Voter;
@@ -419,8 +438,6 @@ fn check_backlog(node: u64, entries: u64) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use conclave_cluster::Unavailable;
-
     use super::*;
 
     #[test]

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use conclave_cluster::NodeId;
+use conclave_cluster::{NodeId, Unavailable};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -84,16 +84,19 @@ impl App {
         let voters = voters.iter().map(|node| node.0).chain(joining);
         let staying: BTreeSet<u64> = voters.filter(|node| *node != leaving).collect();
         let members = members.iter().map(|member| member.node).collect();
-        let known = self.lacked_by(members, false, deadline.min(Instant::now() + ANSWER)).await;
+        let limit = |time: Duration| deadline.min(Instant::now() + time + self.cluster.network_delay());
+        let known = self.lacked_by(members, false, limit(ANSWER)).await;
         let mut needing = in_need(leaving, may_return, &staying, &known);
         if needing.is_none() {
             // More blocks may be missing since the last check. A new check costs the nodes some work, so it comes second.
             let there = known.keys().copied().map(NodeId).collect();
             let mut said: BTreeMap<u64, Said> = known.into_keys().map(|node| (node, None)).collect();
-            said.extend(self.lacked_by(there, true, deadline.min(Instant::now() + LOOK_TIMEOUT)).await);
+            said.extend(self.lacked_by(there, true, limit(LOOK_TIMEOUT)).await);
             needing = in_need(leaving, may_return, &staying, &said);
         }
         match needing {
+            // The nodes had too little time, so their silence says nothing.
+            _ if Instant::now() >= deadline => Err(Unavailable::Timeout { outcome_unknown: false }.into()),
             None => Ok(()),
             Some(other) => Err(Failure::Endangers(format!(
                 "node {leaving} has archived audit records that node {other} still lacks; try again when \
