@@ -1656,7 +1656,7 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.ChangedMembership:
         """Transfers leadership to another voter.
 
-        By default, the one with the newest data.
+        By default, the healthy one with the highest `leader_priority`, then with the newest data.
         """
         call = Call("POST", "/v1/cluster/step-down", CallOptions, options, json=body, repeatable=False)
         return cast("types.ChangedMembership", await self._json(call))

@@ -1627,7 +1627,7 @@ class Client(BaseClient):
     ) -> types.ChangedMembership:
         """Transfers leadership to another voter.
 
-        By default, the one with the newest data.
+        By default, the healthy one with the highest `leader_priority`, then with the newest data.
         """
         call = Call("POST", "/v1/cluster/step-down", CallOptions, options, json=body, repeatable=False)
         return cast("types.ChangedMembership", self._json(call))

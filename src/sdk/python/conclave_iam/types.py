@@ -1038,6 +1038,10 @@ class Cluster(TypedDict):
     """Digest of the whole state at that revision, in hex: equal on all nodes."""
     durable: int
     """The index of the last Raft log entry that the state on disk includes."""
+    election_timeout_ms: int
+    """How long the leader may be silent before this node starts an election. It follows the round trips between
+    voters.
+    """
     leader: NotRequired[int | None]
     """The ID of the leader, if the node knows one."""
     members: list[Member]
@@ -1050,6 +1054,10 @@ class Cluster(TypedDict):
     """The revision that this node has applied."""
     role: str
     """That node's Raft role: `leader`, `follower`, `candidate`, `learner` or `stopped`."""
+    survives_zone_loss: NotRequired[bool | None]
+    """Whether the cluster keeps its quorum if all nodes of any one zone fail now. Missing while there is no leader,
+    and if no voter has a zone.
+    """
     term: int
     """The current Raft term."""
     tolerance: NotRequired[int | None]
@@ -2529,8 +2537,10 @@ class Member(TypedDict):
     """The URL of the node's HTTP API."""
     certificate_expires_at: NotRequired[str | None]
     """When its peer certificate expires (RFC 3339), if it responds."""
+    conditions: list[str]
+    """The problems that it reports: `disk_stalled`, `quorum_lost`, `disk_full` or `log_output_blocked`."""
     is_healthy: NotRequired[bool | None]
-    """Whether it is reachable and caught up."""
+    """Whether it is reachable and caught up, and its disk is not stalled."""
     is_leaving: bool
     """Whether its removal is in progress."""
     is_voter: bool
@@ -2539,6 +2549,8 @@ class Member(TypedDict):
     """How many Raft log entries it is behind the leader."""
     last_contact_ms: NotRequired[int | None]
     """Milliseconds since it last responded to the leader."""
+    leader_priority: NotRequired[int | None]
+    """Its setting `leader_priority`, from 0 to 100. Missing if it has not responded since this node started."""
     lost_files: NotRequired[int | None]
     """The number of audit archive files that no member has: their records are lost."""
     missing_files: NotRequired[int | None]
@@ -2549,10 +2561,14 @@ class Member(TypedDict):
     """The host and port for Raft connections."""
     replaces: NotRequired[int | None]
     """The node that is removed once this one has replaced it."""
+    round_trips: list[RoundTrip]
+    """Its round trips to the other members, as it last reported them."""
     version: NotRequired[str | None]
     """The release that it runs, if it responds."""
     wanted: NotRequired[str | None]
     """The intended role: `voter` or `learner`. Missing if it is not recorded yet."""
+    zone: NotRequired[str | None]
+    """Its setting `zone`. Missing if it has none, or has not responded since this node started."""
 
 
 class MissingProvisioningValue(TypedDict):
@@ -4484,6 +4500,13 @@ class RotatedCertificate(TypedDict):
     """The certificate's serial number."""
 
 
+class RoundTrip(TypedDict):
+    microseconds: int
+    """The median of the last pings."""
+    node: int
+    """The ID of the other member."""
+
+
 class Runners(TypedDict):
     items: list[Principal]
     """The users and service accounts that have all these permissions: at most 1000."""
@@ -5250,7 +5273,7 @@ class SubjectSearch(TypedDict):
 
 class Successor(TypedDict):
     to: NotRequired[int | None]
-    """The ID of the new leader, a voter. Default: the one with the most complete log."""
+    """The ID of the new leader, a voter. Default: the one with the highest priority and the most complete log."""
 
 
 class SupportAddress(TypedDict):

@@ -854,7 +854,7 @@ export abstract class Operations {
   /**
    * Transfers leadership to another voter
    *
-   * By default, the one with the newest data.
+   * By default, the healthy one with the highest `leader_priority`, then with the newest data.
    */
   stepDown(body?: t.Successor, options?: c.CallOptions): c.Call<t.ChangedMembership> {
     return this.call({ method: "POST", path: () => path`/v1/cluster/step-down`, json: body, response: "json", repeatable: false }, options);

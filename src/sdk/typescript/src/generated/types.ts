@@ -1015,6 +1015,11 @@ export interface Cluster {
   digest: string;
   /** The index of the last Raft log entry that the state on disk includes. */
   durable: number;
+  /**
+   * How long the leader may be silent before this node starts an election. It follows the round trips between
+   * voters.
+   */
+  election_timeout_ms: number;
   /** The ID of the leader, if the node knows one. */
   leader?: number | null;
   /** All members of the cluster. */
@@ -1027,6 +1032,11 @@ export interface Cluster {
   revision: number;
   /** That node's Raft role: `leader`, `follower`, `candidate`, `learner` or `stopped`. */
   role: string;
+  /**
+   * Whether the cluster keeps its quorum if all nodes of any one zone fail now. Missing while there is no leader,
+   * and if no voter has a zone.
+   */
+  survives_zone_loss?: boolean | null;
   /** The current Raft term. */
   term: number;
   /** How many more voters can fail without quorum loss. Missing while there is no leader. */
@@ -2472,7 +2482,9 @@ export interface Member {
   api_url: string;
   /** When its peer certificate expires (RFC 3339), if it responds. */
   certificate_expires_at?: string | null;
-  /** Whether it is reachable and caught up. */
+  /** The problems that it reports: `disk_stalled`, `quorum_lost`, `disk_full` or `log_output_blocked`. */
+  conditions: string[];
+  /** Whether it is reachable and caught up, and its disk is not stalled. */
   is_healthy?: boolean | null;
   /** Whether its removal is in progress. */
   is_leaving: boolean;
@@ -2482,6 +2494,8 @@ export interface Member {
   lag?: number | null;
   /** Milliseconds since it last responded to the leader. */
   last_contact_ms?: number | null;
+  /** Its setting `leader_priority`, from 0 to 100. Missing if it has not responded since this node started. */
+  leader_priority?: number | null;
   /** The number of audit archive files that no member has: their records are lost. */
   lost_files?: number | null;
   /** The number of audit archive files that it has yet to copy from other nodes. */
@@ -2492,10 +2506,14 @@ export interface Member {
   peer_addr: string;
   /** The node that is removed once this one has replaced it. */
   replaces?: number | null;
+  /** Its round trips to the other members, as it last reported them. */
+  round_trips: RoundTrip[];
   /** The release that it runs, if it responds. */
   version?: string | null;
   /** The intended role: `voter` or `learner`. Missing if it is not recorded yet. */
   wanted?: string | null;
+  /** Its setting `zone`. Missing if it has none, or has not responded since this node started. */
+  zone?: string | null;
 }
 
 /** The users who lack a required attribute. */
@@ -4427,6 +4445,13 @@ export interface RotatedCertificate {
   serial: string;
 }
 
+export interface RoundTrip {
+  /** The median of the last pings. */
+  microseconds: number;
+  /** The ID of the other member. */
+  node: number;
+}
+
 export interface Runners {
   /** The users and service accounts that have all these permissions: at most 1000. */
   items: Principal[];
@@ -5181,7 +5206,7 @@ export interface SubjectSearch {
 }
 
 export interface Successor {
-  /** The ID of the new leader, a voter. Default: the one with the most complete log. */
+  /** The ID of the new leader, a voter. Default: the one with the highest priority and the most complete log. */
   to?: number | null;
 }
 
