@@ -127,7 +127,7 @@ async fn a_node_that_is_alone_says_so_and_grants_nothing() {
     assert_eq!(stale.json, keys.json);
     assert!(read_max_age(&stale) < read_max_age(&keys));
     client.get(2, account.at("/jwks.json")).header("conclave-consistency", "linearizable").await.is(503);
-    client.get(2, "/v1/accounts/00000000-0000-7000-8000-000000000001/jwks.json").await.is(503);
+    client.get(2, "/v1/accounts/100000000001/jwks.json").await.is(503);
 
     assert_eq!(processes.members(2).unwrap()["members"].as_array().unwrap().len(), 3);
     for node in 0..2 {
