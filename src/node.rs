@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use conclave_cluster::{Clock, Cluster, Fatal, FolderError, StartError, SystemClock};
+use conclave_cluster::{Clock, Cluster, Fatal, FolderError, Placement, StartError, SystemClock};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -345,7 +345,7 @@ fn cluster_config(config: &Config, keys: Arc<KeyRing>) -> conclave_cluster::Conf
         election_min_ms: millis(config.election_min),
         election_max_ms: millis(config.election_max),
     };
-    cluster.placement = config.placement.clone();
+    cluster.placement = Placement { zone: config.zone.clone(), leader_priority: config.leader_priority };
     cluster.snapshot_every = config.snapshot_every;
     cluster.certificate_validity = config.nodes.certificate_lifetime;
     // From `OPERATIONS` on, `App::keep_nodes` promotes a learner that is to vote, after it has kept up for a while.

@@ -10,7 +10,7 @@
 //!
 //! A round does not wait for more callers. That would save some processor time, but no more reads would be answered.
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
@@ -21,7 +21,6 @@ use crate::clock::Clock;
 use crate::core::{Asked, Core};
 use crate::error::Unavailable;
 use crate::network::Channel;
-use crate::node::Node;
 use crate::read_index;
 use crate::state::View;
 use crate::wire::{Request, Response};
@@ -71,17 +70,6 @@ impl Barrier {
     /// How long ago the last successful round began.
     pub(crate) fn age(&self) -> Option<Duration> {
         self.last.borrow().map(|began| self.clock.steady().saturating_sub(began))
-    }
-}
-
-/// Passes the barrier of an idle node now and then, so that it knows how fresh its rows were when it loses its quorum.
-pub(crate) async fn keep_fresh(node: Weak<Node>) {
-    loop {
-        time::sleep(BETWEEN_IDLE_ROUNDS).await;
-        let Some(node) = node.upgrade().filter(|node| !node.core.is_stopping()) else { return };
-        if node.is_recovered() && !node.barrier.is_younger_than(BETWEEN_IDLE_ROUNDS) {
-            drop(node.barrier.pass(Instant::now() + node.core.timeouts().read()).await);
-        }
     }
 }
 
@@ -169,7 +157,6 @@ async fn round(core: &Arc<Core>, deadline: Instant) -> Result<(), Unavailable> {
     Ok(())
 }
 
-const BETWEEN_IDLE_ROUNDS: Duration = Duration::from_secs(1);
 /// The next round begins when the last one ends, or after this time.
 const BETWEEN_ROUNDS: Duration = Duration::from_millis(10);
 const MAX_ROUNDS: usize = 128;

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::liveness::timeouts::Timeouts;
 use crate::pki::Authority;
 use crate::seal::KeyWrapper;
 use crate::state::Limits;
@@ -106,14 +105,6 @@ impl Config {
             certificate_validity: Authority::NODE_VALIDITY,
             keys,
         }
-    }
-}
-
-impl Timing {
-    /// How long a leader may be silent before an election begins, when the slowest voter is this far away.
-    #[must_use]
-    pub fn election_timeout(self, round_trip: Duration) -> Duration {
-        Timeouts::new(self, round_trip).election()
     }
 }
 

@@ -10,7 +10,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use tokio::sync::watch;
 use tokio::time::{self, Instant};
 
-use crate::barrier::{self, Barrier};
+use crate::barrier::Barrier;
 use crate::blobs::Blobs;
 use crate::call::{self, CallHandler};
 use crate::clock::Clock;
@@ -23,15 +23,15 @@ use crate::error::Unavailable;
 use crate::fence::Fence;
 use crate::folder::{DataFolder, FolderError};
 use crate::gossip;
+use crate::handover_state::Handover;
 use crate::identity::{Identity, Member, NodeId};
-use crate::liveness::peers::Peers;
 use crate::liveness::{election, heartbeats, monitor, pings};
 use crate::log::LogDevice;
-use crate::membership::handover::Handover;
-use crate::membership::log_growth::LogGrowth;
+use crate::log_growth::LogGrowth;
 use crate::membership::{duplicate, full_disk, handover, join, succession};
 use crate::network::tls::Tls;
 use crate::network::{Channel, Service, Transport};
+use crate::peers::Peers;
 use crate::raft::addresses::AddressBook;
 use crate::raft::log_store::LogStore;
 use crate::raft::machine_store::MachineStore;
@@ -166,7 +166,7 @@ impl Node {
         tokio::spawn(gossip::keep_asking(Arc::downgrade(&core)));
         tokio::spawn(timekeeper::watch_clocks(Arc::downgrade(&core)));
         tokio::spawn(maintain_snapshots(Arc::downgrade(&core)));
-        tokio::spawn(barrier::keep_fresh(Arc::downgrade(&node)));
+        tokio::spawn(keep_fresh(Arc::downgrade(&node)));
         tokio::spawn(recover(core, Arc::clone(&node.is_recovered)));
         Ok(node)
     }
@@ -326,6 +326,18 @@ impl Node {
         }
         let view = self.barrier.pass(Instant::now() + self.core.timeouts().read()).await?;
         view.applied().ok_or(Unavailable::NoLeader)
+    }
+}
+
+/// Passes the barrier of an idle node now and then, so that it knows how fresh its rows were when it loses its quorum.
+async fn keep_fresh(node: Weak<Node>) {
+    const BETWEEN_IDLE_ROUNDS: Duration = Duration::from_secs(1);
+    loop {
+        time::sleep(BETWEEN_IDLE_ROUNDS).await;
+        let Some(node) = node.upgrade().filter(|node| !node.core.is_stopping()) else { return };
+        if node.is_recovered() && !node.barrier.is_younger_than(BETWEEN_IDLE_ROUNDS) {
+            drop(node.barrier.pass(Instant::now() + node.core.timeouts().read()).await);
+        }
     }
 }
 

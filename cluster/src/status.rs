@@ -7,11 +7,11 @@ use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
 
 use crate::clock::LogTime;
+use crate::conditions::Conditions;
 use crate::config::Placement;
 use crate::core::Core;
 use crate::error::Fatal;
 use crate::identity::{ClusterId, Member, NodeId};
-use crate::liveness::conditions::Conditions;
 use crate::liveness::pings;
 use crate::membership::{change, health, safety};
 use crate::state::LogPosition;

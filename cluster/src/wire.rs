@@ -7,10 +7,10 @@ use bytes::Bytes;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::clock::LogTime;
+use crate::conditions::Conditions;
 use crate::config::Placement;
 use crate::error::Unavailable;
 use crate::identity::{Member, NodeId};
-use crate::liveness::conditions::Conditions;
 use crate::log::VoteRecord;
 use crate::state::LogPosition;
 

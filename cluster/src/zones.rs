@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use crate::identity::NodeId;
-use crate::membership::safety::majority;
 
 /// The members of a cluster, with their zones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -78,7 +77,7 @@ impl Zones {
 
     fn list_needed(&self) -> Vec<Option<&str>> {
         let healthy = || self.voters().filter(|voter| voter.is_healthy).map(|voter| voter.zone.as_deref());
-        let quorum = majority(self.voters().count());
+        let quorum = self.voters().count() / 2 + 1;
         let zones: BTreeSet<Option<&str>> = healthy().collect();
         zones.into_iter().filter(|zone| healthy().filter(|other| other != zone).count() < quorum).collect()
     }

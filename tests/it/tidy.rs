@@ -28,13 +28,17 @@ const CLUSTER_USERS: [&str; 7] = ["main", "node", "cli", "app", "leader", "tenan
 
 /// What of that crate is only read, and so may be named by whoever answers a caller: no command can be
 /// given with it.
-const READ_ONLY: [&str; 8] = [
+const READ_ONLY: [&str; 12] = [
+    "conclave_cluster::Condition",
     "conclave_cluster::LogTime",
     "conclave_cluster::MemberStatus",
+    "conclave_cluster::NodeId",
+    "conclave_cluster::Placement",
     "conclave_cluster::Proposal::MAX_COMMAND_BYTES",
     "conclave_cluster::Role",
     "conclave_cluster::Status",
     "conclave_cluster::Unavailable",
+    "conclave_cluster::Unready",
     "conclave_cluster::state::AsOfError",
     "conclave_cluster::state::View",
 ];
@@ -74,9 +78,9 @@ const REPLICATION: [&str; 4] = ["openraft", "openraft_rt", "raft_log", "sled"];
 /// The modules of the crate that replicates, from the inside out: each knows only those before it. A machine is asked about
 /// rows of the state, and the state asks the machine: these two are one layer.
 const CLUSTER_LAYERS: &str = "\
-    files identity usage error seal pki fence machine state log wire reports config network disk_space raft \
-    time blobs core enrol folder call start_error membership barrier gossip timekeeper node status handle \
-    certificates start archive offline";
+    files identity usage error seal pki fence machine state log zones conditions config timeouts wire reports network \
+    disk_space disk_waits peers log_growth handover_state raft time blobs core liveness enrol folder call start_error \
+    membership read_index barrier gossip timekeeper node status handle certificates start archive offline";
 
 const MAX_LINES: usize = 800;
 
@@ -314,6 +318,8 @@ fn paths(code: &str, module: &[String]) -> Vec<String> {
         root != "self" && !local.contains(&root) && !root.starts_with(char::is_uppercase)
     });
     let mut found: Vec<String> = found.iter().map(|path| absolute(path, module)).collect();
+    // A log target is no dependency.
+    let rest = rest.replace("\"openraft::", "\"");
     let ends = |c: char| !(c.is_alphanumeric() || c == '_' || c == ':');
     let roots = ["crate::", "conclave::", "conclave_", "std::", "tokio::", "sled::", "openraft::"];
     found.extend(

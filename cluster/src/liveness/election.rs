@@ -9,11 +9,11 @@ use openraft::{Instant as _, ServerState};
 use openraft_rt_tokio::TokioInstant as Instant;
 use tokio::time;
 
-use super::conditions::{Condition, Conditions};
-use super::timeouts::Timeouts;
+use crate::conditions::{Condition, Conditions};
 use crate::core::Core;
 use crate::identity::NodeId;
 use crate::raft::{Vote, convert, runtime};
+use crate::timeouts::Timeouts;
 use crate::wire::Response;
 
 /// Runs the election timer until the node stops.

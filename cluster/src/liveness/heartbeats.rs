@@ -40,9 +40,12 @@ async fn lead(core: &Arc<Core>, vote: VoteRecord) {
 
     loop {
         ticks.tick().await;
+        if core.is_stopping() {
+            return;
+        }
         // If Raft hangs, on a disk for instance, the heartbeats must stop too.
         drop(core.raft.with_raft_state(|_| ()).await);
-        if core.is_stopping() || core.leading_vote() != Some(vote) {
+        if core.leading_vote() != Some(vote) {
             return;
         }
         core.log_growth.record(core.last_index());

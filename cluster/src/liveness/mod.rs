@@ -1,8 +1,8 @@
 //! Decides which members are alive, and when to elect a leader. Its timers affect only availability: whatever they get
 //! wrong, Raft stays safe.
 //!
-//! Every member pings all others (`pings`), and so knows their round trips and their vitals (`peers`). The timeouts
-//! follow the slowest voter (`timeouts`). The leader sends `heartbeats`; a follower that misses them starts an
+//! Every member pings all others (`pings`), and so knows their round trips and their vitals (`crate::peers`). The timeouts
+//! follow the slowest voter (`crate::timeouts`). The leader sends `heartbeats`; a follower that misses them starts an
 //! `election`. `monitor` finds this node's own [`Conditions`].
 //!
 //! # Why not openraft's timers
@@ -22,20 +22,17 @@ use std::time::Duration;
 use openraft::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
 
+use crate::conditions::{Condition, Conditions, Unready};
 use crate::core::Core;
 use crate::identity::NodeId;
+use crate::peers::Observed;
 use crate::raft::StoredMembership;
-use conditions::{Condition, Conditions, Unready};
-use peers::Observed;
-use timeouts::Timeouts;
+use crate::timeouts::Timeouts;
 
-pub(crate) mod conditions;
 pub(crate) mod election;
 pub(crate) mod heartbeats;
 pub(crate) mod monitor;
-pub(crate) mod peers;
 pub(crate) mod pings;
-pub(crate) mod timeouts;
 
 impl Core {
     /// The timeouts that suit the slowest voter.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::{self, MissedTickBehavior};
 
-use super::conditions::Condition;
+use crate::conditions::Condition;
 use crate::core::Core;
 
 /// Checks the node regularly, until it stops.

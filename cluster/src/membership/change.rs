@@ -10,14 +10,14 @@ use openraft::{ChangeMembers, Precondition, RaftMetrics};
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{self, Instant};
 
-use super::safety::{MembershipChange, ResultingMembership, given_up};
+use super::safety::{MembershipChange, ResultingMembership, Situation, given_up};
 use super::{ChangeError, handover, health};
 use crate::core::Core;
 use crate::error::Unavailable;
 use crate::identity::{Member, NodeId};
 use crate::network::Peer;
 use crate::raft::Types;
-use crate::status;
+use crate::zones::{ZonedMember, Zones};
 
 /// The exclusive right to change the membership.
 pub(crate) type Turn = OwnedMutexGuard<()>;
@@ -57,18 +57,31 @@ pub(crate) async fn grant(
         let leader = handover::hand_over(core, None, Instant::now() + CHANGE).await?;
         return Err(Unavailable::NotLeader { leader: Some(leader) }.into());
     }
-    log_zone_warning(core, requested);
+    log_zone_warning(core, &situation, requested);
     apply(core, turn, &metrics, change, retain).await?;
     Ok(resulting)
 }
 
 /// The CLI and the console warn too, but promotions and removals also happen without them.
-fn log_zone_warning(core: &Core, change: MembershipChange) {
+fn log_zone_warning(core: &Core, situation: &Situation, change: MembershipChange) {
     let (promoted, leaving) = match change {
         MembershipChange::Promote(node) => (Some(node), None),
         MembershipChange::Demote(node) | MembershipChange::Remove(node) => (None, Some(node)),
     };
-    let zones = status::of(core, true).zones(|member| member.is_healthy == Some(true));
+    let find_zone = |node: NodeId| {
+        if node == core.node() {
+            return core.placement.zone.clone();
+        }
+        core.peers.read(node, |observed| observed.vitals.as_ref()?.placement.zone.clone())
+    };
+    let members = situation.members.iter().map(|(node, standing)| ZonedMember {
+        node: *node,
+        zone: find_zone(*node),
+        is_voter: standing.is_voter,
+        is_healthy: situation.is_healthy(*node),
+    });
+
+    let zones = Zones(members.collect());
     if let Some(warning) = zones.warn_of_change(promoted, leaving) {
         tracing::warn!(?change, "{warning}");
     }

@@ -1,49 +1,15 @@
 //! Hands leadership over.
 
-use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
 use tokio::time::{self, Instant};
 
 use super::safety::Situation;
 use super::{ChangeError, change, health};
+use crate::conditions::Condition;
 use crate::core::Core;
 use crate::error::Unavailable;
 use crate::identity::NodeId;
-use crate::liveness::conditions::Condition;
-use crate::log::VoteRecord;
-
-/// The state of this node's hand-overs.
-#[derive(Default)]
-pub(crate) struct Handover {
-    /// The vote with which this node led when it last began one. Raft does not resume after that.
-    begun: Mutex<Option<VoteRecord>>,
-    preparation: OnceLock<Preparation>,
-}
-
-type Preparation = Box<dyn Fn(Instant) -> BoxFuture<'static, ()> + Send + Sync>;
-
-impl Handover {
-    pub(crate) fn has_begun(&self, vote: VoteRecord) -> bool {
-        *self.begun.lock().unwrap_or_else(PoisonError::into_inner) == Some(vote)
-    }
-
-    pub(crate) fn set_preparation(&self, preparation: Preparation) {
-        drop(self.preparation.set(preparation));
-    }
-
-    /// Lets the layer above finish what only a leader does.
-    pub(super) async fn prepare(&self, deadline: Instant) {
-        if let Some(prepare) = self.preparation.get() {
-            drop(time::timeout_at(deadline, prepare(deadline)).await);
-        }
-    }
-
-    fn begin(&self, vote: VoteRecord) {
-        *self.begun.lock().unwrap_or_else(PoisonError::into_inner) = Some(vote);
-    }
-}
 
 /// Hands leadership over, to `to` or to the best healthy voter, and returns the new leader. Membership changes wait
 /// meanwhile, because one would be left half done.

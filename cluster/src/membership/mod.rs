@@ -32,7 +32,6 @@ pub(crate) mod full_disk;
 pub(crate) mod handover;
 pub(crate) mod health;
 pub(crate) mod join;
-pub(crate) mod log_growth;
 pub(crate) mod safety;
 pub(crate) mod succession;
 

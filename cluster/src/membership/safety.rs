@@ -13,8 +13,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use crate::conditions::{Condition, Conditions};
 use crate::identity::NodeId;
-use crate::liveness::conditions::{Condition, Conditions};
 
 /// A change of the membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

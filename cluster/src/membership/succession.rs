@@ -8,9 +8,9 @@ use tokio::time::{self, Instant, MissedTickBehavior};
 
 use super::safety::Situation;
 use super::{handover, health};
+use crate::conditions::Condition;
 use crate::core::Core;
 use crate::identity::NodeId;
-use crate::liveness::conditions::Condition;
 
 /// Checks regularly whether another node should lead, until this one stops.
 pub(crate) async fn watch(core: Weak<Core>) {

@@ -23,8 +23,8 @@ use super::machine_store::SnapshotData;
 use super::transfers::Transfers;
 use super::{Member, Types, Vote, replication, snapshot_sender};
 use crate::identity::NodeId;
-use crate::liveness::peers::Peers;
 use crate::network::{Channel, Transport, TransportError, UNTIL_SILENT};
+use crate::peers::Peers;
 use crate::wire::{Candidacy, Request, Response};
 
 /// Makes openraft's connections.

@@ -75,10 +75,9 @@ impl RaftService {
     /// Answers a request. `Err` says why there is no proper answer; the sender tries again later.
     pub(crate) async fn answer(&self, from: NodeId, request: Request) -> Result<Response, String> {
         // These share their connection with the pings. If Raft hangs, they must not pile up there.
-        let is_beat = match &request {
-            Request::Append { entries, .. } => entries.is_empty(),
-            other => matches!(other, Request::Vote(_) | Request::PreVote(_) | Request::Transfer { .. }),
-        };
+        let is_heartbeat = matches!(&request, Request::Append { entries, .. } if entries.is_empty());
+        let is_beat = is_heartbeat
+            || matches!(request, Request::Vote(_) | Request::PreVote(_) | Request::Transfer { .. });
         let answering = self.pass_on(from, request);
         if !is_beat {
             return answering.await;

@@ -7,9 +7,9 @@ use tokio::time;
 use super::layer::Setup;
 use super::peace::keeps_leader;
 use super::stories::{is_healthy, measure_ms, move_leader, put, soon, tell, wait_ms};
+use crate::conditions::{Condition, Unready};
 use crate::error::Unavailable;
 use crate::identity::NodeId;
-use crate::liveness::conditions::{Condition, Unready};
 
 #[test]
 fn a_leader_whose_disk_hangs_is_not_ready_and_hands_over() {

@@ -117,8 +117,10 @@ pub struct Config {
     pub snapshot_every: u64,
     /// The schedule of automatic backups.
     pub backup: Option<BackupSchedule>,
-    /// The zone of this node, and its priority as a leader.
-    pub placement: conclave_cluster::Placement,
+    /// The label of the nodes that can fail together with this one.
+    pub zone: Option<String>,
+    /// The healthy voter with the highest priority leads.
+    pub leader_priority: u8,
     /// The interval of the leader's heartbeats.
     pub heartbeat: Duration,
     /// How long a node waits after `election_max` before it starts an election.

@@ -80,10 +80,8 @@ pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, Con
         max_in_flight_per_account: read.required("max_in_flight_per_account", number(1..=1_000_000))?,
         snapshot_every: read.required("snapshot_every", number(100..=10_000_000))?,
         backup: backup(&mut read)?,
-        placement: conclave_cluster::Placement {
-            zone: read.optional("zone", zone)?,
-            leader_priority: read.required("leader_priority", number(0..=100))?,
-        },
+        zone: read.optional("zone", zone)?,
+        leader_priority: read.required("leader_priority", number(0..=100))?,
         heartbeat: read.required("heartbeat", duration(ms(10)..=ms(5_000)))?,
         election_min: read.required("election_min", duration(ms(20)..=ms(30_000)))?,
         election_max: read.required("election_max", duration(ms(30)..=ms(60_000)))?,

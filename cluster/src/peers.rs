@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::conditions::Conditions;
+use crate::conditions::Conditions;
 use crate::config::Placement;
 use crate::identity::NodeId;
 use crate::log::VoteRecord;
@@ -82,7 +82,7 @@ impl Peers {
         observed.round_trips.truncate(SAMPLES);
     }
 
-    pub(super) fn record_first_heartbeat(&self, node: NodeId, vote: VoteRecord) {
+    pub(crate) fn record_first_heartbeat(&self, node: NodeId, vote: VoteRecord) {
         self.observed().entry(node).or_default().addressed = Some((vote, Instant::now()));
     }
 
@@ -134,7 +134,7 @@ impl Peers {
         self.is_isolated.load(Ordering::Relaxed)
     }
 
-    pub(super) fn set_isolated(&self, is_isolated: bool) {
+    pub(crate) fn set_isolated(&self, is_isolated: bool) {
         self.is_isolated.store(is_isolated, Ordering::Relaxed);
     }
 

@@ -64,6 +64,14 @@ impl Timeouts {
     }
 }
 
+impl Timing {
+    /// How long a leader may be silent before an election begins, when the slowest voter is this far away.
+    #[must_use]
+    pub fn election_timeout(self, round_trip: Duration) -> Duration {
+        Timeouts::new(self, round_trip).election()
+    }
+}
+
 /// The shortest time after which Linux sends a lost packet again without a hint from the receiver.
 const RETRANSMISSION: Duration = Duration::from_millis(200);
 /// A longer round trip is a queue or an overloaded node, and must not delay a failover further.
