@@ -73,15 +73,11 @@ def list_swagger_ui(archive: Path, parent: str) -> list[Component]:
 
 
 def list_data(graph: crates.Graph) -> list[Component]:
-    chrono_tz = graph.find("chrono-tz")
-    tz_version = extract(r"Release (\d{4}[a-z])", graph.read(chrono_tz, "tz/NEWS"))
-
     # These crates have tables from the Unicode Character Database, without its license. Others come with it.
     unicode_crates = tuple(map(graph.find, ["precis-core", "precis-profiles", "unicase", "unicode-width"]))
     dropbox = "Copyright (c) 2012-2025 Dan Wheeler and Dropbox, Inc."
 
     return [
-        Component("tzdata", tz_version, "LicenseRef-public-domain", f"pkg:generic/tzdata@{tz_version}", (chrono_tz,), type="data"),
         Component("Unicode Character Database", "", "Unicode-3.0", "pkg:generic/ucd", unicode_crates, "Copyright © Unicode, Inc.", "data"),
         Component("zxcvbn word lists", "", "MIT", "pkg:github/dropbox/zxcvbn", (graph.find("zxcvbn"),), dropbox, "data"),
     ]

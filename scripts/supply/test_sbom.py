@@ -18,7 +18,7 @@ class Sbom(unittest.TestCase):
         cls.scopes = {component["name"]: component["scope"] for component in cls.sbom["components"]}
 
     def test_it_has_what_the_binary_contains(self):
-        for name in ("tokio", "AWS-LC", "jemalloc", "swagger-ui", "react", "glibc", "libgcc", "Rust standard library", "tzdata"):
+        for name in ("tokio", "AWS-LC", "jemalloc", "swagger-ui", "react", "glibc", "libgcc", "Rust standard library"):
             self.assertEqual(self.scopes.get(name), "required", name)
 
     def test_build_tools_are_excluded(self):
