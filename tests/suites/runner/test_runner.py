@@ -23,8 +23,10 @@ def select(mode, *names):
     return runner.select_runs(LISTED, mode, list(names), None)
 
 
-def find_next(waiting, running):
-    run = runner.find_next_run(select("ci", *waiting), select("ci", *running) if running else [])
+def find_next(waiting, running, built=tuple(runner.BUILDS)):
+    schedules = [LISTED[name].schedule if name in LISTED else name for name in running]
+    with mock.patch.dict(os.environ, clear=True):
+        run = runner.find_next_run(select("ci", *waiting), schedules, set(built))
     return run and run.suite.name
 
 
@@ -78,9 +80,22 @@ class Choices(unittest.TestCase):
         self.assertIsNone(find_next(["openapi"], ["faults", "cli"]))
         self.assertEqual(find_next(["openapi"], ["clippy", "cli"]), "openapi")
 
-    def test_clippy_waits_for_the_suites_above_it(self):
-        self.assertIsNone(find_next(["clippy"], ["faults"]))
+    def test_clippy_waits_for_the_builds(self):
+        self.assertIsNone(find_next(["clippy"], ["build"]))
+        self.assertIsNone(find_next(["clippy"], ["nice"]))
         self.assertEqual(find_next(["clippy"], ["power", "cli"]), "clippy")
+
+    def test_a_suite_waits_only_for_its_own_builds(self):
+        self.assertEqual(find_next(["faults", "cli", "lint"], ["build"], built=[]), "lint")
+        self.assertEqual(find_next(["faults", "cli"], ["nice"], built=["dev"]), "cli")
+
+    def test_a_suite_with_deadlines_runs_only_beside_a_compiler_of_low_priority(self):
+        self.assertIsNone(find_next(["power"], ["build"]))
+        self.assertEqual(find_next(["power"], ["nice"]), "power")
+
+    def test_no_suite_of_ci_is_listed_below_one_that_runs_alone(self):
+        schedules = [run.schedule for run in select("ci")]
+        self.assertEqual(set(schedules[schedules.index("alone") :]), {"alone"})
 
 
 class Processes(unittest.TestCase):
@@ -99,6 +114,13 @@ class Processes(unittest.TestCase):
         script.chmod(0o755)
         with (self.root / "tests/suites/list").open("a") as listed:
             listed.write(f"{name} quick all waits {builds} -\n")
+
+    def replace_cargo(self, commands):
+        message = '{"executable": "built", "target": {"kind": ["bin"], "name": "conclave"}}'
+        cargo = self.root / "cargo"
+        cargo.write_text(f"#!/bin/sh\n{commands} && echo '{message}'\n")
+        cargo.chmod(0o755)
+        self.enterContext(mock.patch.dict(os.environ, {"PATH": f"{self.root}:{os.environ['PATH']}", "BIN": ""}))
 
     def call_runner(self, *arguments):
         return subprocess.run([self.runner, *arguments], capture_output=True, text=True, check=False)
@@ -127,12 +149,28 @@ class Processes(unittest.TestCase):
         self.assertIn("<-k><two words>", self.call_runner("echo", "--", "-k", "two words").stdout)
         self.assertEqual(self.call_runner("other").returncode, 2)
 
+    def test_suites_run_while_the_tests_compile_at_a_low_priority(self):
+        # The build of the tests ends only after the suite has run.
+        self.replace_cargo('nice > "$1.nice"; touch built; [ "$1" = build ] || timeout 60 cat pipe')
+        os.mkfifo(self.root / "pipe")
+        self.add_suite("early", "timeout 60 tee pipe", "binary")
+        self.add_suite("late", "true", "tests")
+
+        self.assertEqual(self.call_runner("--ci").returncode, 0)
+        self.assertEqual(int((self.root / "build.nice").read_text()), os.nice(0))
+        self.assertEqual(int((self.root / "test.nice").read_text()), 19)
+
+    def test_each_suite_has_its_own_cpu_time(self):
+        self.add_suite("busy", "python3 -c 'import time\nwhile time.process_time() < 1: pass'; timeout 60 tee pipe")
+        self.add_suite("idle", "timeout 60 cat pipe")
+        os.mkfifo(self.root / "pipe")
+
+        output = self.call_runner("--ci").stdout
+        self.assertRegex(output, r"s +[1-9] s  passed +busy")
+        self.assertRegex(output, r"s +0 s  passed +idle")
+
     def test_cargo_builds_once_in_every_call(self):
-        message = '{"executable": "built", "target": {"kind": ["bin"], "name": "conclave"}}'
-        cargo = self.root / "cargo"
-        cargo.write_text(f"#!/bin/sh\necho >> calls; cp source new && mv new built && echo '{message}'\n")
-        cargo.chmod(0o755)
-        self.enterContext(mock.patch.dict(os.environ, {"PATH": f"{self.root}:{os.environ['PATH']}", "BIN": ""}))
+        self.replace_cargo("echo >> calls; cp source new && mv new built")
         self.add_suite("one", 'cmp "$BIN" source', "binary")
         self.add_suite("two", 'cmp "$BIN" source', "dynamic")
         self.add_suite("plain", "true")
