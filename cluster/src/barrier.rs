@@ -48,17 +48,20 @@ impl Barrier {
     }
 
     /// A view that shows everything acknowledged anywhere before this call.
-    pub(crate) async fn pass(&self, deadline: Instant) -> Result<View, Unavailable> {
+    pub(crate) fn pass(&self, deadline: Instant) -> impl Future<Output = Result<View, Unavailable>> + use<> {
         let (reply, passed) = oneshot::channel();
-        match self.callers.try_send(Caller { deadline, reply }) {
-            Ok(()) => {}
-            Err(mpsc::error::TrySendError::Full(_)) => return Err(Unavailable::Overloaded),
-            Err(mpsc::error::TrySendError::Closed(_)) => return Err(Unavailable::Stopping),
-        }
-        match time::timeout_at(deadline, passed).await {
-            Ok(Ok(result)) => result,
-            Ok(Err(_)) => Err(Unavailable::Stopping),
-            Err(_) => Err(Unavailable::Timeout { outcome_unknown: false }),
+        let queued = self.callers.try_send(Caller { deadline, reply }).map_err(|error| match error {
+            mpsc::error::TrySendError::Full(_) => Unavailable::Overloaded,
+            mpsc::error::TrySendError::Closed(_) => Unavailable::Stopping,
+        });
+
+        async move {
+            queued?;
+            match time::timeout_at(deadline, passed).await {
+                Ok(Ok(result)) => result,
+                Ok(Err(_)) => Err(Unavailable::Stopping),
+                Err(_) => Err(Unavailable::Timeout { outcome_unknown: false }),
+            }
         }
     }
 

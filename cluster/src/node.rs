@@ -329,15 +329,20 @@ impl Node {
     }
 }
 
-/// Passes the barrier of an idle node now and then, so that it knows how fresh its rows were when it loses its quorum.
+/// Passes the barrier of an idle node now and then, so that it knows how fresh its rows were when it loses its quorum. At a
+/// distance it does that so often that bounded reads never wait for a round.
 async fn keep_fresh(node: Weak<Node>) {
-    const BETWEEN_IDLE_ROUNDS: Duration = Duration::from_secs(1);
+    const BETWEEN_NEAR_ROUNDS: Duration = Duration::from_secs(1);
+    const BETWEEN_DISTANT_ROUNDS: Duration = Duration::from_millis(250);
+
+    let mut pause = BETWEEN_NEAR_ROUNDS;
     loop {
-        time::sleep(BETWEEN_IDLE_ROUNDS).await;
+        time::sleep(pause).await;
         let Some(node) = node.upgrade().filter(|node| !node.core.is_stopping()) else { return };
-        if node.is_recovered() && !node.barrier.is_younger_than(BETWEEN_IDLE_ROUNDS) {
-            drop(node.barrier.pass(Instant::now() + node.core.timeouts().read()).await);
+        if node.is_recovered() && !node.barrier.is_younger_than(pause) {
+            tokio::spawn(node.barrier.pass(Instant::now() + node.core.timeouts().read()));
         }
+        pause = if node.core.has_distant_voter() { BETWEEN_DISTANT_ROUNDS } else { BETWEEN_NEAR_ROUNDS };
     }
 }
 

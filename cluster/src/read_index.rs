@@ -23,8 +23,9 @@ use crate::wire::AppendAnswer;
 
 /// Everything that was committed before this call is at or before the returned position.
 pub(crate) async fn find(core: &Arc<Core>) -> Result<LogPosition, Unavailable> {
-    let has_distant_voter = core.membership().voter_ids().any(|voter| core.peers.is_distant(NodeId(voter)));
-    if has_distant_voter && let Some(position) = find_by_own_heartbeats(core).await {
+    if core.has_distant_voter()
+        && let Some(position) = find_by_own_heartbeats(core).await
+    {
         return Ok(position);
     }
     ask_openraft(core, ReadPolicy::ReadIndex).await

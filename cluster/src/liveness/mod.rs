@@ -48,6 +48,10 @@ impl Core {
         Timeouts::new(self.timing, self.peers.read(node, Observed::round_trip).unwrap_or_default())
     }
 
+    pub(crate) fn has_distant_voter(&self) -> bool {
+        self.membership().voter_ids().any(|voter| self.peers.is_distant(NodeId(voter)))
+    }
+
     /// A trip to the leader, and two from there to the slowest voter, because a request may queue behind another.
     pub(crate) fn find_network_delay(&self) -> Duration {
         let leader = self.leader().unwrap_or(self.node());

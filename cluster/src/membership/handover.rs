@@ -45,15 +45,20 @@ pub(crate) async fn hand_over(
     let targets = targets(&known?.0, to).map_err(ChangeError::Refused)?;
     for target in targets {
         let Some(vote) = core.leading_vote() else { break };
-        core.handover.begin(vote);
         let triggered = core.raft.trigger().transfer_leader(target.0).await;
         triggered.map_err(|_| Unavailable::Stopping)?;
+        // Only now: if the caller gives up before Raft has the order, this node must go on leading.
+        core.handover.begin(vote);
+
         // Any new leader will do: another voter may be faster than the target.
         let until = deadline.min(Instant::now() + core.timeouts().member());
         if time::timeout_at(until, core.leader_changes(core.node())).await.is_ok() {
             break;
         }
         tracing::warn!(%target, "leadership transfer failed");
+        if Instant::now() >= deadline {
+            break;
+        }
     }
     match core.leader() {
         Some(leader) if leader != core.node() => Ok(leader),

@@ -56,6 +56,19 @@ fn a_read_does_not_wait_for_the_trips_of_others() {
 }
 
 #[test]
+fn a_bounded_read_costs_no_trip() {
+    tell(&setup(Distance::even(300, 50)), async |world| {
+        move_leader(&world, 1).await;
+        let follower = world.node(NodeId(3)).unwrap();
+        for _ in 0..50 {
+            time::sleep(Duration::from_millis(70)).await;
+            let reading = async { follower.bounded_view(Duration::from_secs(1), soon()).await.unwrap() };
+            assert_eq!(measure_ms(reading).await, 0);
+        }
+    });
+}
+
+#[test]
 fn a_distant_leader_that_is_cut_off_confirms_no_read() {
     tell(&setup(REGIONS), async |world| {
         let leader = move_leader(&world, 1).await;
@@ -103,6 +116,24 @@ fn a_follower_catches_up_as_fast_as_its_link_allows_by_log_and_by_snapshot() {
             assert_eq!(leader.status().term, term);
         });
     }
+}
+
+#[test]
+fn a_follower_applies_its_backlog_while_the_rest_arrives() {
+    tell(&Setup { snapshot_every: 10_000, ..setup(Distance::even(150, 2)) }, async |world| {
+        let leader = move_leader(&world, 1).await;
+        world.crash(NodeId(3));
+        let before = leader.view().revision();
+        // The link needs 8 s for these.
+        for _ in 0..50 {
+            put(&leader, 40_000).await.unwrap();
+        }
+
+        world.start(NodeId(3)).await.unwrap();
+        let back = world.node(NodeId(3)).unwrap();
+        let took_ms = wait_ms("the first rows", || back.view().revision() > before + 5).await;
+        assert!(took_ms < 5_000, "{took_ms} ms");
+    });
 }
 
 #[test]
