@@ -115,7 +115,7 @@ pub(crate) enum Route {
     /// Only a leader may answer it.
     ToLeader,
     ToNode,
-    /// Its answer is long, and must not hold up reads and writes on a narrow link.
+    /// It or its answer is long, and must not hold up reads and writes on a narrow link.
     Bulk,
 }
 

@@ -160,12 +160,12 @@ impl Cluster {
         tokio::time::timeout_at(deadline, answering).await.unwrap_or(Err(late))
     }
 
-    /// Calls another node for a long answer, on the connection for snapshots. It fails as soon as that node is silent, so
+    /// Calls another node with a long request or answer, on the connection for snapshots. It fails as soon as that node is silent, so
     /// the deadline may allow for a narrow link.
     ///
     /// # Errors
     /// As [`Cluster::call_node`].
-    pub async fn download(
+    pub async fn call_in_bulk(
         &self,
         node: NodeId,
         request: Bytes,

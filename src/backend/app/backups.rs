@@ -24,6 +24,7 @@ use conclave_cluster::archive::{self, Archive, ArchiveError, ArchivedFile, Origi
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::{Duration, Instant, sleep};
 
+use super::trails::COPY_TIMEOUT;
 use super::{App, Done, Failure, Request};
 use crate::auth::kek::KeyId;
 use crate::auth::seal::key_of;
@@ -343,8 +344,9 @@ impl App {
     async fn keep_file(&self, file: ArchivedFile) -> Result<(), NotRestored> {
         self.needs_level(HISTORY, Instant::now() + STEP).await?;
         let bytes = Bytes::from(file.bytes);
+        let deadline = Instant::now() + COPY_TIMEOUT;
         for _ in 0..TRIES {
-            if self.spread(&file.name, bytes.clone(), Instant::now() + STEP).await? {
+            if self.spread(&file.name, bytes.clone(), deadline).await? {
                 return Ok(());
             }
             sleep(PAUSE).await;

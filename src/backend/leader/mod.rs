@@ -130,15 +130,15 @@ impl Leader {
         Ok((from_node(answer)?, may_have_acted_before))
     }
 
-    /// Like [`Leader::ask_node`], for a long response of another node: see [`Cluster::download`].
-    pub async fn download(
+    /// Like [`Leader::ask_node`], for a long request or response: see [`Cluster::call_in_bulk`].
+    pub async fn ask_node_in_bulk(
         &self,
         node: NodeId,
         request: Vec<u8>,
         deadline: Instant,
     ) -> Result<Vec<u8>, LeaderError> {
         let request = LeaderRequest::ToNode { request, remaining_ms: 0 }.encode(deadline);
-        let answer = self.cluster.download(node, request, deadline).await?;
+        let answer = self.cluster.call_in_bulk(node, request, deadline).await?;
         from_node(postcard::from_bytes(&answer).map_err(|_| LeaderError::InvalidResponse)?)
     }
 

@@ -12,6 +12,7 @@
 //! `CONCLAVE_SIM_SEED=7 cargo test --test it simulation` runs one seed, `CONCLAVE_SIM_SEEDS=1000` as many. How far a
 //! seed replays is told at `conclave_cluster::testing`; ids and keys are drawn anew each time.
 
+mod distance;
 mod haste;
 mod history;
 mod old_records;

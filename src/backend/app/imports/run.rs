@@ -219,15 +219,11 @@ impl Run {
         if state == Some(State::Running) { Ok(view.revision()) } else { Err(Halt::Stopped) }
     }
 
-    /// Waits until every node that responds has this revision. Otherwise reads there would wait for the import.
+    /// Waits until every reachable node has this revision. Otherwise reads there would wait for the import.
     async fn wait_for_followers(&self, revision: u64) {
         let until = Instant::now() + PATIENCE;
         while Instant::now() < until {
-            let reports = self.app.reports(Instant::now() + PAUSE).await;
-            if reports
-                .iter()
-                .all(|node| node.report.as_ref().map_or(true, |report| report.revision >= revision))
-            {
+            if !self.app.has_member_behind(revision).await {
                 return;
             }
             sleep(PAUSE).await;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use conclave_cluster::NodeId;
+use conclave_cluster::{NodeId, Unavailable};
 use futures_util::future::join_all;
 use tokio::time::Instant;
 
@@ -84,6 +84,21 @@ impl App {
             Reported { node: node.0, report, round_trip, clock_ahead_ms }
         }))
         .await
+    }
+
+    /// Whether a member that serves has yet to apply this revision. One that is reachable and responds late counts too: the log
+    /// may fill its link.
+    pub async fn has_member_behind(&self, revision: u64) -> bool {
+        let until = Instant::now() + ANSWER;
+        let members = self.cluster.status().members;
+        let serving = members.iter().filter(|member| member.is_reachable && member.conditions.is_empty());
+        let requests = serving.map(|member| self.ask_node(Some(member.node), &NodeRequest::Report, until));
+
+        join_all(requests).await.into_iter().any(|response| match response {
+            Ok(NodeResponse::Report(report)) => report.revision < revision,
+            Err(Failure::Unavailable(Unavailable::Timeout { .. })) => true,
+            Ok(_) | Err(_) => false,
+        })
     }
 
     /// The file of breached passwords on each member that responds and whose release supports such files.

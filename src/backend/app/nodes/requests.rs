@@ -57,14 +57,17 @@ impl App {
         Ok((answer, may_have_acted_before))
     }
 
-    /// Like [`App::ask_node`], for a long response of another node. It fails early if that node is silent.
-    pub(in crate::app) async fn download_from_node(
+    /// Like [`App::ask_node`], for a long request or response. It fails early if that node is silent.
+    pub(in crate::app) async fn ask_node_in_bulk(
         &self,
         node: NodeId,
         asked: &NodeRequest,
         deadline: Instant,
     ) -> Result<NodeResponse, Failure> {
-        let answer = self.leader.download(node, messages::encode(asked), deadline).await?;
+        if node == self.cluster.identity().node {
+            return self.ask_node(Some(node), asked, deadline).await;
+        }
+        let answer = self.leader.ask_node_in_bulk(node, messages::encode(asked), deadline).await?;
         messages::decode(&answer).ok_or(Failure::Internal("malformed response from a node"))
     }
 

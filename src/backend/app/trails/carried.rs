@@ -77,12 +77,7 @@ impl App {
     ///
     /// # Errors
     /// If `name` is not the name of a block.
-    pub(in crate::app) async fn spread(
-        &self,
-        name: &str,
-        bytes: Bytes,
-        deadline: Instant,
-    ) -> Result<bool, Failure> {
+    pub async fn spread(&self, name: &str, bytes: Bytes, deadline: Instant) -> Result<bool, Failure> {
         let block = block_of(name).ok_or(Failure::Internal("this is not an audit archive file"))?;
         let (Chain { account, trail }, number) = block;
         let asked = &NodeRequest::KeepBlock { account, trail, number, bytes };
@@ -90,7 +85,7 @@ impl App {
         let mut answers: FuturesUnordered<_> = members
             .iter()
             .map(|member| async move {
-                let answer = self.ask_node(Some(member.node), asked, deadline).await;
+                let answer = self.ask_node_in_bulk(member.node, asked, deadline).await;
                 let is_kept = matches!(answer, Ok(NodeResponse::TrailStored));
                 if !is_kept {
                     tracing::warn!(node = %member.node, ?answer, "a node does not store archived audit records");

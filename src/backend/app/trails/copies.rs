@@ -22,7 +22,7 @@ use conclave_cluster::{NodeId, Unavailable};
 use tokio::time::{Instant, sleep};
 
 use super::files::{Extent, Proof, Stored};
-use super::{App, Failure, ROUND, Trails, on_disk};
+use super::{App, COPY_TIMEOUT, Failure, ROUND, Trails, on_disk};
 use crate::app::nodes::messages::{NodeRequest, NodeResponse};
 use crate::domain::audit::block::RECORDS;
 use crate::domain::audit::{Chain, MAX_TEXT, Released};
@@ -203,7 +203,7 @@ impl App {
         deadline: Instant,
     ) -> Result<Option<Bytes>, Failure> {
         let asked = NodeRequest::ReadBlock { account: chain.account, trail: chain.trail, sequence };
-        let failure = match self.download_from_node(node, &asked, deadline).await {
+        let failure = match self.ask_node_in_bulk(node, &asked, deadline).await {
             Ok(NodeResponse::Block(bytes)) => return Ok(bytes),
             Ok(_) => Failure::Internal("unexpected response from a node"),
             Err(failure) => failure,
@@ -282,7 +282,5 @@ const _: () = assert!(RECORDS * (2 * MAX_TEXT as u64 + 600) < MAX_BYTES as u64);
 
 /// The time between two removals of files of unknown accounts.
 const BETWEEN_SWEEPS: Duration = Duration::from_hours(1);
-/// The time to copy a file, from all members together. It allows for a narrow link; a silent member fails long before.
-const COPY_TIMEOUT: Duration = Duration::from_mins(5);
 /// Number of tries to store records, if older ones must be copied first.
 const TRIES: usize = 2;

@@ -196,3 +196,5 @@ const ROUND: Duration = Duration::from_secs(10);
 const ANSWER: Duration = Duration::from_secs(1);
 /// The maximum number of concurrent reads of files; others wait. Few, so that they leave room for Raft on a small machine.
 const READERS: usize = 2;
+/// The time to copy a file from or to all members. It allows for a narrow link; a silent member fails long before.
+pub(super) const COPY_TIMEOUT: Duration = Duration::from_mins(5);
