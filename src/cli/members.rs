@@ -59,6 +59,11 @@ impl Member {
             .into_iter()
             .filter(|condition| self.conditions.iter().any(|name| name == condition.name()))
     }
+
+    /// Whether it reports that another member does not respond. A release before 0.6 reports nothing.
+    pub(super) fn misses(&self, node: u64) -> bool {
+        !self.round_trips.is_empty() && self.round_trips.iter().all(|round_trip| round_trip.node != node)
+    }
 }
 
 pub(super) const PATH: &str = "/v1/cluster/members";

@@ -170,9 +170,6 @@ async fn request_change(
     (done, was): (&str, &str),
 ) -> Result<(), Failure> {
     const ATTEMPTS: u32 = 3;
-    let has_timed_out = |failure: &Failure| {
-        ["(outcome_unknown)", "(timed_out)"].iter().any(|code| failure.to_string().ends_with(code))
-    };
 
     let mut attempt = 1;
     loop {
@@ -182,6 +179,10 @@ async fn request_change(
             Err(failure) => return Err(failure),
         }
     }
+}
+
+fn has_timed_out(failure: &Failure) -> bool {
+    ["(outcome_unknown)", "(timed_out)"].iter().any(|code| failure.to_string().ends_with(code))
 }
 
 fn print_change(answer: &str, json: bool, (done, was): (&str, &str)) -> Result<(), Failure> {
@@ -198,10 +199,7 @@ pub(super) async fn replace(config: &Config, args: &ReplaceArgs) -> Result<(), F
     let old = args.node;
     if let Some(new) = args.with {
         confirm_zones(config, Some(new), Some(old)).await?;
-        let body = json!({ "with": new }).to_string();
-        let path = format!("/v1/cluster/members/{old}/replace");
-        let done = format!("node {new} has replaced node {old}, which is removed");
-        return request_change(config, "POST", &path, Some(&body), args.json, (&done, &done)).await;
+        return replace_with_member(config, old, new, args.json).await;
     }
     let token = super::tokens::make(config, super::tokens::DEFAULT_S, false, Some(old)).await?;
     if args.json {
@@ -216,6 +214,31 @@ pub(super) async fn replace(config: &Config, args: &ReplaceArgs) -> Result<(), F
         return Ok(());
     }
     watch_replacement(config, old, args.json).await
+}
+
+async fn replace_with_member(config: &Config, old: u64, new: u64, json: bool) -> Result<(), Failure> {
+    let body = json!({ "with": new }).to_string();
+    let member_path = format!("/v1/cluster/members/{old}");
+    let path = format!("{member_path}/replace");
+    let done = format!("node {new} has replaced node {old}, which is removed");
+
+    let first = operator::send(config, "POST", &path, Some(&body)).await;
+    if !first.as_ref().is_err_and(has_timed_out) {
+        return print_change(&first?, json, (&done, &done));
+    }
+    let Err(failure) = request_change(config, "POST", &path, Some(&body), json, (&done, &done)).await else {
+        return Ok(());
+    };
+
+    // A replacement is rejected if the attempt that timed out has finished it. A removal can be repeated.
+    let is_replaced = members::fetch(config).await.is_ok_and(|members| {
+        members.all.iter().all(|member| member.node != old)
+            && members.all.iter().any(|member| member.node == new && member.is_voter)
+    });
+    if !is_replaced {
+        return Err(failure);
+    }
+    request_change(config, "DELETE", &member_path, None, json, (&done, &done)).await
 }
 
 /// Prints the progress of the new node until the old one is removed.

@@ -47,6 +47,8 @@ pub(crate) enum Fault {
     QuietFar,
     FarRestart,
     FarLearner,
+    FarReplace,
+    CutLink,
     LeaderPriority,
     CatchUp,
     LargeJoin,
@@ -83,7 +85,7 @@ const KEPT: u64 = 1_300;
 const OFTEN: &str = "snapshot_every = 200\n";
 
 impl Fault {
-    pub(crate) const ALL: [Self; 37] = [
+    pub(crate) const ALL: [Self; 39] = [
         Self::KillLeader,
         Self::PauseLeader,
         Self::IsolateLeader,
@@ -115,6 +117,8 @@ impl Fault {
         Self::QuietFar,
         Self::FarRestart,
         Self::FarLearner,
+        Self::FarReplace,
+        Self::CutLink,
         Self::LeaderPriority,
         Self::CatchUp,
         Self::LargeJoin,
@@ -171,6 +175,8 @@ impl Fault {
             Self::QuietFar => scenario("quiet-far", Some("far")),
             Self::FarRestart => scenario("far-restart", Some("")),
             Self::FarLearner => scenario("far-learner", Some("")),
+            Self::FarReplace => scenario("far-replace", Some("")),
+            Self::CutLink => scenario("cut-link", None),
             Self::LeaderPriority => scenario("leader-priority", None),
             Self::CatchUp => scenario("catch-up", Some("")),
             Self::LargeJoin => scenario("large-join", Some("")),
@@ -224,6 +230,8 @@ impl Fault {
             }
             Self::FarRestart => distance::restart_far_away(site, others[0]).await,
             Self::FarLearner => distance::add_far_learner(site, leader).await,
+            Self::FarReplace => distance::replace_far_voter(site, others[0], others[1]).await,
+            Self::CutLink => distance::cut_link_between_followers(site, others[0], others[1]).await,
             Self::LeaderPriority => distance::prefer_leader(site, others[0]).await,
             Self::CatchUp => transfers::catch_up(site).await,
             Self::LargeJoin => transfers::join_with_large_snapshot(site).await,

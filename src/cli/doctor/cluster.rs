@@ -58,6 +58,7 @@ pub(super) async fn look(config: &Config) -> (bool, Vec<Check>) {
             checks.extend(membership(&members));
             checks.extend(sites::check_zones(&members));
             checks.extend(sites::check_round_trips(&members));
+            checks.extend(confirm_failed_links(config, &members).await);
         }
         Err(error) => {
             checks.push(Check::is("membership", Health::Fail, error.to_string(), "check the node's log"));
@@ -79,6 +80,13 @@ pub(super) async fn look(config: &Config) -> (bool, Vec<Check>) {
 
 async fn reports(config: &Config) -> Result<Reports, Failure> {
     Ok(serde_json::from_str(&operator::ask(config, "GET", "/v1/cluster/reports").await?)?)
+}
+
+/// Looks twice, because a node that has just started may not have connected to all others yet.
+async fn confirm_failed_links(config: &Config, members: &Members) -> Option<Check> {
+    sites::check_links(members)?;
+    sleep(TIME_TO_CONNECT).await;
+    sites::check_links(members::fetch(config).await.as_ref().unwrap_or(members))
 }
 
 /// Checks whether the cluster works, and whether it continues to work when a node fails.
@@ -343,6 +351,7 @@ async fn backup(config: &Config) -> Option<Check> {
 }
 
 const WARN_LAG: u64 = 1000;
+const TIME_TO_CONNECT: Duration = Duration::from_secs(3);
 const WARN_CLOCK_MS: u64 = 500;
 const FAIL_CLOCK_MS: u64 = 5000;
 const DAY_MS: u64 = 86_400_000;

@@ -8,6 +8,7 @@ use tokio::time::{Instant, sleep};
 use super::probe::Probe;
 use super::{LogTail, NOTICE, expect_within};
 use crate::crew::eventually;
+use crate::faults::around;
 use crate::site::Site;
 
 /// The last writes of the load end in this time, and nodes measure their round trips.
@@ -90,6 +91,46 @@ pub(crate) async fn add_far_learner(site: &mut Site, leader: usize) {
     site.crew.insist(&["remove", &node.to_string()]).await;
     site.crew.kill(learner);
     site.reset_links();
+}
+
+/// One command replaces a voter at 300 ms, although that takes longer than a request may.
+pub(crate) async fn replace_far_voter(site: &mut Site, old: usize, operated: usize) {
+    let staying: Vec<usize> = site.crew.running().into_iter().filter(|machine| *machine != old).collect();
+    site.ask_only(staying.clone());
+    site.excuse(old, true);
+
+    let token = site.crew.create_token(&["--learner"]).await;
+    let new = site.crew.add();
+    site.crew.join(new, &token);
+    site.crew.ready(new).await;
+    let old_node = site.crew.node(old).await;
+    let new_node = site.crew.node(new).await;
+    site.set_links("far");
+    sleep(WARM_UP * 2).await;
+
+    let output =
+        site.crew.run(operated, &["replace", &old_node.to_string(), "--with", &new_node.to_string()]);
+    site.expect(output.status.success(), &format!("the replacement succeeds: {output:?}"));
+
+    site.crew.gone(&staying, old_node).await;
+    site.crew.kill(old);
+    site.reset_links();
+}
+
+/// `doctor` names a failed link on every node, although the cluster serves without that link.
+pub(crate) async fn cut_link_between_followers(site: &mut Site, one: usize, other: usize) {
+    let names_link = |machine: usize| {
+        let output = site.crew.run(machine, &["doctor"]);
+        let text = String::from_utf8_lossy(&output.stdout);
+        text.lines().any(|line| line.contains("links") && line.contains("cannot reach"))
+    };
+    site.expect(!names_link(one), "doctor names no link that works");
+
+    site.crew.net.set(&around(one, &[other], true, true));
+    for machine in site.crew.running() {
+        expect_within(site, NOTICE * 2, "doctor names the link", async || names_link(machine)).await;
+    }
+    site.crew.net.heal();
 }
 
 /// The voter with the highest `leader_priority` takes over once it has been healthy for 30 s.
