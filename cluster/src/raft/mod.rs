@@ -111,9 +111,8 @@ const BACKSTOP: Timing = Timing { heartbeat_ms: 500, election_min_ms: 1_000, ele
 /// The maximum bytes of commands in one entry. A message holds at least one entry, so with the frame around it this
 /// stays below [`crate::network::MAX_FRAME_BYTES`].
 pub(crate) const MAX_ENTRY_BYTES: usize = 4 << 20;
-/// The maximum of one read of the log, and so of one message, in bytes of payload. A follower that catches up can apply
-/// nothing until its first message is whole.
-pub(crate) const MAX_READ_BYTES: usize = 512 << 10;
+/// The maximum of one read of the log, in bytes of payload.
+pub(crate) const MAX_READ_BYTES: usize = 2 << 20;
 const MAX_ENTRIES_PER_MESSAGE: u64 = 512;
 /// Entries are dropped from the log in steps of this many.
 const PURGE_BATCH: u64 = 64;
