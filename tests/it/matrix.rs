@@ -45,8 +45,12 @@ async fn every_caller_gets_from_every_route_what_the_table_says() {
     routes.sort_by_key(|route| (route.pattern, route.method));
     for route in &routes {
         let _ = write!(matrix, "{:<72}", route.name);
+        let mut may_have_changed = true;
         for (index, caller) in CALLERS.into_iter().enumerate() {
-            things.renew(&world, route).await;
+            // Each new SAML application or provider costs an RSA key.
+            if may_have_changed || !route.pattern.contains("}/saml") {
+                things.renew(&world, route).await;
+            }
             let mut sample = things.sample(route);
             // A token says whose account it is of.
             sample.account = sample.account.filter(|_| caller == "nobody");
@@ -58,6 +62,7 @@ async fn every_caller_gets_from_every_route_what_the_table_says() {
             };
             assert!(reply.status < 500, "{} as {caller}: {}", route.name, reply.json);
             let _ = write!(matrix, " {:>8}", reply.status);
+            may_have_changed = route.method != "GET" && reply.status < 400;
             if SPENDING.contains(&route.name) {
                 things.keystone = Desk::make(&world, &account).await;
                 keystone = keystone_tokens(&world, &account, &things).await;

@@ -38,7 +38,8 @@ fn c5_no_key_lies_in_the_repository() {
     let mut seen = 0;
     for (path, bytes) in files(".") {
         seen += 1;
-        let has = |sign: &str| bytes.windows(sign.len()).any(|window| window == sign.as_bytes());
+        let text = String::from_utf8_lossy(&bytes);
+        let has = |sign: &str| text.contains(sign);
         let is_key =
             path.extension().is_some_and(|end| ["kek", "key", "p12", "pfx"].iter().any(|key| end == *key));
         let found = signs.iter().find(|sign| has(sign));

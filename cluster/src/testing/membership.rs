@@ -24,7 +24,7 @@ use crate::membership::{ChangeError, MembershipChange, ResultingMembership};
 use crate::start_error::StartError;
 use crate::status::Status;
 
-/// Runs a story with several seeds, and prints each seed.
+/// Runs a story with each seed, and prints it.
 fn tell<F: Future<Output = ()>>(story: impl Fn(Random) -> F) {
     let seeds = std::env::var("CONCLAVE_SIM_SEEDS").ok().and_then(|text| text.parse().ok());
     for seed in 1..=seeds.unwrap_or(SEEDS) {
@@ -497,4 +497,5 @@ fn a_leader_stops_in_time_when_nobody_answers() {
     });
 }
 
-const SEEDS: u64 = 3;
+/// `tests/run simulation` runs more.
+const SEEDS: u64 = 1;

@@ -207,11 +207,12 @@ async fn other_methods_are_told_which_there_are() {
     let account = world.account().await;
     let things = Things::make(&world, &account).await;
     let proofs = Proofs::new(&account.token, World::key_file());
-    for (index, route) in Api::routes().iter().enumerate() {
+    let routes = Api::routes();
+    for (index, route) in routes.iter().enumerate() {
         let sample = things.sample(route);
         for method in ["GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "BREW"] {
             let is_there =
-                Api::routes().iter().any(|other| other.pattern == route.pattern && other.method == method);
+                routes.iter().any(|other| other.pattern == route.pattern && other.method == method);
             let is_probe = ["/ping", "/health", "/ready", "/readyz", "/metrics"].contains(&route.pattern);
             if is_there || (is_probe && method == "OPTIONS") {
                 continue;

@@ -171,6 +171,8 @@ async fn no_bad_token_is_good_for_anything_and_all_are_refused_alike() {
     }
     let tokens = bad_tokens(&account, &things, &other);
     assert!(tokens.len() > 50);
+    // The routes take turns, so each token still meets dozens of them. `tests/run attacks -- tokens` tries all pairs.
+    let stride = if std::env::var_os("CONCLAVE_ALL_TOKENS").is_some() { 1 } else { 5 };
     let before = world.digest(&account.id).await;
     for (index, route) in Api::routes().iter().enumerate() {
         let sample = things.sample(route);
@@ -183,7 +185,7 @@ async fn no_bad_token_is_good_for_anything_and_all_are_refused_alike() {
         let refusal = if of_client_key(route) { 400 } else { 401 };
         let challenge = (refusal == 401).then_some(r#"Bearer error="invalid_token""#);
         let first = ask().by("x").await.is(refusal).body_but_request_id();
-        for (name, token) in &tokens {
+        for (name, token) in tokens.iter().skip(index % stride).step_by(stride) {
             let name = format!("{} {name}", sample.name);
             let reply = ask().by(token).await;
             is_refused(&name, &reply);

@@ -2,7 +2,7 @@
 # Attacks whose figures depend on the machine, against three real nodes on loopback. What can be told without a clock is
 # in tests/security.
 #
-#   tests/run attacks -- [timing|storm|slow|swaps|races|schema]...    all but schema without arguments; `full` is all
+#   tests/run attacks -- [timing|storm|slow|swaps|races|tokens|schema]...    all but schema without arguments; `full` is all
 #
 # timing   1000 sign-ins of users that exist and 1000 of others, in turns: can the time tell them apart? The same for mails with
 #          a new password, and with a code to sign in
@@ -10,6 +10,7 @@
 # slow     1000 slow connections for SPAN seconds (40): /health, and when each is cut
 # swaps    ten thousand requests of one account that name things of another (takes minutes, builds the tests)
 # races    ten thousand times nine uses of one refresh token at once, on three nodes (the same)
+# tokens   every forged token at every route (the same)
 # schema   requests made up from /openapi.json by schemathesis; CASES (20) a route, from SEED (1)
 #
 # For figures, use an optimized build on an idle machine: tests/run --release attacks
@@ -65,6 +66,8 @@ slow() { prepare; attack slow "${urls[0]}" "${SPAN:-40}" "${CONNECTIONS:-1000}";
 swaps() { (cd "$here" && CONCLAVE_SWAPS=${SWAPS:-10000} cargo test --locked --test it security::swaps); }
 
 races() { (cd "$here" && CONCLAVE_RACES=${RACES:-10000} cargo test --locked --test it races::a_rotating); }
+
+tokens() { (cd "$here" && CONCLAVE_ALL_TOKENS=1 cargo test --locked --test it bad_input::proofs); }
 
 schema() {
   use_binary
@@ -128,11 +131,11 @@ enabled = false
 END
 }
 
-[ $# -gt 0 ] || set -- timing storm slow swaps races
-[ "$*" != full ] || set -- timing storm slow swaps races schema
+[ $# -gt 0 ] || set -- timing storm slow swaps races tokens
+[ "$*" != full ] || set -- timing storm slow swaps races tokens schema
 for what in "$@"; do
   case $what in
-    timing | storm | slow | swaps | races | schema) [ -n "${IS_ISOLATED:-}" ] || say "$what"; "$what" ;;
+    timing | storm | slow | swaps | races | tokens | schema) [ -n "${IS_ISOLATED:-}" ] || say "$what"; "$what" ;;
     *) die "no such attack: $what" ;;
   esac
 done
