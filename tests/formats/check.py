@@ -15,6 +15,7 @@ library only.
 
 import argparse
 import calendar
+import contextlib
 import json
 import lzma
 import pathlib
@@ -23,6 +24,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import tomllib
 from collections.abc import Iterator
@@ -42,6 +44,8 @@ STORED = sorted(facts.parent for facts in pathlib.Path(__file__).resolve().paren
 PARTS = ["node", "backup", "accounts", "rewind"]
 # With --clock-of-then, the nodes start so many seconds after the recording.
 LATER = 300
+# The partners have fixed ports, and a node calls them by itself. Beside another check, it would reach that one's servers.
+PARTNERS_IN_USE = threading.Lock()
 
 Facts = dict[str, Any]
 
@@ -291,10 +295,13 @@ def open_part(stored: pathlib.Path, part: str, program: pathlib.Path, clock: Clo
     """The facts of a fresh copy, or why there are none."""
     with tempfile.TemporaryDirectory(prefix="conclave-format-") as folder:
         subprocess.run(["tar", "-xJf", stored / "node.tar.xz", "-C", folder, "--strip-components=1"], check=True)
+        has_partners = "company" in json.loads(pathlib.Path(folder, "questions.json").read_text())
         try:
-            return facts_of(part, program, clock, pathlib.Path(folder))
+            with PARTNERS_IN_USE if has_partners else contextlib.nullcontext():
+                return facts_of(part, program, clock, pathlib.Path(folder))
         except Failure as failure:
-            return failure
+            logs = "".join(log.read_text(errors="replace") for log in pathlib.Path(folder).glob("*.log"))
+            return Failure("\n".join([str(failure), *logs.splitlines()[-8:]]))
 
 
 def check(stored: pathlib.Path, part: str, program: pathlib.Path, is_then: bool) -> tuple[int, int, int]:
