@@ -6,7 +6,7 @@
 #   scripts/supply.sh sbom        prints the SBOM (CycloneDX 1.5, JSON)
 #   scripts/supply.sh notices     prints the license notices that the packages carry
 #
-# The rules are in .deny.toml; tests/it/supply.rs checks the main ones on every change. A missing tool comes from conda-forge,
+# The rules are in .deny.toml; tests/repo/supply.rs checks the main ones on every change. A missing tool comes from conda-forge,
 # or without micromamba from `cargo install`, which takes minutes.
 #
 # Advisories require a checkout of github.com/rustsec/advisory-db:

@@ -10,12 +10,12 @@ use conclave::api::Api;
 use conclave::api::routes::Route;
 use conclave::auth::kek::Kek;
 use serde_json::{Value, json};
+use support::client::{Ask, Client, Reply};
+use support::harness::{Account, NEW_PASSWORD, PASSWORD, eventually};
+use support::processes::{Processes, program};
 
 use super::tokens;
-use crate::client::{Ask, Client, Reply};
-use crate::harness::{Account, NEW_PASSWORD, PASSWORD, eventually};
 use crate::keystone::SECRET;
-use crate::processes::{Processes, program};
 use crate::requests::{Things, of_client_key, of_keystone};
 
 /// How each canary begins.
@@ -152,7 +152,7 @@ async fn l3_no_secret_of_any_route_is_told_anywhere() {
     let folder = processes.data(0).parent().unwrap().to_owned();
     let key_file = folder.join("conclave.kek");
     let operator = Kek::read_file(&key_file).unwrap().operator_token().expose().clone();
-    let base = serde_json::json!({"base": crate::harness::OPENID_BASE});
+    let base = serde_json::json!({"base": support::harness::OPENID_BASE});
     client.put(0, "/v1/cluster/openid").by(&operator).json(&base).await.is(200);
     let program_token = things.keystone.program_token(&client).await;
     // Ids are shown to those who may see them.

@@ -1,13 +1,11 @@
 //! Guessing at passwords: what an answer tells, and how many there are.
 
+use conclave::domain::node;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
+use support::client::{Ask, Client, Reply};
+use support::harness::{Account, Own, PASSWORD, TEST_TIMEOUT, eventually, unique};
 use tokio::time::Instant;
-
-use conclave::domain::node;
-
-use crate::client::{Ask, Client, Reply};
-use crate::harness::{Account, Own, PASSWORD, TEST_TIMEOUT, eventually, unique};
 
 const BEHIND_A_PROXY: &str = "trusted_proxies = ['127.0.0.1']\n";
 

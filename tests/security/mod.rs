@@ -1,12 +1,10 @@
-//! Attacks, each named after the row of the checklist that it is about; and what proves each row.
+//! Attacks, each named after the row of the checklist that it is about.
 
 mod canaries;
 mod guessing;
-mod listed;
 mod passwords;
 mod races;
 mod slow;
-mod sources;
 mod storm;
 mod strangers;
 mod swaps;

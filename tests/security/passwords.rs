@@ -8,9 +8,9 @@ use conclave::node::Node;
 use conclave::telemetry::Metrics;
 use icu_normalizer::ComposingNormalizerBorrowed;
 use serde_json::json;
-
-use crate::client::Client;
-use crate::harness::{Account, PASSWORD, Prepared, World, eventually};
+use support::client::Client;
+use support::harness::{Account, PASSWORD, Prepared, World, eventually};
+use support::nodes::start_node;
 
 /// Texts that some programs take for one: the first is set, and of the others only another way to type it is it.
 const ALIKE: [[&str; 4]; 5] = [
@@ -64,7 +64,7 @@ async fn p6_a_stored_hash_is_argon2id_and_grows_with_the_cost_at_the_next_sign_i
     let start = async |memory: Option<&str>| {
         let flags = Flags::default().with("argon2_memory_kib", memory);
         let config = Config::load(flags, Some(&prepared.settings[0]), Vec::new()).unwrap();
-        let node = Node::start(&config, Arc::new(Metrics::new())).await.unwrap();
+        let node = start_node(&config, Arc::new(Metrics::new())).await.unwrap();
         eventually("a node that serves", async || node.app().is_open().then_some(())).await;
         (node, Client::new(prepared.http.clone()))
     };

@@ -2,10 +2,9 @@
 
 use futures_util::future::join_all;
 use serde_json::{Value, json};
-
-use crate::client::{Client, Reply};
-use crate::harness::{Account, Member, PASSWORD, World, eventually};
-use crate::processes::Processes;
+use support::client::{Client, Reply};
+use support::harness::{Account, Member, PASSWORD, World, eventually};
+use support::processes::Processes;
 
 /// How many run at once.
 const RUNNERS: usize = 9;
@@ -130,7 +129,7 @@ async fn z5_a_right_that_was_taken_is_not_used_after_the_answer() {
     assert_eq!(seen[0] + seen[1], 10 * RUNNERS);
 }
 
-/// Names that must be unique, and one-time links, are raced in `it/races`, `keystone/races`, `rodmena/races` and
+/// Names that must be unique, and one-time links, are raced in `api/races`, `keystone/races`, `rodmena/races` and
 /// `nodes/setup`. Here: many first sign-ups under one key of idempotency, by different people.
 #[tokio::test]
 async fn z2_a_key_of_idempotency_gives_nobody_the_answer_of_another() {

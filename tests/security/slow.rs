@@ -1,10 +1,9 @@
 //! Clients that are slow on purpose, more of them than one address may have.
 
 use futures_util::future::join_all;
+use support::harness::{Own, World};
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpSocket, TcpStream};
-
-use crate::harness::{Own, World};
 
 async fn from(address: &str, to: std::net::SocketAddr) -> Option<TcpStream> {
     let socket = TcpSocket::new_v4().unwrap();
@@ -54,5 +53,5 @@ async fn h2_a_request_in_small_pieces_is_answered() {
     }
     let mut reply = Vec::new();
     tokio::io::AsyncReadExt::read_to_end(&mut stream, &mut reply).await.unwrap();
-    assert_eq!(crate::raw::answer(&reply).unwrap().status, 200);
+    assert_eq!(support::raw::answer(&reply).unwrap().status, 200);
 }

@@ -2,8 +2,7 @@
 
 use futures_util::future::join_all;
 use serde_json::json;
-
-use crate::harness::{Account, Own, PASSWORD};
+use support::harness::{Account, Own, PASSWORD};
 
 #[tokio::test]
 async fn p7_a_storm_of_sign_ins_is_told_to_wait_while_everything_else_goes_on() {

@@ -1,9 +1,8 @@
 //! Strangers who say that they come from inside.
 
 use serde_json::json;
-
-use crate::client::Ask;
-use crate::harness::World;
+use support::client::Ask;
+use support::harness::World;
 
 /// What proxies, gateways and nodes of other programs say of a request, and what ours might.
 fn claims(account: &str, user: &str) -> Vec<(&'static str, String)> {

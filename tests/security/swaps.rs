@@ -6,9 +6,9 @@ use conclave::api::Api;
 use conclave::api::routes::Route;
 use futures_util::future::join_all;
 use serde_json::{Map, Value, json};
+use support::client::{Ask, Client, Reply};
+use support::harness::{Account, World};
 
-use crate::client::{Ask, Client, Reply};
-use crate::harness::{Account, World};
 use crate::keystone::Desk;
 use crate::requests::{Sample, Things};
 use crate::rodmena::account_of;
@@ -202,7 +202,7 @@ fn has_word(text: &str, name: &str) -> bool {
 /// Routes that take credentials instead of a token, where another account's name is no attack, and those that show the
 /// same to all.
 fn takes_a_token(route: &Route) -> bool {
-    let mut open = include_str!("../it/open_routes.golden").lines();
+    let mut open = include_str!("../api/open_routes.golden").lines();
     !open.any(|line| line.rsplit_once(' ').is_some_and(|(name, _)| name == route.name))
 }
 
@@ -323,7 +323,7 @@ async fn z4_what_a_body_must_not_say_changes_nothing() {
     // Whoever makes a client does not choose its secret, nor what only the native API gives.
     let mut body = not_theirs(&account);
     body.remove("tokenLifetime");
-    body.insert("clientId".to_owned(), json!(format!("c-{}", crate::harness::unique())));
+    body.insert("clientId".to_owned(), json!(format!("c-{}", support::harness::unique())));
     body.insert("scopes".to_owned(), json!(["read:data"]));
     body.insert("roles".to_owned(), json!([]));
     body.insert("clientSecret".to_owned(), json!("chosen by the caller"));

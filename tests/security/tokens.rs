@@ -8,10 +8,10 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use futures_util::future::join_all;
 use jsonwebtoken::{Algorithm, EncodingKey};
 use serde_json::{Value, json};
+use support::client::{Ask, Client, Reply};
+use support::harness::{Account, PASSWORD, World};
 
 use crate::bad_input::proofs::Forge;
-use crate::client::{Ask, Client, Reply};
-use crate::harness::{Account, PASSWORD, World};
 use crate::keystone::Desk;
 use crate::requests::Things;
 

@@ -449,8 +449,9 @@ async fn part(mut connection: AsyncSmtpConnection) {
     let _ = timeout(PARTING_TIMEOUT, connection.abort()).await;
 }
 
+#[allow(unreachable_pub, reason = "the library of the integration tests exports this file")]
 #[cfg(test)]
-#[path = "../../../../tests/it/mailbox.rs"]
+#[path = "../../../../tests/support/mailbox.rs"]
 mod mailbox;
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The rules that decide races, and those about operators. The stories are in `tests/it/ldap_source`.
+//! The rules that decide races, and those about operators. The stories are in `tests/directories/ldap_source`.
 
 use uuid::Uuid;
 

@@ -1,0 +1,54 @@
+//! Tests of the console, as a browser without JavaScript sees it, each request at another node.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::indexing_slicing,
+    reason = "clippy lets tests do this, but not the functions that tests share"
+)]
+
+mod application_access;
+mod application_groups;
+mod applications;
+mod audit;
+mod bindings;
+mod branding;
+mod bulk;
+mod check;
+mod claims;
+mod cluster;
+mod coverage;
+mod delegation;
+mod deletion;
+mod directories;
+mod effective_access;
+mod end_dates;
+mod federated_credentials;
+mod forward_auth;
+mod groups;
+mod idle;
+mod imports;
+mod input;
+mod invitations;
+mod mail;
+mod me;
+mod offboarding;
+mod overview;
+mod pickers;
+mod preview;
+mod providers;
+mod provisioning;
+mod recipes;
+mod resources;
+mod roles;
+mod saml;
+mod saml_providers;
+mod services;
+mod settings;
+mod setup;
+mod start;
+mod statistics;
+mod user;
+mod users;
+mod webhooks;

@@ -1,0 +1,46 @@
+//! The console shows what is left to do after a user was disabled or deleted.
+
+use support::console::Visitor;
+use support::harness::World;
+use support::offboarding::{create_applications, hire};
+
+use crate::user::undo;
+
+#[tokio::test]
+async fn disabling_shows_the_applications_that_were_not_notified() {
+    let world = World::new();
+    let account = world.account().await;
+    let orders = create_applications(&world, &account).await;
+    let ann = hire(&world, &account, &orders, "ann").await;
+    let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
+    let page = format!("/users/{}", ann.id);
+    admin.get(&format!("{page}/export")).await.says("\"used_applications\":[{");
+
+    let disabled = admin.post(&format!("{page}/disable"), &[]).await.says("1 open");
+    let disabled = disabled.says("A session there may continue").says("verify access tokens offline");
+    admin.get("").await.says("1 offboarding is incomplete");
+    admin.get("/offboardings").await.says("<bdi>ann</bdi>").says("<bdi>Orders</bdi>");
+
+    account.role(&world, "reader", &["iam:users:read"]).await;
+    account.user(&world, "ben", &["reader"]).await;
+    let mut reader = Visitor::sign_in(&world, &account, "ben").await;
+    assert!(!reader.get(&format!("{page}/offboarding")).await.says("1 open").text.contains("Mark as done"));
+
+    undo(&mut admin, &disabled).await.says("can sign in again");
+    admin.get(&format!("{page}?tab=offboarding")).await.says("How access would end");
+    admin.get("/offboardings").await.says("Nothing is open");
+}
+
+#[tokio::test]
+async fn a_deleted_user_keeps_a_page_until_all_is_done() {
+    let world = World::new();
+    let account = world.account().await;
+    let orders = create_applications(&world, &account).await;
+    let ann = hire(&world, &account, &orders, "ann").await;
+    let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
+
+    let deleted = admin.post(&format!("/users/{}/delete-now", ann.id), &[("name", "ann")]).await;
+    let deleted = deleted.says("was deleted permanently").says("kept for 90 days");
+    let done = deleted.form("/confirm-offboarding").submit(&mut admin).await;
+    done.says("Marked as done by <bdi>").says(">Complete<");
+}

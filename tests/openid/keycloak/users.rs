@@ -1,0 +1,33 @@
+//! The passwords and second factors of a realm's users.
+
+use serde_json::json;
+use support::phone::Phone;
+
+use super::{Company, MARA, MARA_PASSWORD, realm};
+
+#[tokio::test]
+async fn an_authenticator_app_keeps_working_and_a_lost_factor_must_be_replaced() {
+    let company = Company::new("").await;
+    let Company { node, account } = &company;
+    let mut realm = realm();
+    let otp = json!({
+        "type": "otp",
+        "secretData": json!({"value": "12345678901234567890"}).to_string(),
+        "credentialData": json!({"subType": "totp", "digits": 6, "period": 30, "algorithm": "HmacSHA1"}).to_string(),
+    });
+    realm["users"][0]["credentials"].as_array_mut().unwrap().push(otp);
+    realm["users"][1]["credentials"].as_array_mut().unwrap().push(json!({"type": "webauthn"}));
+    let (_, report) = company.import(&realm).await;
+    let lost: Vec<_> = report.iter().filter(|line| line.starts_with("factor_left_out")).collect();
+    assert!(matches!(lost[..], [line] if line.contains("tomas")), "{report:?}");
+
+    // Keycloak showed the app these 20 bytes in base 32.
+    let phone = Phone::shown(&json!({"id": "", "secret": "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"}));
+    let code = phone.code(0);
+    for (code, status) in [(phone.wrong_code(), 401), (code.clone(), 200), (code, 401)] {
+        let asked = account.sign_in(node, 0, MARA, MARA_PASSWORD).await.says(401, "second_factor_required");
+        let body = json!({"flow": asked.text("flow"), "code": code});
+        node.post(0, account.at("/sign-in/factor")).json(&body).await.is(status);
+    }
+    account.sign_in(node, 0, "tomas.ferreira", "Grüße-aus-Köln-7").await.says(401, "second_factor_missing");
+}

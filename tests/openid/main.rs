@@ -1,0 +1,43 @@
+//! Tests of signing in with a browser: OpenID Connect, SAML, identity providers, emails and SMS.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::indexing_slicing,
+    reason = "clippy lets tests do this, but not the functions that tests share"
+)]
+
+mod access;
+mod account;
+mod api_access;
+mod expired;
+mod factors;
+mod forward_auth;
+mod identity_providers;
+mod integration;
+mod keycloak;
+mod leavers;
+mod lists;
+mod mails;
+mod mappings;
+mod metadata;
+mod offboarding;
+mod optimistic;
+mod other_browsers;
+mod pages;
+mod proofs;
+mod protocol;
+mod providers;
+mod refusals;
+mod remembered;
+mod root_issuer;
+mod saml;
+mod settings;
+mod signing_out;
+mod sms;
+mod status_lists;
+mod step_up;
+mod strictness;
+mod visitors;
+mod workloads;

@@ -1,0 +1,93 @@
+//! The offboarding view says for each application whether a leaver's access has ended.
+
+use serde_json::{Value, json};
+use support::harness::{World, eventually};
+use support::offboarding::{create_applications, hire};
+use tokio::net::TcpListener;
+
+fn find_item<'v>(view: &'v Value, name: &str) -> &'v Value {
+    let found = view["items"].as_array().unwrap().iter().find(|item| item["name"] == name);
+    found.unwrap_or_else(|| panic!("no {name} in {view}"))
+}
+
+#[tokio::test]
+async fn the_help_desk_sees_what_is_left_and_confirms_it() {
+    let world = World::new();
+    let account = world.account().await;
+    let orders = create_applications(&world, &account).await;
+    let ann = hire(&world, &account, &orders, "ann").await;
+    account.role(&world, "desk", &["iam:users:read", "iam:users:write"]).await;
+    let desk = account.user(&world, "desk", &["desk"]).await;
+    let ask = |method: &str, path: &str| world.ask(1, method, account.at(path)).by(&desk.token);
+
+    let view = ask("GET", "/users/ann/offboarding").await.is(200).json;
+    assert!(view["ended_at"].is_null() && view["complete"] == false, "{view}");
+    assert_eq!(find_item(&view, "Orders")["state"], "active");
+    let client = find_item(&view, "Orders")["client"].as_str().unwrap();
+    let confirm = format!("/users/{}/offboarding/{client}/confirm", ann.id);
+    ask("POST", &confirm).await.says(400, "invalid_value");
+
+    ask("POST", "/users/ann/disable").await.is(200);
+    let view = ask("GET", "/users/ann/offboarding").await.is(200).json;
+    assert!(view["ended_at"].is_string() && view["offline_tokens_until"].is_string(), "{view}");
+    let mail = find_item(&view, "Mail");
+    assert!(mail["by"] == "conclave" && mail["state"] == "ended", "{view}");
+    let open = find_item(&view, "Orders");
+    assert!(open["by"] == "manual" && open["state"] == "pending", "{view}");
+    assert_eq!(ask("GET", "/offboardings").await.is(200).items()[0]["login"], "ann");
+
+    ask("DELETE", "/users/ann").await.is(204);
+    ask("GET", "/users/ann/offboarding").await.is(404);
+    ask("POST", &format!("/users/{}/offboarding/other/confirm", ann.id)).await.is(404);
+    let view = ask("POST", &confirm).await.is(200).json;
+    assert!(view["complete"] == true && view["status"] == "deleted" && view["login"].is_null(), "{view}");
+    assert_eq!(find_item(&view, "Orders")["confirmed_by"]["id"], desk.id.as_str());
+    assert!(ask("GET", "/offboardings").await.is(200).items().is_empty());
+
+    let events = account.ask(&world, 2, "GET", "/audit?action=user.offboarded").await.is(200);
+    assert_eq!(events.items().len(), 1, "{}", events.json);
+}
+
+#[tokio::test]
+async fn the_first_failure_of_a_logout_is_in_the_audit_log() {
+    let world = World::new();
+    let account = world.account().await;
+    let orders = create_applications(&world, &account).await;
+    // It never responds.
+    let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let uri = format!("http://{}/logout", server.local_addr().unwrap());
+    let changes = json!({"allow_http": true, "backchannel_logout_uri": uri});
+    account.send(&world, 0, "PATCH", &format!("/clients/{}", orders.id), changes).await.is(200);
+    hire(&world, &account, &orders, "ann").await;
+
+    account.ask(&world, 0, "POST", "/users/ann/disable").await.is(200);
+
+    let record = eventually("the record of the failure", async || {
+        let log = account.ask(&world, 1, "GET", "/audit?action=client.notice-delayed").await.is(200);
+        log.items().first().cloned()
+    })
+    .await;
+    assert!(record["detail"].as_str().is_some_and(|why| !why.is_empty()), "{record}");
+    let view = account.ask(&world, 1, "GET", "/users/ann/offboarding").await.is(200).json;
+    assert_eq!(find_item(&view, "Orders")["reason"], "queued");
+}
+
+#[tokio::test]
+async fn the_list_has_pages_and_loses_whoever_is_enabled() {
+    let world = World::new();
+    let account = world.account().await;
+    let orders = create_applications(&world, &account).await;
+    for name in ["ann", "ben"] {
+        hire(&world, &account, &orders, name).await;
+        account.ask(&world, 0, "POST", &format!("/users/{name}/disable")).await.is(200);
+    }
+
+    let first = account.ask(&world, 1, "GET", "/offboardings?limit=1").await.is(200);
+    let next = format!("/offboardings?limit=1&cursor={}", first.text("next"));
+    let second = account.ask(&world, 2, "GET", &next).await.is(200);
+    assert!(second.json["next"].is_null() && second.items()[0] != first.items()[0], "{}", second.json);
+
+    account.ask(&world, 0, "POST", "/users/ann/enable").await.is(200);
+    let left = account.ask(&world, 1, "GET", "/offboardings").await.is(200);
+    assert!(left.items().len() == 1 && left.items()[0]["login"] == "ben", "{}", left.json);
+}
