@@ -19,6 +19,7 @@ use tokio::time::Instant;
 
 use crate::api::Api;
 use crate::api::limits::RequestLimits;
+use crate::api::routes::RouteConflict;
 use crate::app::bootstrap::NotOpened;
 use crate::app::jobs::{self, Senders};
 use crate::app::nodes::{EnrolmentHandler, NodeRequestHandler, NotDiscovered, NotEnrolled};
@@ -33,6 +34,7 @@ use crate::config::{Config, LdapPorts};
 use crate::domain::Lifetime;
 use crate::domain::level::{LEVEL, OPERATIONS};
 use crate::http::metrics::HttpMetrics;
+use crate::http::router::Router;
 use crate::http::server::{Server, Settings};
 use crate::http::tls::{Tls, TlsError};
 use crate::leader::Leader;
@@ -96,7 +98,7 @@ pub enum NodeError {
     #[error("the first administrator: {0}")]
     FirstAdmin(String),
     #[error("two routes conflict: {0}")]
-    Routes(#[from] matchit::InsertError),
+    Routes(#[from] RouteConflict),
     #[error("cannot start the actors: {0}")]
     Actors(String),
 }
@@ -173,7 +175,8 @@ impl Node {
         http.allowed_hosts = http.allowed_hosts.and_shared(move || of_base.openid_address());
         let dated = sources.cluster.clone();
         http.date = Arc::new(move || dated.wall_time());
-        let server = Server::bind(http, api.router()?, http_metrics)
+        let surfaces = api.surfaces()?.into_iter().chain(crate::api::console::surfaces(&api)?);
+        let server = Server::bind(http, surfaces.fold(Router::new(), Router::with), http_metrics)
             .await
             .map_err(|source| NodeError::Listen { address, source })?;
         let ldap =

@@ -36,6 +36,7 @@ pub struct Call {
     pub(super) headers: HeaderMap,
     query: Option<String>,
     body: Bytes,
+    pub(super) max_body_bytes: usize,
     asker: Asker,
 }
 
@@ -49,7 +50,17 @@ impl Call {
         query: Option<String>,
         body: Bytes,
     ) -> Self {
-        Self { context, route, left, parameters, headers, query, body, asker: Asker::default() }
+        Self {
+            context,
+            route,
+            left,
+            parameters,
+            headers,
+            query,
+            body,
+            max_body_bytes: json::MAX_BODY_BYTES,
+            asker: Asker::default(),
+        }
     }
 
     /// The path of the request in normalized form: the pattern with its parameters encoded.
@@ -91,7 +102,7 @@ impl Call {
     /// When it is not JSON of that shape.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, Problem> {
         json::check_content_type(&self.headers)?;
-        json::parse_up_to(&self.body, super::body_limit::of_path(self.route))
+        json::parse_up_to(&self.body, self.max_body_bytes)
     }
 
     /// The body as it was sent, for a surface with a parser of its own.

@@ -6,7 +6,7 @@
 
 pub mod access;
 pub mod authzen;
-mod body_limit;
+pub mod body;
 mod cacheable;
 pub mod call;
 mod checked;
@@ -34,20 +34,19 @@ pub mod seen;
 mod sentence;
 pub mod signed;
 mod slugs;
-mod typed;
+pub mod typed;
 mod ui;
 
 use std::sync::Arc;
 
-use warp::filters::BoxedFilter;
 use warp::reply::Response;
 
 use crate::app::App;
 use crate::http::problem::{self, Problem};
-use crate::http::router::{Router, Surface};
+use crate::http::router::Surface;
 use crate::telemetry::Metrics;
 use limits::{LimitClass, RequestLimits};
-use routes::{Route, Routes, in_class, route};
+use routes::{Route, RouteConflict, Routes, in_class, route};
 
 /// The shared state that every handler gets.
 #[derive(Clone, Debug)]
@@ -61,73 +60,38 @@ pub struct Api {
 type Answer = Result<Response, Problem>;
 
 impl Api {
-    /// All surfaces, each with its own error format.
-    ///
-    /// # Errors
-    /// When two routes conflict.
-    pub fn router(&self) -> Result<Router, matchit::InsertError> {
-        let probes = self.filter(health::routes())?;
-        let docs = self.filter(docs::routes())?;
-        let well_known = self.filter(openid::well_known_routes())?;
-        let console = self.filter(console::routes())?;
-        let aliases = self.filter(openid::root::routes())?;
-        let create_surface =
-            |path| Surface::new(path, aliases.clone()).render(openid::render).shared(openid::is_shared);
+    /// All surfaces but the console, each with its own error format.
+    pub fn surfaces(&self) -> Result<Vec<Surface>, RouteConflict> {
+        let create_surface = |prefix, routes| Routes::new(routes).map(|routes| routes.surface(self, prefix));
+        let as_openid = |surface: Surface| surface.render(openid::render).shared(openid::is_shared);
 
-        let router = openid::root::PATHS.into_iter().map(create_surface).fold(Router::new(), Router::with);
-        Ok(router
-            .with(
-                Surface::new("/v1", self.filter(native::routes())?)
-                    .uploads(native::takes_upload)
-                    .body_limit(body_limit::of_native(self))
-                    .also_shared(native::status_lists::is_list),
-            )
-            .with(Surface::new("/iam", self.filter(iam::routes())?).render(problem::detail))
-            .with(
-                Surface::new("/api/v1", self.filter(keystone::routes())?)
-                    .render(keystone::render)
-                    .with_headers(&keystone::HEADERS),
-            )
-            .with(
-                Surface::new("/api", self.filter(rodmena::routes())?)
-                    .render(rodmena::render)
-                    .behind(rodmena::gate),
-            )
-            .with(authzen::surface(self.filter(authzen::routes())?))
-            .with(authzen::metadata::surface(self.filter(authzen::metadata::routes())?))
-            .with(scim::surface(self, self.filter(scim::routes())?))
-            .with(Surface::new("/health", probes.clone()).probe())
-            .with(Surface::new("/ready", probes.clone()).probe())
-            .with(Surface::new("/readyz", probes.clone()).probe())
-            .with(Surface::new("/ping", probes.clone()).probe())
-            .with(Surface::new("/metrics", probes).probe())
-            .with(Surface::new("/openapi.json", docs.clone()))
-            .with(Surface::new("/redoc", docs.clone()))
-            .with(Surface::new("/docs", docs).pages())
-            .with(
-                Surface::new("/oidc", self.filter(openid::routes())?)
-                    .render(openid::render)
-                    .slow(openid::is_slow)
-                    .shared(openid::is_shared),
-            )
-            .with(
-                Surface::new("/.well-known", well_known.clone())
-                    .render(openid::render)
-                    .shared(openid::is_shared),
-            )
-            .with(saml::surface(self.filter(saml::routes())?))
-            .with(Surface::new(forward_auth::PREFIX, forward_auth::filter(self.clone())).forwarded())
-            .with(Surface::new("/device", well_known).render(openid::render).shared(openid::is_shared))
-            .with(
-                Surface::new("/console", console.clone())
-                    .render(console::render)
-                    .shared(|_| false)
-                    .uploads(console::takes_upload)
-                    .body_limit(console::upload::body_limit(self)),
-            )
-            .with(Surface::new("/me", console.clone()).render(console::render_me).shared(|_| false))
-            .with(Surface::new("/", console.clone()).render(console::render).shared(|_| false))
-            .with(Surface::new("/setup", console).render(console::render).shared(|_| false)))
+        let mut all = vec![
+            create_surface("/v1", native::routes())?.also_shared(native::status_lists::is_list),
+            create_surface("/iam", iam::routes())?.render(problem::detail),
+            create_surface("/api/v1", keystone::routes())?
+                .render(keystone::render)
+                .with_headers(&keystone::HEADERS),
+            create_surface("/api", rodmena::routes())?.render(rodmena::render).behind(rodmena::gate),
+            create_surface("/openapi.json", docs::routes())?,
+            create_surface("/redoc", docs::routes())?,
+            create_surface("/docs", docs::routes())?.pages(),
+            as_openid(create_surface("/oidc", openid::routes())?).slow(openid::is_slow),
+            as_openid(create_surface("/.well-known", openid::well_known_routes())?),
+            as_openid(create_surface("/device", openid::well_known_routes())?),
+            authzen::surface(self)?,
+            authzen::metadata::surface(self)?,
+            saml::surface(self)?,
+            scim::surface(self)?,
+            Surface::new(forward_auth::PREFIX, forward_auth::filter(self.clone())).forwarded(),
+        ];
+
+        let aliases = Routes::new(openid::root::routes())?;
+        all.extend(openid::root::PATHS.map(|path| as_openid(aliases.surface(self, path))));
+
+        let probes = Routes::new(health::routes())?;
+        let paths = ["/health", "/ready", "/readyz", "/ping", "/metrics"];
+        all.extend(paths.map(|path| probes.surface(self, path).probe()));
+        Ok(all)
     }
 
     /// Every route of every API, and the pages of the cluster. The routes of [`authzen`], [`openid`], [`saml`] and [`scim`]
@@ -142,9 +106,5 @@ impl Api {
             docs::routes(),
         ]
         .concat()
-    }
-
-    fn filter(&self, routes: Vec<Route>) -> Result<BoxedFilter<(Response,)>, matchit::InsertError> {
-        Ok(Routes::new(routes)?.filter(self.clone()))
     }
 }

@@ -20,23 +20,33 @@ use warp::path::FullPath;
 use warp::reply::{Reply, Response};
 
 use super::access::{Access, Authorized};
+use super::body::{BodyLimit, UploadMode};
 use super::call::Call;
 use super::limits::LimitClass;
-use super::openid::root;
 use super::seen::DenialRecorder;
+use super::typed::Trimming;
 use super::{Answer, Api, slugs};
 use crate::app::admit::Left;
 use crate::http::context::{Context, context};
-use crate::http::limit;
+use crate::http::json::MAX_BODY_BYTES;
 use crate::http::metrics::Endpoint;
 use crate::http::problem::Problem;
 use crate::http::query::decode;
+use crate::http::router::Surface;
+use crate::http::{limit, websocket};
 
 /// A function that answers a call.
-pub type Handler = fn(Api, Call) -> BoxFuture<'static, Answer>;
+pub type Handler = for<'r> fn(&'r Api, &'r Call) -> BoxFuture<'r, Answer>;
+
+/// Puts the account into a call whose pattern names none. A response ends the request.
+pub type ResolveAccount =
+    for<'r> fn(&'r Api, &'r mut Call, &'static str) -> BoxFuture<'r, Result<Option<Response>, Problem>>;
 
 /// The parameters of a path, by name, decoded.
 pub type Parameters = Vec<(&'static str, String)>;
+
+/// Two routes have patterns that match the same paths.
+pub type RouteConflict = matchit::InsertError;
 
 /// One route.
 #[derive(Clone, Copy, Debug)]
@@ -51,9 +61,53 @@ pub struct Route {
     pub handler: Handler,
     /// The general limit that it counts against.
     pub class: LimitClass,
+    pub body_limit: BodyLimit,
+    pub upload: UploadMode,
+    pub trimming: Trimming,
+    /// Whether the access token may come as a WebSocket subprotocol.
+    pub is_websocket: bool,
+    pub(super) resolve_account: Option<ResolveAccount>,
 }
 
 impl Route {
+    /// A route without special needs. Declare routes with [`route!`].
+    pub fn new(name: &'static str, access: Access, handler: Handler) -> Self {
+        let (method, pattern) = name.split_once(' ').unwrap_or_default();
+        Self {
+            method,
+            pattern,
+            name,
+            access,
+            handler,
+            class: LimitClass::Native,
+            body_limit: BodyLimit::DEFAULT,
+            upload: UploadMode::None,
+            trimming: Trimming::None,
+            is_websocket: false,
+            resolve_account: None,
+        }
+    }
+
+    #[must_use]
+    pub const fn body_limit(self, body_limit: BodyLimit) -> Self {
+        Self { body_limit, ..self }
+    }
+
+    #[must_use]
+    pub const fn upload(self, upload: UploadMode) -> Self {
+        Self { upload, ..self }
+    }
+
+    #[must_use]
+    pub const fn trimming(self, trimming: Trimming) -> Self {
+        Self { trimming, ..self }
+    }
+
+    #[must_use]
+    pub const fn websocket(self) -> Self {
+        Self { is_websocket: true, ..self }
+    }
+
     /// Counts it against another general limit than [`LimitClass::Native`].
     #[must_use]
     pub const fn class(mut self, class: LimitClass) -> Self {
@@ -67,6 +121,11 @@ pub fn in_class(class: LimitClass, routes: Vec<Route>) -> Vec<Route> {
     routes.into_iter().map(|route| route.class(class)).collect()
 }
 
+/// Gives all these routes one trimming rule.
+pub fn with_trimming(trimming: Trimming, routes: Vec<Route>) -> Vec<Route> {
+    routes.into_iter().map(|route| route.trimming(trimming)).collect()
+}
+
 /// Declares a route: method, pattern, access rule, handler, and the additional arguments of the handler: parameters of
 /// the pattern by name, or fixed texts.
 ///
@@ -77,35 +136,28 @@ macro_rules! route {
         route!(@route $method $pattern, crate::api::access::Access::Open, |api, call| {
             Box::pin(async move {
                 call.check()?;
-                $handler(&api, &call $(, route!(@argument call, $argument))*).await
+                $handler(api, call $(, route!(@argument call, $argument))*).await
             })
         })
     };
     ($method:ident $pattern:literal, operator => $handler:path $(, $argument:tt)*) => {
         route!(@route $method $pattern, crate::api::access::Access::Operator, |api, call| {
             Box::pin(async move {
-                crate::api::routes::caller::<crate::api::access::Operator>(&api, &call).await?;
-                $handler(&api, &call $(, route!(@argument call, $argument))*).await
+                crate::api::routes::caller::<crate::api::access::Operator>(api, call).await?;
+                $handler(api, call $(, route!(@argument call, $argument))*).await
             })
         })
     };
     ($method:ident $pattern:literal, $caller:ty => $handler:path $(, $argument:tt)*) => {
         route!(@route $method $pattern, <$caller as crate::api::access::Authorized>::ACCESS, |api, call| {
             Box::pin(async move {
-                let caller: $caller = crate::api::routes::caller(&api, &call).await?;
-                $handler(&api, &call, &caller $(, route!(@argument call, $argument))*).await
+                let caller: $caller = crate::api::routes::caller(api, call).await?;
+                $handler(api, call, &caller $(, route!(@argument call, $argument))*).await
             })
         })
     };
     (@route $method:ident $pattern:literal, $access:expr, $handler:expr) => {
-        crate::api::routes::Route {
-            method: stringify!($method),
-            pattern: $pattern,
-            name: concat!(stringify!($method), " ", $pattern),
-            access: $access,
-            handler: $handler,
-            class: crate::api::limits::LimitClass::Native,
-        }
+        crate::api::routes::Route::new(concat!(stringify!($method), " ", $pattern), $access, $handler)
     };
     (@argument $call:ident, $text:literal) => { $text };
     (@argument $call:ident, $parameter:ident) => { $call.parameter(stringify!($parameter)) };
@@ -120,12 +172,13 @@ pub(super) async fn caller<C: Authorized>(api: &Api, call: &Call) -> Result<C, P
 }
 
 /// The routes of one surface, found by path, then by method.
-pub(crate) struct Routes {
-    paths: matchit::Router<BTreeMap<&'static str, Route>>,
+#[derive(Clone)]
+pub struct Routes {
+    paths: Arc<matchit::Router<BTreeMap<&'static str, Route>>>,
 }
 
 impl Routes {
-    pub(crate) fn new(routes: Vec<Route>) -> Result<Self, matchit::InsertError> {
+    pub fn new(routes: Vec<Route>) -> Result<Self, RouteConflict> {
         let mut by_path: BTreeMap<&'static str, BTreeMap<&'static str, Route>> = BTreeMap::new();
         for route in routes {
             by_path.entry(route.pattern).or_default().insert(route.method, route);
@@ -134,12 +187,38 @@ impl Routes {
         for (pattern, methods) in by_path {
             paths.insert(pattern, methods)?;
         }
-        Ok(Self { paths })
+        Ok(Self { paths: Arc::new(paths) })
+    }
+
+    /// The surface that serves the routes below `prefix`, and reads each body as its route declares.
+    pub fn surface(&self, api: &Api, prefix: &'static str) -> Surface {
+        let routes = self.clone();
+        let is_streamed = move |method: &Method, path: &str| {
+            routes
+                .list_at(path)
+                .any(|route| route.method == method && matches!(route.upload, UploadMode::Stream))
+        };
+
+        let routes = self.clone();
+        let app = Arc::clone(&api.app);
+        // All methods share the limit, so that a wrong method gets 405 and not 413.
+        let find_limit = move |path: &str, headers: &HeaderMap| {
+            let largest = routes.list_at(path).map(|route| route.body_limit).max_by_key(|limit| limit.bytes);
+            let granted = largest.filter(|limit| (limit.applies)(&app, path, headers));
+            granted.map_or(MAX_BODY_BYTES, |limit| limit.bytes)
+        };
+
+        let filter = self.clone().filter(api.clone());
+        Surface::new(prefix, filter).uploads(Box::new(is_streamed)).body_limit(Box::new(find_limit))
+    }
+
+    fn list_at(&self, path: &str) -> impl Iterator<Item = &Route> {
+        let methods = self.paths.at(&join_qualified_name(path)).ok().map(|found| found.value);
+        methods.into_iter().flat_map(BTreeMap::values)
     }
 
     /// The filter that answers for the surface. It never rejects: an unknown route gets a problem as its reply.
-    pub(super) fn filter(self, api: Api) -> BoxedFilter<(Response,)> {
-        let routes = Arc::new(self);
+    fn filter(self, api: Api) -> BoxedFilter<(Response,)> {
         let raw_query = warp::query::raw().map(Some).or(warp::any().map(|| None)).unify();
         context()
             .and(warp::method())
@@ -148,7 +227,7 @@ impl Routes {
             .and(raw_query)
             .and(warp::body::bytes())
             .then(move |context: Context, method: Method, path: FullPath, headers, query, body| {
-                let (routes, api) = (Arc::clone(&routes), api.clone());
+                let (routes, api) = (self.clone(), api.clone());
                 async move { routes.answer(api, context, &method, &path, headers, query, body).await }
             })
             .boxed()
@@ -167,7 +246,9 @@ impl Routes {
     ) -> Response {
         match self.find(method, path.as_str()) {
             Ok((route, parameters)) => {
-                super::native::events::move_token(route.pattern, &mut headers);
+                if route.is_websocket {
+                    websocket::move_token(&mut headers);
+                }
                 let general = match api.limits.take(route.class, &headers, context.source) {
                     Ok(left) => left,
                     Err(exceeded) => {
@@ -179,25 +260,28 @@ impl Routes {
                     }
                 };
                 let left = Left::default();
-                let app = Arc::clone(&api.app);
-                let body = super::console::upload::as_form(route.name, &mut headers, body);
-                let (query, body) = super::typed::trim_request(route.name, query, body);
+                let body = match route.upload {
+                    UploadMode::Form(rewrite) => rewrite(&mut headers, body),
+                    UploadMode::None | UploadMode::Stream => body,
+                };
+                let (query, body) = route.trimming.trim_request(query, body);
                 let mut call = Call::new(context, route.name, left.clone(), parameters, headers, query, body);
+                call.max_body_bytes = route.body_limit.bytes;
                 let recorder = DenialRecorder::of(&call);
                 // Boxed, so that the future of every request does not grow.
                 let early = if slugs::is_named(&call) {
                     Box::pin(slugs::resolve(&api, &mut call)).await.transpose()
-                } else if root::is_alias(&route) {
-                    Box::pin(root::resolve(&api, &mut call, route.pattern)).await.transpose()
+                } else if let Some(resolve_account) = route.resolve_account {
+                    resolve_account(&api, &mut call, route.pattern).await.transpose()
                 } else {
                     None
                 };
                 let answer = match early {
                     Some(answer) => answer,
-                    None => (route.handler)(api, call).await,
+                    None => (route.handler)(&api, &call).await,
                 };
                 let mut response = answer.unwrap_or_else(Reply::into_response);
-                recorder.record(&app, &response);
+                recorder.record(&api.app, &response);
                 response.extensions_mut().insert(Endpoint(route.pattern));
                 // The cluster-wide limit is the narrower of the two.
                 if let Some(left) = left.get().or(general) {
@@ -209,7 +293,7 @@ impl Routes {
         }
     }
 
-    pub(crate) fn find(&self, method: &Method, path: &str) -> Result<(Route, Parameters), Problem> {
+    pub fn find(&self, method: &Method, path: &str) -> Result<(Route, Parameters), Problem> {
         let no_route =
             || Problem::new(StatusCode::NOT_FOUND, "route_not_found", "There is nothing at this path.");
         let path = &join_qualified_name(path);

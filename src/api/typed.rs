@@ -17,29 +17,31 @@ const HOSTED_FIELDS: [&str; 9] =
 /// The fields with IDs of resources. `a ` is another resource than `a`, so their handlers trim only an unknown one.
 const RESOURCE_FIELDS: [&str; 5] = ["id", "parents", "resource", "on", "after"];
 
-/// The query and the body of a request to this route, such as `POST /me/{account}/edit`, with typed values trimmed.
-pub(super) fn trim_request(route: &str, query: Option<String>, body: Bytes) -> (Option<String>, Bytes) {
-    let path = route.split_once(' ').map_or(route, |(_, path)| path);
-    let is_typed: fn(&str) -> bool = if is_about_resources(path) {
-        |name| !RESOURCE_FIELDS.contains(&name)
-    } else if path == "/" || path == "/setup" || path.starts_with("/console") || path.starts_with("/me/") {
-        // `after` is a stored name, at which a list continues.
-        |name| !name.contains("password") && name != "after"
-    } else if path.starts_with("/oidc/") && !path.ends_with("/token") && !path.ends_with("/register") {
-        |name| HOSTED_FIELDS.contains(&name)
-    } else {
-        return (query, body);
-    };
-    let trimmed = std::str::from_utf8(&body).ok().map(|form| trim_pairs(form, is_typed));
-    (query.map(|query| trim_pairs(&query, is_typed)), trimmed.map_or(body, Bytes::from))
+/// Which fields of a route's query and form are trimmed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Trimming {
+    None,
+    /// All but passwords.
+    Console,
+    /// All but the IDs of resources.
+    ResourcePage,
+    /// Only those into which people type.
+    HostedPage,
 }
 
-fn is_about_resources(path: &str) -> bool {
-    let Some(page) = path.strip_prefix("/console/{account}/") else { return false };
-    page.starts_with("resource")
-        || page.starts_with("check")
-        || page == "new-resource"
-        || page.ends_with("bind")
+impl Trimming {
+    pub(super) fn trim_request(self, query: Option<String>, body: Bytes) -> (Option<String>, Bytes) {
+        let is_typed: fn(&str) -> bool = match self {
+            Self::None => return (query, body),
+            // `after` is a stored name, at which a list continues.
+            Self::Console => |name| !name.contains("password") && name != "after",
+            Self::ResourcePage => |name| !RESOURCE_FIELDS.contains(&name),
+            Self::HostedPage => |name| HOSTED_FIELDS.contains(&name),
+        };
+
+        let trimmed = std::str::from_utf8(&body).ok().map(|form| trim_pairs(form, is_typed));
+        (query.map(|query| trim_pairs(&query, is_typed)), trimmed.map_or(body, Bytes::from))
+    }
 }
 
 /// Leaves malformed pairs to the parser, which rejects them.
@@ -94,24 +96,21 @@ mod tests {
 
     #[test]
     fn the_ids_of_resources_stay_as_they_are() {
-        for page in ["resources/delete", "new-resource", "check.csv", "users/{user}/unbind"] {
-            let route = format!("POST /console/{{account}}/{page}");
-            let (query, _) = trim_request(&route, Some("type=+a&id=+b&on=a/b+".to_owned()), Bytes::new());
-            assert_eq!(query.as_deref(), Some("type=a&id=+b&on=a/b+"), "{page}");
-        }
+        let typed = Some("type=+a&id=+b&on=a/b+".to_owned());
+        let (query, _) = Trimming::ResourcePage.trim_request(typed, Bytes::new());
+        assert_eq!(query.as_deref(), Some("type=a&id=+b&on=a/b+"));
     }
 
     #[test]
     fn passwords_and_protocol_parameters_stay_as_they_are() {
         let form = "code=+1+&password=+p+&state=+s&bad=%f";
-        for (route, expected) in [
-            ("POST /console/{account}/new-user", "code=1&password=+p+&state=s&bad=%f"),
-            ("POST /oidc/{account}/sign-in", "code=1&password=+p+&state=+s&bad=%f"),
-            ("POST /oidc/{account}/token", form),
-            ("POST /api/v1/auth/login", form),
+        for (trimming, expected) in [
+            (Trimming::Console, "code=1&password=+p+&state=s&bad=%f"),
+            (Trimming::HostedPage, "code=1&password=+p+&state=+s&bad=%f"),
+            (Trimming::None, form),
         ] {
-            let trimmed = trim_request(route, Some(form.to_owned()), Bytes::from(form));
-            assert_eq!(trimmed, (Some(expected.to_owned()), Bytes::from(expected)), "{route}");
+            let trimmed = trimming.trim_request(Some(form.to_owned()), Bytes::from(form));
+            assert_eq!(trimmed, (Some(expected.to_owned()), Bytes::from(expected)), "{trimming:?}");
         }
     }
 }

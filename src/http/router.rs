@@ -31,7 +31,7 @@ pub type Gate = fn(&HeaderMap, &str) -> Result<(), Problem>;
 pub type IsShared = fn(&str) -> bool;
 
 /// Whether the body of a request is read in parts.
-pub type TakesUpload = fn(&Method, &str) -> bool;
+pub type TakesUpload = Box<dyn Fn(&Method, &str) -> bool + Send + Sync>;
 
 /// Whether the response for a path waits for another server.
 pub type IsSlow = fn(&str) -> bool;
@@ -72,7 +72,7 @@ impl Surface {
         Self {
             prefix,
             gate: None,
-            takes_upload: |_, _| false,
+            takes_upload: Box::new(|_, _| false),
             body_limit: None,
             is_slow: |_| false,
             filter: filter.recover(recover).unify().boxed(),

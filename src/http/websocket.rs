@@ -19,8 +19,8 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Error, Message};
 use warp::http::header::{
-    CONNECTION, HeaderName, HeaderValue, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, SEC_WEBSOCKET_PROTOCOL,
-    SEC_WEBSOCKET_VERSION, UPGRADE,
+    AUTHORIZATION, CONNECTION, HeaderName, HeaderValue, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY,
+    SEC_WEBSOCKET_PROTOCOL, SEC_WEBSOCKET_VERSION, UPGRADE,
 };
 use warp::http::{HeaderMap, Method, Request, StatusCode};
 use warp::reply::Response;
@@ -101,8 +101,18 @@ impl Handshake {
 }
 
 /// The subprotocols that a request offers.
-pub fn subprotocols(headers: &HeaderMap) -> impl Iterator<Item = &str> {
+fn subprotocols(headers: &HeaderMap) -> impl Iterator<Item = &str> {
     items(headers, SEC_WEBSOCKET_PROTOCOL)
+}
+
+/// Browsers cannot set headers for a WebSocket, so they offer their token as a subprotocol. This makes it the `Authorization`
+/// of the request, before rate limits and access rules read that.
+pub fn move_token(headers: &mut HeaderMap) {
+    let token = subprotocols(headers).find_map(|offered| offered.strip_prefix("bearer."));
+    if let Some(mut value) = token.and_then(|token| HeaderValue::try_from(format!("Bearer {token}")).ok()) {
+        value.set_sensitive(true);
+        headers.entry(AUTHORIZATION).or_insert(value);
+    }
 }
 
 impl Upgrade {

@@ -1,13 +1,11 @@
 //! The metadata of the policy decision point.
 
 use serde_json::json;
-use warp::filters::BoxedFilter;
 use warp::http::StatusCode;
-use warp::reply::Response;
 
 use crate::api::call::Call;
 use crate::api::limits::LimitClass;
-use crate::api::routes::{Route, route};
+use crate::api::routes::{Route, RouteConflict, Routes, route};
 use crate::api::{Answer, Api};
 use crate::http::json;
 use crate::http::problem::Problem;
@@ -17,11 +15,9 @@ pub(in crate::api) fn routes() -> Vec<Route> {
     vec![route!(GET "/.well-known/authzen-configuration", open => show).class(LimitClass::Exempt)]
 }
 
-pub(in crate::api) fn surface(filter: BoxedFilter<(Response,)>) -> Surface {
-    Surface::new("/.well-known/authzen-configuration", filter)
-        .render(super::render)
-        .echoing_request_ids()
-        .shared(|_| true)
+pub(in crate::api) fn surface(api: &Api) -> Result<Surface, RouteConflict> {
+    let surface = Routes::new(routes())?.surface(api, "/.well-known/authzen-configuration");
+    Ok(surface.render(super::render).echoing_request_ids().shared(|_| true))
 }
 
 async fn show(api: &Api, _: &Call) -> Answer {

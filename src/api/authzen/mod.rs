@@ -14,13 +14,13 @@ mod search;
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde_json::json;
-use warp::filters::BoxedFilter;
 use warp::http::header::CONTENT_TYPE;
 use warp::reply::Response;
 
+use super::Api;
 use super::call::Call;
 use super::docs::{Section, routes_of};
-use super::routes::{Route, route};
+use super::routes::{Route, RouteConflict, Routes, route};
 use crate::http::json::{check_content_type, parse};
 use crate::http::problem::{Asked, Problem};
 use crate::http::router::Surface;
@@ -74,8 +74,9 @@ pub(super) fn operations() -> Section {
     Section { tag: "AuthZEN", about, operations }
 }
 
-pub(super) fn surface(filter: BoxedFilter<(Response,)>) -> Surface {
-    Surface::new("/access", filter).render(render).echoing_request_ids()
+pub(super) fn surface(api: &Api) -> Result<Surface, RouteConflict> {
+    let surface = Routes::new(routes())?.surface(api, "/access");
+    Ok(surface.render(render).echoing_request_ids())
 }
 
 /// The standard's error body is only a message.

@@ -33,6 +33,7 @@ use super::page::{Page, page};
 use super::preview::{AccessPreview, Question};
 use super::undo::{Irreversible, Reversible};
 use crate::api::call::{Call, bad_id};
+use crate::api::console::upload::SMALL_FILE;
 use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadClients;
@@ -54,7 +55,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/applications/{client}/edit", permission::WRITE_CLIENTS => detail::open),
         page!(POST "/console/{account}/applications/{client}/edit", permission::WRITE_CLIENTS => edit::save_released),
         page!(POST "/console/{account}/applications/{client}/settings", permission::WRITE_CLIENTS => edit::save),
-        page!(POST "/console/{account}/applications/{client}/icon", permission::WRITE_CLIENTS => tile::upload_icon),
+        page!(POST "/console/{account}/applications/{client}/icon", permission::WRITE_CLIENTS => tile::upload_icon)
+            .upload(SMALL_FILE),
         page!(POST "/console/{account}/applications/{client}/remove-icon", permission::WRITE_CLIENTS => tile::remove_icon),
         page!(GET "/console/{account}/applications/{client}/claims", permission::WRITE_CLIENTS => mappings::editor::open_claim),
         page!(POST "/console/{account}/applications/{client}/claims", permission::WRITE_CLIENTS => mappings::editor::save_claim),

@@ -11,6 +11,7 @@ use super::frame::{Frame, Section};
 use super::numbers::grouped;
 use super::page::{Page, page};
 use super::settings::{self, Known, Part};
+use crate::api::console::upload::SMALL_FILE;
 use crate::api::openid::brand::style_of;
 use crate::api::{Answer, Route};
 use crate::domain::authority::permission;
@@ -26,7 +27,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/branding", permission::READ_SETTINGS => open),
         page!(POST "/console/{account}/branding", permission::WRITE_SETTINGS => settings::save, "branding"),
         page!(GET "/console/{account}/branding/preview.css", permission::READ_SETTINGS => preview_style),
-        page!(POST "/console/{account}/branding/logo", permission::WRITE_SETTINGS => upload_logo),
+        page!(POST "/console/{account}/branding/logo", permission::WRITE_SETTINGS => upload_logo)
+            .upload(SMALL_FILE),
         page!(POST "/console/{account}/branding/remove-logo", permission::WRITE_SETTINGS => remove_logo),
     ]
 }

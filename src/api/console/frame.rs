@@ -13,11 +13,12 @@ use super::page::Page;
 use super::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST};
 use crate::api::openid::redirect;
 use crate::api::openid::visit::{cookie, cookie_name, is_secure, set_cookie};
+use crate::api::ui::notice::{NOTICE, set_notice_cookie};
 use crate::api::{Answer, reply};
 use crate::app::openid::IssuerUrls;
 use crate::domain::AccountId;
 use crate::http::problem::{Asked, OUTCOME_UNKNOWN, Problem};
-use crate::http::query::{all_pairs, encode};
+use crate::http::query::all_pairs;
 
 /// The shared parts of a page.
 pub(super) struct Frame {
@@ -73,8 +74,6 @@ struct Message<'p> {
 pub(super) const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
     connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'; \
     require-trusted-types-for 'script'; trusted-types console";
-/// The name of the cookie with the result of the last change.
-const NOTICE: &str = "notice";
 /// The code of a problem that only an operator can solve.
 pub(super) const NO_ADDRESS: &str = "no_address";
 
@@ -124,19 +123,12 @@ pub(super) fn set_notice(
     text: &str,
     undo: Option<Undo>,
 ) -> Result<(), Problem> {
-    let mut fields = vec![("text".to_owned(), text.to_owned())];
+    let mut fields = Vec::new();
     if let Some(undo) = undo {
         fields.push(("action".to_owned(), undo.action));
         fields.extend(undo.fields);
     }
-    let pairs: Vec<(&str, &str)> =
-        fields.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    set_cookie(response, issuer, NOTICE, &encode(&pairs), Some(60))
-}
-
-/// Sets the notice for a change that the user has made on a hosted page.
-pub(in crate::api) fn say(response: &mut Response, issuer: &IssuerUrls, text: &str) -> Result<(), Problem> {
-    set_notice(response, issuer, text, None)
+    set_notice_cookie(response, issuer, text, &fields)
 }
 
 /// The notice that the previous response has set.

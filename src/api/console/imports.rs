@@ -13,10 +13,10 @@ mod upload;
 mod wording;
 
 use conclave_import::Format;
-use warp::http::Method;
 
 use super::page::{Page, page};
 use crate::api::Route;
+use crate::api::body::UploadMode;
 use crate::api::native::imports::ImportView;
 use crate::domain::authority::permission;
 use crate::http::problem::Problem;
@@ -24,7 +24,8 @@ use crate::http::problem::Problem;
 pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/imports", permission::WRITE_IMPORTS => upload::show_form),
-        page!(POST "/console/{account}/imports", permission::WRITE_IMPORTS => upload::start),
+        page!(POST "/console/{account}/imports", permission::WRITE_IMPORTS => upload::start)
+            .upload(UploadMode::Stream),
         page!(GET "/console/{account}/imports/{import}", permission::WRITE_IMPORTS => result::show),
         page!(GET "/console/{account}/imports/{import}/report.csv", permission::WRITE_IMPORTS => result::download),
         page!(POST "/console/{account}/imports/{import}/stop", permission::WRITE_IMPORTS => result::stop),
@@ -35,12 +36,6 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/password-source/delete", permission::EVERYTHING => password_source::ask_to_delete),
         page!(POST "/console/{account}/password-source/delete", permission::EVERYTHING => password_source::delete),
     ]
-}
-
-/// Whether the handler reads the body itself, after it has authorized the user.
-pub(in crate::api) fn takes_upload(method: &Method, path: &str) -> bool {
-    let account = path.strip_prefix("/console/").and_then(|rest| rest.strip_suffix("/imports"));
-    method == Method::POST && account.is_some_and(|account| !account.contains('/'))
 }
 
 /// The title of all three tabs.

@@ -7,7 +7,7 @@
 
 mod applications;
 mod assets;
-pub(super) mod attribute_rows;
+mod attribute_rows;
 mod audit;
 mod bindings;
 mod branding;
@@ -54,23 +54,35 @@ mod start;
 mod statistics;
 mod time;
 mod undo;
-pub(super) mod upload;
+mod upload;
 mod user;
 mod users;
 mod webhooks;
 
 use conclave_import::export::spreadsheet as csv;
-use warp::reply::Response;
 
-use super::{LimitClass, Route, in_class};
-use crate::http::problem::{Asked, Problem};
-pub(super) use frame::say;
-pub(super) use imports::takes_upload;
-pub use me::error::render as render_me;
+use crate::api::Api;
+use crate::api::limits::LimitClass;
+use crate::api::routes::{Route, RouteConflict, Routes, in_class, with_trimming};
+use crate::api::typed::Trimming;
+use crate::http::router::Surface;
+
+/// The surfaces of the console, which render their errors as pages.
+pub fn surfaces(api: &Api) -> Result<[Surface; 4], RouteConflict> {
+    let routes = Routes::new(routes())?;
+    let create_surface = |prefix| routes.surface(api, prefix).shared(|_| false);
+
+    Ok([
+        create_surface("/console").render(frame::of_problem),
+        create_surface("/me").render(me::error::render),
+        create_surface("/").render(frame::of_problem),
+        create_surface("/setup").render(frame::of_problem),
+    ])
+}
 
 /// All routes of the console.
 pub fn routes() -> Vec<Route> {
-    let all = [
+    let general = [
         assets::routes(),
         start::routes(),
         setup::routes(),
@@ -85,15 +97,12 @@ pub fn routes() -> Vec<Route> {
         offboarding::routes(),
         groups::routes(),
         roles::routes(),
-        bindings::routes(),
         effective_access::routes(),
         applications::routes(),
         services::routes(),
         providers::routes(),
         directories::routes(),
         imports::routes(),
-        resources::routes(),
-        check::routes(),
         audit::routes(),
         webhooks::routes(),
         mail::routes(),
@@ -106,11 +115,12 @@ pub fn routes() -> Vec<Route> {
         export::routes(),
         statistics::routes(),
     ];
+    let about_resources = [bindings::routes(), resources::routes(), check::routes()];
+    let all = [
+        with_trimming(Trimming::Console, general.concat()),
+        with_trimming(Trimming::ResourcePage, about_resources.concat()),
+    ];
+
     // `signed_in` applies the rate limit for pages, because it knows the session.
     in_class(LimitClass::Exempt, all.concat())
-}
-
-/// Renders a problem as a page.
-pub fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
-    frame::of_problem(problem, asked)
 }

@@ -17,6 +17,7 @@ use super::page::{Page, page};
 use super::roles::{COUNTED, counted};
 use super::time::Moment;
 use crate::api::call::bad_id;
+use crate::api::console::upload::{METADATA_LIMIT, SMALL_FILE};
 use crate::api::ui::icons;
 use crate::api::{Answer, Route};
 use crate::app::Permit;
@@ -36,9 +37,12 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/identity-providers/{provider}", permission::READ_SETTINGS => provider_page),
         page!(POST "/console/{account}/identity-providers/{provider}/test", permission::READ_SETTINGS => test),
         page!(GET "/console/{account}/new-identity-provider", permission::EVERYTHING => form::new_form),
-        page!(POST "/console/{account}/new-identity-provider/{kind}", permission::EVERYTHING => form::create, kind),
+        page!(POST "/console/{account}/new-identity-provider/{kind}", permission::EVERYTHING => form::create, kind)
+            .upload(SMALL_FILE)
+            .body_limit(METADATA_LIMIT),
         page!(GET "/console/{account}/identity-providers/{provider}/edit", permission::EVERYTHING => form::edit_form),
-        page!(POST "/console/{account}/identity-providers/{provider}/edit", permission::EVERYTHING => form::update),
+        page!(POST "/console/{account}/identity-providers/{provider}/edit", permission::EVERYTHING => form::update)
+            .upload(SMALL_FILE),
         page!(POST "/console/{account}/identity-providers/{provider}/enable", permission::EVERYTHING => set_enabled, true),
         page!(GET "/console/{account}/identity-providers/{provider}/disable", permission::EVERYTHING => ask_to_disable),
         page!(POST "/console/{account}/identity-providers/{provider}/disable", permission::EVERYTHING => set_enabled, false),

@@ -4,8 +4,6 @@
 //! This happens before the handler runs. So the upload has an idempotency key like every form, and can be sent again after a
 //! step-up without choosing the file again.
 
-use std::sync::Arc;
-
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
@@ -13,13 +11,10 @@ use warp::http::HeaderMap;
 use warp::http::header::{CONTENT_TYPE, HeaderValue};
 
 use super::signed_in::has_session;
-use crate::api::Api;
-use crate::api::body_limit::WITH_METADATA_BYTES;
+use crate::api::body::{BodyLimit, UploadMode};
 use crate::app::ldap_source::to_pem;
 use crate::config::text;
-use crate::http::json::MAX_BODY_BYTES;
 use crate::http::query::encode;
-use crate::http::router::BodyLimit;
 
 /// The name of the file field for SAML metadata.
 pub(super) const METADATA_FILE: &str = "metadata_file";
@@ -29,42 +24,14 @@ pub(super) const REPLACING_CERTIFICATE: &str = ".replace";
 /// A certificate is a sequence whose length needs two bytes. No text begins so.
 const DER_START: [u8; 2] = [0x30, 0x82];
 
-const WITH_CERTIFICATES: [&str; 2] = [
-    "POST /console/{account}/applications/{client}/saml",
-    "POST /console/{account}/identity-providers/{provider}/edit",
-];
-const WITH_LOGO: [&str; 2] =
-    ["POST /console/{account}/branding/logo", "POST /console/{account}/applications/{client}/icon"];
-const WITH_METADATA: &[&str] = &[
-    "POST /console/{account}/new-application/saml",
-    "POST /console/{account}/applications/{client}/add-saml",
-    "POST /console/{account}/applications/{client}/saml-metadata",
-    "POST /console/{account}/new-identity-provider/{kind}",
-    "POST /console/{account}/identity-providers/{provider}/saml-metadata",
-];
+pub(super) const SMALL_FILE: UploadMode = UploadMode::Form(as_form);
 
-/// The limit of the console. Bodies are read before authentication, and strangers must not make a node hold a megabyte for each
-/// connection.
-pub(in crate::api) fn body_limit(api: &Api) -> BodyLimit {
-    let app = Arc::clone(&api.app);
-    Box::new(move |path, headers| {
-        let takes_metadata = WITH_METADATA.iter().any(|route| matches(route, path));
-        if takes_metadata && has_session(&app, headers) { WITH_METADATA_BYTES } else { MAX_BODY_BYTES }
-    })
-}
+/// The limit of `/v1` for SAML metadata, for a browser with a session.
+pub(super) const METADATA_LIMIT: BodyLimit =
+    BodyLimit { applies: |app, _, headers| has_session(app, headers), ..BodyLimit::WITH_METADATA };
 
-fn matches(route: &str, path: &str) -> bool {
-    let (wanted, given) = (route.trim_start_matches("POST ").split('/'), path.split('/'));
-    wanted.clone().count() == given.clone().count()
-        && wanted.zip(given).all(|(wanted, given)| wanted == given || wanted.starts_with('{'))
-}
-
-/// The body of a request to one of these routes. Other requests, and malformed uploads, stay as they are.
-pub(in crate::api) fn as_form(route: &str, headers: &mut HeaderMap, body: Bytes) -> Bytes {
-    if ![WITH_LOGO.as_slice(), &WITH_CERTIFICATES, WITH_METADATA].iter().any(|routes| routes.contains(&route))
-    {
-        return body;
-    }
+/// Other bodies, and malformed uploads, stay as they are.
+fn as_form(headers: &mut HeaderMap, body: Bytes) -> Bytes {
     let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let Some(form) = content_type.and_then(boundary).and_then(|boundary| rewrite(&body, boundary)) else {
         return body;

@@ -55,7 +55,7 @@ pub(crate) type ReadsQuery = fn(Option<&str>) -> Result<(), Problem>;
 /// A route with its description in the document.
 #[derive(Clone, Debug)]
 pub(in crate::api) struct Operation {
-    route: Route,
+    pub(in crate::api) route: Route,
     id: &'static str,
     summary: &'static str,
     about: &'static str,

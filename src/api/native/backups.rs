@@ -6,6 +6,7 @@ use warp::http::StatusCode;
 use warp::http::header::HeaderValue;
 
 use super::{Answer, Api, Call, Operation, route};
+use crate::api::body::UploadMode;
 use crate::api::call::REVISION;
 use crate::api::reply::{self, time};
 use crate::api::signed::account_id;
@@ -29,6 +30,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[400, 404, 409, 429, 503])
             .gives_bytes("application/octet-stream"),
         route!(POST "/v1/cluster/accounts/{account}/restore", operator => restore, account)
+            .upload(UploadMode::Stream)
             .local("restoreAccount", "Restores an account from a backup")
             .about(
                 "The body is a backup of the account or of the whole cluster. It is verified first; then all data of the \

@@ -7,6 +7,7 @@ use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::{Answer, Api, Call, Operation, find_user, route};
+use crate::api::body::BodyLimit;
 use crate::api::call::bad_id;
 use crate::api::reply::{self, Page};
 use crate::api::signed::{Reader, ReaderOf};
@@ -24,6 +25,7 @@ use crate::http::problem::Problem;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/clients/{client}/access", Reader<ReadClients> => test, client)
+            .body_limit(BodyLimit::WITH_METADATA)
             .read("getClientAccess", "Tests whether a user may use an application")
             .about("It applies the client's own access rule, not those of the APIs that it requests.")
             .query::<AccessQuery>()

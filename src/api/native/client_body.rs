@@ -10,7 +10,7 @@ use conclave_cluster::state::View;
 use serde_json::Value;
 
 use super::references::Names;
-use crate::api::body_limit::WITH_METADATA_BYTES;
+use crate::api::body::BodyLimit;
 use crate::app::{App, Caller};
 use crate::domain::AccountId;
 use crate::domain::openid::client::ClientSetting;
@@ -49,7 +49,7 @@ pub(in crate::api) fn client_changes(
     rows: &View,
     caller: &Caller,
 ) -> Result<Vec<ClientSetting>, Problem> {
-    let patch = crate::http::json::parse_up_to(patch.to_string().as_bytes(), WITH_METADATA_BYTES)?;
+    let patch = crate::http::json::parse_up_to(patch.to_string().as_bytes(), BodyLimit::WITH_METADATA.bytes)?;
     settings_of(patch, allows_http, rows, caller)
 }
 

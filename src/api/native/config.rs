@@ -30,6 +30,7 @@ use warp::http::StatusCode;
 
 use super::export::begin_long_read;
 use super::{Answer, Api, Call, Operation, route};
+use crate::api::body::UploadMode;
 use crate::api::reply;
 use crate::api::signed::{Reader, Signed};
 use crate::app::permit::ReadSettings;
@@ -61,6 +62,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[429])
             .gives_schema(json!({"type": "object", "description": "A configuration, as in `/v1/config-schema.json`."})),
         route!(POST "/v1/accounts/{account}/config/plan", Uploaded => plan)
+            .upload(UploadMode::Stream)
             .read("planConfig", "Shows what applying a configuration would change")
             .about(
                 "It requires only the permissions to read the listed sections. The body may have 2 MiB. An invalid \
@@ -72,6 +74,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[403, 409, 422, 429])
             .gives::<PlanView>(),
         route!(POST "/v1/accounts/{account}/config/apply", Uploaded => apply)
+            .upload(UploadMode::Stream)
             .write("applyConfig", "Applies a configuration atomically")
             .about(
                 "Each change requires the same permissions and MFA as its own route. The status is 409 with \

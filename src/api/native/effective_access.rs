@@ -11,6 +11,7 @@ use super::clients::client_id;
 use super::export::begin_long_read;
 use super::users::list::{StatusFilter, parse_filter};
 use super::{Answer, Api, Call, Operation, find_user, resolve_group, route};
+use crate::api::body::BodyLimit;
 use crate::api::call::{REVISION, bad_id};
 use crate::api::reply::{self, Page, PageQuery};
 use crate::api::signed::{Reader, Signed};
@@ -29,6 +30,7 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         lists_users(
             route!(GET "/v1/accounts/{account}/clients/{client}/users", Reader<ReadClients> => list_of_client, client)
+                .body_limit(BodyLimit::WITH_METADATA)
                 .read("listClientUsers", "Lists the users who may use an application, and why")
                 .about(
                     "These are the users whom its access rule allows, also while they or the application are disabled. A \

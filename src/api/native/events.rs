@@ -7,8 +7,8 @@ use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::mpsc;
 use utoipa::IntoParams;
-use warp::http::header::{AUTHORIZATION, HeaderName, HeaderValue};
-use warp::http::{HeaderMap, StatusCode};
+use warp::http::StatusCode;
+use warp::http::header::{HeaderName, HeaderValue};
 
 use super::audit::Filters;
 use super::{Answer, Api, Call, Operation, route};
@@ -21,12 +21,13 @@ use crate::domain::audit::Observation;
 use crate::domain::{AccountId, Actor, Timestamp};
 use crate::http::problem::Problem;
 use crate::http::stream;
-use crate::http::websocket::{self, Batch, Handshake};
+use crate::http::websocket::{Batch, Handshake};
 use crate::replica::Consistency;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/events", Reader<ReadAudit> => follow)
+            .websocket()
             .read("followEvents", "Streams the audit log of changes and sign-ins")
             .about(
                 "The response does not end: each new record arrives as a server-sent event (SSE), with the record \
@@ -43,6 +44,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .query::<EventsQuery>()
             .gives_text(FORMAT),
         route!(GET "/v1/cluster/events", operator => follow_cluster)
+            .websocket()
             .read("followClusterEvents", "Streams the cluster's own audit log, as an operator")
             .about("For events that belong to no account. Otherwise like the events of an account.")
             .query::<EventsQuery>()
@@ -90,19 +92,6 @@ async fn follow(api: &Api, call: &Call, by: &Reader<ReadAudit>) -> Answer {
 
 async fn follow_cluster(api: &Api, call: &Call) -> Answer {
     open_or_upgrade(api, call, AccountId::CLUSTER, Listener::Operator).await
-}
-
-/// Browsers cannot set headers for a WebSocket, so they offer their token as a subprotocol. This makes it the `Authorization`
-/// of a feed's request, before rate limits and access rules read that.
-pub(in crate::api) fn move_token(pattern: &str, headers: &mut HeaderMap) {
-    if !matches!(pattern, "/v1/accounts/{account}/events" | "/v1/cluster/events") {
-        return;
-    }
-    let token = websocket::subprotocols(headers).find_map(|offered| offered.strip_prefix("bearer."));
-    if let Some(mut value) = token.and_then(|token| HeaderValue::try_from(format!("Bearer {token}")).ok()) {
-        value.set_sensitive(true);
-        headers.entry(AUTHORIZATION).or_insert(value);
-    }
 }
 
 /// Only for listeners with a token: CORS does not apply to a WebSocket, so other sites could open one with a cookie.

@@ -14,6 +14,7 @@ use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::{Reply as _, Response};
 
 use super::{Answer, Api, Call, Operation, client_import, route};
+use crate::api::body::UploadMode;
 use crate::api::call::{REVISION, bad_id};
 use crate::api::reply::{self, Page, PageQuery};
 use crate::api::signed::{Reader, WriteImports, Writer, signed_command};
@@ -30,6 +31,7 @@ pub(in crate::api) use views::{ImportView, LineView};
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(POST "/v1/accounts/{account}/imports", Writer<WriteImports> => start)
+            .upload(UploadMode::Stream)
             .write("startImport", "Starts an import, or a dry run")
             .about(
                 "The body is one file. For several files or further input, send `multipart/form-data` with the parts `file` \

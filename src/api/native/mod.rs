@@ -92,8 +92,8 @@ pub use config::config_schema;
 pub(super) use groups::resolve_group;
 pub(super) use openid::{openid_changes, openid_json, passkey_domain};
 pub(super) use sign_in_failures::export_failures;
-use warp::http::Method;
 
+use super::body::BodyLimit;
 use super::call::{Call, bad_id};
 use super::docs::{Operation, Section, routes_of};
 use super::{Answer, Api, Route, route};
@@ -111,19 +111,6 @@ pub fn routes() -> Vec<Route> {
     routes_of(&operations())
 }
 
-/// Whether the handler gets the body of a request in parts, instead of a body that was read before.
-pub(super) fn takes_upload(method: &Method, path: &str) -> bool {
-    let has_account_between = |before, after| {
-        let account = path.strip_prefix(before).and_then(|rest: &str| rest.strip_suffix(after));
-        account.is_some_and(|account| !account.contains('/'))
-    };
-    method == Method::POST
-        && (has_account_between("/v1/cluster/accounts/", "/restore")
-            || ["/imports", "/config/plan", "/config/apply"]
-                .into_iter()
-                .any(|end| has_account_between("/v1/accounts/", end)))
-}
-
 /// All operations, by topic.
 pub(super) fn operations() -> Vec<Section> {
     identity_sections().into_iter().chain(access_sections()).collect()
@@ -131,6 +118,14 @@ pub(super) fn operations() -> Vec<Section> {
 
 const fn section(tag: &'static str, about: &'static str, operations: Vec<Operation>) -> Section {
     Section { tag, about, operations }
+}
+
+/// Clients and identity providers take SAML metadata.
+fn allow_metadata(mut operations: Vec<Operation>) -> Vec<Operation> {
+    for operation in &mut operations {
+        operation.route.body_limit = BodyLimit::WITH_METADATA;
+    }
+    operations
 }
 
 /// Accounts, their principals, and where these come from.
@@ -182,7 +177,12 @@ fn identity_sections() -> Vec<Section> {
         section(
             "Identity providers",
             "Sign-in with Google, Entra ID, GitHub, Apple, any OpenID Provider, or a password in LDAP or Active Directory.",
-            [providers::operations(), ldap_syncs::operations(), identities::operations()].concat(),
+            [
+                allow_metadata(providers::operations()),
+                allow_metadata(ldap_syncs::operations()),
+                identities::operations(),
+            ]
+            .concat(),
         ),
         section(
             "Directories",
@@ -219,7 +219,7 @@ fn access_sections() -> Vec<Section> {
         section(
             "Provisioning",
             "Outbound SCIM: create and deactivate users and groups in applications.",
-            provisioning::operations(),
+            allow_metadata(provisioning::operations()),
         ),
         section(
             "Effective access",
@@ -261,11 +261,11 @@ fn access_sections() -> Vec<Section> {
 
 fn client_operations() -> Vec<Operation> {
     [
-        clients::operations(),
-        federated_credentials::operations(),
+        allow_metadata(clients::operations()),
+        allow_metadata(federated_credentials::operations()),
         client_access::operations(),
-        client_preview::operations(),
-        client_saml::operations(),
+        allow_metadata(client_preview::operations()),
+        allow_metadata(client_saml::operations()),
         consents::operations(),
         openid::operations(),
     ]

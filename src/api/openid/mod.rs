@@ -49,6 +49,8 @@ use super::native::status_lists;
 use super::signed::account_id;
 use super::ui::encoding::Encoding;
 use super::{Answer, Api, LimitClass, Route, in_class, route};
+use crate::api::routes::with_trimming;
+use crate::api::typed::Trimming;
 use crate::app::Failure;
 use crate::app::openid::IssuerUrls;
 use crate::domain::AccountId;
@@ -61,7 +63,12 @@ pub(super) use passkeys::suggested_name;
 
 /// All routes below `/oidc`.
 pub fn routes() -> Vec<Route> {
-    let all = vec![
+    // These have parameters with the names of typed fields, such as `code`.
+    let untrimmed = vec![
+        route!(POST "/oidc/{account}/token", open => token::token, account),
+        route!(POST "/oidc/{account}/register", open => protocol::register, account),
+    ];
+    let trimmed = vec![
         route!(GET "/oidc/ui.css", open => style),
         route!(GET "/oidc/ui.js", open => script),
         route!(GET "/oidc/{account}/brand.css", open => brand::style, account),
@@ -71,14 +78,12 @@ pub fn routes() -> Vec<Route> {
         route!(GET "/oidc/{account}/.well-known/oauth-authorization-server", open => metadata::discovery, account),
         route!(GET "/oidc/{account}/jwks.json", open => metadata::jwks, account),
         route!(GET "/oidc/{account}/status-lists/{list}", open => status_lists::of_openid_tokens),
-        route!(POST "/oidc/{account}/token", open => token::token, account),
         route!(POST "/oidc/{account}/device-authorization", open => token::device_authorization, account),
         route!(POST "/oidc/{account}/par", open => token::push, account),
         route!(GET "/oidc/{account}/userinfo", open => protocol::userinfo, account),
         route!(POST "/oidc/{account}/userinfo", open => protocol::userinfo, account),
         route!(POST "/oidc/{account}/introspect", open => protocol::introspect, account),
         route!(POST "/oidc/{account}/revoke", open => protocol::revoke, account),
-        route!(POST "/oidc/{account}/register", open => protocol::register, account),
         route!(GET "/oidc/{account}/authorize", open => authorize::authorize, account),
         route!(POST "/oidc/{account}/authorize", open => authorize::authorize_by_form, account),
         route!(GET "/oidc/{account}/saml", open => saml::resume, account),
@@ -118,7 +123,7 @@ pub fn routes() -> Vec<Route> {
         route!(GET "/oidc/{account}/logout", open => logout::logout, account),
         route!(POST "/oidc/{account}/logout", open => logout::confirm, account),
     ];
-    in_class(LimitClass::Exempt, all)
+    in_class(LimitClass::Exempt, [untrimmed, with_trimming(Trimming::HostedPage, trimmed)].concat())
 }
 
 /// The metadata at the path of RFC 8414, which is before the path of the issuer, and the routes of the root account

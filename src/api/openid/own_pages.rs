@@ -12,7 +12,7 @@ use super::texts::{Texts, fill};
 use super::visit::{MessagePage, Visit};
 use super::{rights, root, way_back};
 use crate::api::call::Call;
-use crate::api::console::say;
+use crate::api::ui::notice::set_notice_cookie;
 use crate::api::{Answer, Api};
 use crate::app::Failure;
 use crate::app::passwords::{WantedPassword, password_policy};
@@ -161,7 +161,7 @@ pub(super) fn resume_with_new_password(visit: &Visit<'_>, pending: PendingReques
         Some(_) | None => {
             let mut response = pending.resume(visit)?;
             if page == Some(OwnPage::Console) {
-                say(&mut response, &visit.urls, t.password_changed)?;
+                set_notice_cookie(&mut response, &visit.urls, t.password_changed, &[])?;
             }
             Ok(response)
         }

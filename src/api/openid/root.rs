@@ -9,6 +9,7 @@ use warp::reply::Response;
 
 use super::{is_shared, issuer_urls, redirect, root};
 use crate::api::call::Call;
+use crate::api::routes::ResolveAccount;
 use crate::api::{Api, Route};
 use crate::http::problem::Problem;
 use crate::replica::{Consistency, MAX_STALENESS};
@@ -34,23 +35,16 @@ pub const PATHS: [&str; 15] = [
 
 /// The aliases. Each keeps the name of its route, so that limits, idempotency keys and audit records treat both alike.
 pub fn routes() -> Vec<Route> {
+    let resolve_root: ResolveAccount = |api, call, path| Box::pin(resolve(api, call, path));
     let create_alias = |route: Route| {
         let pattern = route.pattern.strip_prefix("/oidc/{account}")?;
-        PATHS.contains(&pattern).then_some(Route { pattern, ..route })
+        PATHS.contains(&pattern).then_some(Route { pattern, resolve_account: Some(resolve_root), ..route })
     };
     super::routes().into_iter().filter_map(create_alias).collect()
 }
 
-pub(in crate::api) fn is_alias(route: &Route) -> bool {
-    PATHS.contains(&route.pattern)
-}
-
 /// Puts the root account into the call of an alias, and returns the redirect if its path is a page.
-pub(in crate::api) async fn resolve(
-    api: &Api,
-    call: &mut Call,
-    path: &str,
-) -> Result<Option<Response>, Problem> {
+async fn resolve(api: &Api, call: &mut Call, path: &str) -> Result<Option<Response>, Problem> {
     let account = root(api, call).await?;
     call.set_parameter("account", account.as_str());
     if is_shared(path) {

@@ -5,13 +5,11 @@ mod idp;
 mod sp;
 
 use conclave_saml::MAX_ENCODED_BYTES;
-use warp::filters::BoxedFilter;
-use warp::http::HeaderMap;
-use warp::reply::Response;
 
+use super::body::BodyLimit;
 use super::openid::{self, saml};
-use super::{LimitClass, Route, in_class, route};
-use crate::http::json::MAX_BODY_BYTES;
+use super::routes::{RouteConflict, Routes};
+use super::{Api, LimitClass, Route, in_class, route};
 use crate::http::router::Surface;
 
 /// All routes below `/saml`.
@@ -24,17 +22,13 @@ pub fn routes() -> Vec<Route> {
         route!(GET "/saml/{account}/idp/{client}/logout", open => saml::logout::receive, account, client),
         route!(POST "/saml/{account}/idp/{client}/logout", open => saml::logout::receive, account, client),
         route!(GET "/saml/{account}/sp/{provider}/metadata", open => sp::metadata, account, provider),
-        route!(POST "/saml/{account}/sp/{provider}/acs", open => sp::acs, account, provider),
+        route!(POST "/saml/{account}/sp/{provider}/acs", open => sp::acs, account, provider)
+            .body_limit(BodyLimit::for_anyone(MAX_ENCODED_BYTES)),
     ];
     in_class(LimitClass::Exempt, all)
 }
 
-pub(super) fn surface(filter: BoxedFilter<(Response,)>) -> Surface {
-    // Only assertions can be large.
-    let body_limit =
-        |path: &str, _: &HeaderMap| if path.ends_with("/acs") { MAX_ENCODED_BYTES } else { MAX_BODY_BYTES };
-    Surface::new("/saml", filter)
-        .render(openid::pages::of_problem)
-        .shared(|_| false)
-        .body_limit(Box::new(body_limit))
+pub(super) fn surface(api: &Api) -> Result<Surface, RouteConflict> {
+    let surface = Routes::new(routes())?.surface(api, "/saml");
+    Ok(surface.render(openid::pages::of_problem).shared(|_| false))
 }

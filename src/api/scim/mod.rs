@@ -7,21 +7,20 @@ mod discovery;
 mod errors;
 mod resources;
 
-use std::sync::Arc;
-
 use conclave_scim::ResourceType::{Group, User};
 use conclave_scim::{MAX_BODY_BYTES, MEDIA_TYPE, ResourceType};
 use serde_json::Value;
-use warp::filters::BoxedFilter;
 use warp::http::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use warp::http::{HeaderMap, StatusCode};
 use warp::reply::Response;
 
 use super::access::{Access, Need};
+use super::body::BodyLimit;
 use super::call::Call;
 use super::limits::LimitClass;
-use super::routes::{Route, in_class, route};
+use super::routes::{Route, RouteConflict, Routes, in_class, route};
 use super::{Answer, Api};
+use crate::app::App;
 use crate::app::scim::ScimClient;
 use crate::http::json;
 use crate::http::problem::Problem;
@@ -32,15 +31,16 @@ macro_rules! scim {
     ($method:ident $pattern:literal => $handler:path $(, $argument:expr)*) => {
         route!(@route $method $pattern, Access::Bearer(Need::Nothing), |api, call| {
             Box::pin(async move {
-                let mut client = authenticate(&api, &call).await?;
+                let mut client = authenticate(api, call).await?;
                 let answer = match call.check() {
-                    Ok(()) => $handler(&api, &call, &mut client $(, $argument)*).await,
+                    Ok(()) => $handler(api, call, &mut client $(, $argument)*).await,
                     Err(problem) => Err(problem),
                 };
-                api.app.note_scim_request(&client, errors::for_console(&call, &answer));
+                api.app.note_scim_request(&client, errors::for_console(call, &answer));
                 answer
             })
         })
+        .body_limit(BodyLimit { bytes: MAX_BODY_BYTES, applies: has_known_token })
     };
 }
 
@@ -77,18 +77,14 @@ pub fn routes() -> Vec<Route> {
     in_class(LimitClass::Exempt, routes)
 }
 
-pub(super) fn surface(api: &Api, filter: BoxedFilter<(Response,)>) -> Surface {
-    let app = Arc::clone(&api.app);
-    // Bodies are read before authentication. Strangers must not make a node hold a megabyte for each connection.
-    let body_limit = move |_: &str, headers: &HeaderMap| {
-        let token = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.rsplit(' ').next());
-        if token.is_some_and(|token| app.knows_scim_token(token)) {
-            MAX_BODY_BYTES
-        } else {
-            json::MAX_BODY_BYTES
-        }
-    };
-    Surface::new("/scim/v2", filter).render(errors::render).shared(|_| false).body_limit(Box::new(body_limit))
+pub(super) fn surface(api: &Api) -> Result<Surface, RouteConflict> {
+    let surface = Routes::new(routes())?.surface(api, "/scim/v2");
+    Ok(surface.render(errors::render).shared(|_| false))
+}
+
+fn has_known_token(app: &App, _path: &str, headers: &HeaderMap) -> bool {
+    let token = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.rsplit(' ').next());
+    token.is_some_and(|token| app.knows_scim_token(token))
 }
 
 async fn authenticate(api: &Api, call: &Call) -> Result<ScimClient, Problem> {

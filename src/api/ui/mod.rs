@@ -1,8 +1,9 @@
-//! What the console and the hosted pages share: the base style sheet, icons, avatars and compression.
+//! What the console and the hosted pages share: the base style sheet, icons, avatars, notices and compression.
 
 pub(super) mod avatar;
 pub(super) mod encoding;
 pub(super) mod icons;
+pub(super) mod notice;
 
 /// The base style sheet followed by `own`, without comments and indentation.
 pub(super) fn style_sheet(own: &str) -> String {

@@ -17,6 +17,7 @@ use crate::api::console::controls::{Controls, Field, Rejected, Values};
 use crate::api::console::page::{Page, Saved, page};
 use crate::api::console::saml_keys::KeyRow;
 use crate::api::console::time::Moment;
+use crate::api::console::upload::{METADATA_LIMIT, SMALL_FILE};
 use crate::api::native::{client_json, client_settings, fetch_saml_metadata};
 use crate::api::{Answer, Route};
 use crate::app::saml::REJECTION_EVENT;
@@ -32,10 +33,17 @@ pub(super) use settings::SamlForm;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        page!(POST "/console/{account}/new-application/saml", permission::WRITE_CLIENTS => connection::create),
-        page!(POST "/console/{account}/applications/{client}/saml", permission::WRITE_CLIENTS => settings::save),
-        page!(POST "/console/{account}/applications/{client}/add-saml", permission::WRITE_CLIENTS => connection::add),
-        page!(POST "/console/{account}/applications/{client}/saml-metadata", permission::WRITE_CLIENTS => connection::import),
+        page!(POST "/console/{account}/new-application/saml", permission::WRITE_CLIENTS => connection::create)
+            .upload(SMALL_FILE)
+            .body_limit(METADATA_LIMIT),
+        page!(POST "/console/{account}/applications/{client}/saml", permission::WRITE_CLIENTS => settings::save)
+            .upload(SMALL_FILE),
+        page!(POST "/console/{account}/applications/{client}/add-saml", permission::WRITE_CLIENTS => connection::add)
+            .upload(SMALL_FILE)
+            .body_limit(METADATA_LIMIT),
+        page!(POST "/console/{account}/applications/{client}/saml-metadata", permission::WRITE_CLIENTS => connection::import)
+            .upload(SMALL_FILE)
+            .body_limit(METADATA_LIMIT),
         page!(GET "/console/{account}/applications/{client}/remove-saml", permission::WRITE_CLIENTS => connection::ask_to_remove),
         page!(POST "/console/{account}/applications/{client}/remove-saml", permission::WRITE_CLIENTS => connection::remove),
         page!(POST "/console/{account}/applications/{client}/saml-keys", permission::WRITE_CLIENTS => keys::add),

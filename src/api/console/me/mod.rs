@@ -33,12 +33,12 @@ macro_rules! me {
     ($method:ident $pattern:literal => $handler:path) => {
         page!(@route $method $pattern, |api, call| Box::pin(async move {
             let answer: Answer = async {
-                let signed: SignedIn = caller(&api, &call).await?;
-                let context = Page::new(&api, &call, &signed);
+                let signed: SignedIn = caller(api, call).await?;
+                let context = Page::new(api, call, &signed);
                 $handler(&Me::new(&context)?).await
             }
             .await;
-            answer.map_err(|problem| error::in_language(&api, &call, problem))
+            answer.map_err(|problem| error::in_language(api, call, problem))
         }))
     };
 }

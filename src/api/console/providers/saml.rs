@@ -11,6 +11,7 @@ use crate::api::Route;
 use crate::api::console::page::{Page, page};
 use crate::api::console::saml_keys::KeysPanel;
 use crate::api::console::time::Moment;
+use crate::api::console::upload::{METADATA_LIMIT, SMALL_FILE};
 use crate::app::federation::saml::{CertificateFacts, NAME_ID, ServiceProviderUrls};
 use crate::domain::Label;
 use crate::domain::authority::permission;
@@ -23,7 +24,9 @@ pub(super) use import::with_metadata;
 pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/identity-providers/{provider}/saml-metadata", permission::EVERYTHING => import::form),
-        page!(POST "/console/{account}/identity-providers/{provider}/saml-metadata", permission::EVERYTHING => import::import),
+        page!(POST "/console/{account}/identity-providers/{provider}/saml-metadata", permission::EVERYTHING => import::import)
+            .upload(SMALL_FILE)
+            .body_limit(METADATA_LIMIT),
         page!(POST "/console/{account}/identity-providers/{provider}/saml-keys", permission::EVERYTHING => keys::add),
         page!(GET "/console/{account}/identity-providers/{provider}/saml-keys/{key}/certificate.pem", permission::READ_SETTINGS => keys::download),
         page!(POST "/console/{account}/identity-providers/{provider}/saml-keys/{key}/activate", permission::EVERYTHING => keys::activate),
