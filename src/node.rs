@@ -175,7 +175,7 @@ impl Node {
         http.allowed_hosts = http.allowed_hosts.and_shared(move || of_base.openid_address());
         let dated = sources.cluster.clone();
         http.date = Arc::new(move || dated.wall_time());
-        let surfaces = api.surfaces()?.into_iter().chain(crate::api::console::surfaces(&api)?);
+        let surfaces = api.surfaces()?.into_iter().chain(crate::console::surfaces(&api)?);
         let server = Server::bind(http, surfaces.fold(Router::new(), Router::with), http_metrics)
             .await
             .map_err(|source| NodeError::Listen { address, source })?;

@@ -33,7 +33,7 @@ pub struct Call {
     /// The remaining allowance of the rate limit, once it is known.
     left: Left,
     parameters: Vec<(&'static str, String)>,
-    pub(super) headers: HeaderMap,
+    pub headers: HeaderMap,
     query: Option<String>,
     body: Bytes,
     pub(super) max_body_bytes: usize,
@@ -41,7 +41,7 @@ pub struct Call {
 }
 
 impl Call {
-    pub(crate) fn new(
+    pub fn new(
         context: Context,
         route: &'static str,
         left: Left,
@@ -141,7 +141,7 @@ impl Call {
     ///
     /// # Errors
     /// When the query is not well-formed, or the body is compressed.
-    pub(super) fn check(&self) -> Result<(), Problem> {
+    pub fn check(&self) -> Result<(), Problem> {
         query::check(self.query.as_deref())?;
         let has_body = !self.body.is_empty() || self.context.upload.is_some();
         if has_body { json::check_encoding(&self.headers) } else { Ok(()) }
@@ -296,7 +296,7 @@ impl Call {
     }
 
     /// The address and the program of the client, for the audit trail.
-    pub(super) fn origin(&self) -> Origin {
+    pub fn origin(&self) -> Origin {
         origin(self.context.source, self.headers.get(USER_AGENT))
     }
 

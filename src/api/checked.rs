@@ -7,14 +7,14 @@ use crate::domain::binding::Target;
 use crate::domain::{Permission, Principal};
 
 /// The event and the target of a question's record.
-pub(super) struct Checked {
+pub struct Checked {
     event: &'static str,
     target: String,
 }
 
 impl Checked {
     /// `about` is `None` for an unknown name. That may be anything, even a password in the wrong field, so it is not recorded.
-    pub(super) fn decision(about: Option<Principal>, permission: &Permission, on: Option<&Target>) -> Self {
+    pub fn decision(about: Option<Principal>, permission: &Permission, on: Option<&Target>) -> Self {
         let who = about.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
         match on {
             Some(on) => {
@@ -25,7 +25,7 @@ impl Checked {
     }
 
     /// Who has a permission by which role. With a resource, it is recorded as a search, which names the resource.
-    pub(super) fn holders(permission: &Permission, on: Option<&Target>) -> Self {
+    pub fn holders(permission: &Permission, on: Option<&Target>) -> Self {
         if on.is_some() {
             return Self::subjects(permission, on);
         }
@@ -37,11 +37,11 @@ impl Checked {
     }
 
     /// `all` is a whole type, such as `record/*`.
-    pub(super) fn resources(about: Principal, permission: &Permission, all: &Target) -> Self {
+    pub fn resources(about: Principal, permission: &Permission, all: &Target) -> Self {
         Self::search(format!("resources {} {permission} for {about}", all.escaped()))
     }
 
-    pub(super) fn actions(about: Principal, on: Option<&Target>) -> Self {
+    pub fn actions(about: Principal, on: Option<&Target>) -> Self {
         Self::search(format!("actions {} for {about}", name_place(on)))
     }
 
@@ -50,7 +50,7 @@ impl Checked {
     }
 
     /// `is_yes`: access was allowed, or something was found.
-    pub(super) fn record(self, api: &Api, call: &Call, caller: &Caller, is_yes: bool) {
+    pub fn record(self, api: &Api, call: &Call, caller: &Caller, is_yes: bool) {
         api.saw(call, caller.asks(), self.event, self.target, is_yes);
     }
 }

@@ -9,7 +9,7 @@ use crate::http::problem::Problem;
 const OTHERS: [&str; 3] = ["gap", "reset", TEST];
 
 /// Rejects the first type that matches no event. The `stored` types of a webhook may be sent back.
-pub(super) fn must_exist(types: &[Label], stored: &[Label]) -> Result<(), Problem> {
+pub fn must_exist(types: &[Label], stored: &[Label]) -> Result<(), Problem> {
     let exists = |text: &str| deliverable().any(|action| matches(text, action));
     let mut new = types.iter().filter(|one| !stored.contains(one)).map(Label::as_str);
     let Some(unknown) = new.find(|text| !exists(text)) else { return Ok(()) };

@@ -121,7 +121,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::api::ui::icons::symbol;
+    use crate::ui::icons::symbol;
 
     #[test]
     fn each_event_is_declared_once_with_an_icon_and_a_sentence() {

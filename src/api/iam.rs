@@ -355,7 +355,7 @@ fn reachable(caller: &Caller, text: &str) -> Result<UserId, Problem> {
 }
 
 /// The user that a uuid or a KRN of this account names.
-pub(crate) fn user_named(text: &str, account: AccountId) -> Option<UserId> {
+pub fn user_named(text: &str, account: AccountId) -> Option<UserId> {
     match text.strip_prefix("krn:") {
         None => text.parse().ok(),
         Some(krn) => match krn.split(':').collect::<Vec<_>>().as_slice() {

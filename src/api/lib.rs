@@ -9,12 +9,11 @@ pub mod authzen;
 pub mod body;
 mod cacheable;
 pub mod call;
-mod checked;
-pub mod console;
+pub mod checked;
 pub mod docs;
-mod event_types;
+pub mod event_types;
 pub mod events;
-mod forward_auth;
+pub mod forward_auth;
 pub mod health;
 pub mod iam;
 pub mod keystone;
@@ -22,8 +21,8 @@ pub mod limits;
 pub mod names;
 pub mod native;
 pub mod openid;
-mod people;
-mod permissions;
+pub mod people;
+pub mod permissions;
 pub mod recipes;
 pub mod reply;
 pub mod rodmena;
@@ -31,14 +30,17 @@ pub mod routes;
 pub mod saml;
 pub mod scim;
 pub mod seen;
-mod sentence;
+pub mod sentence;
 pub mod signed;
 mod slugs;
 pub mod typed;
-mod ui;
+pub mod ui;
 
 use std::sync::Arc;
 
+use conclave_backend::{app, auth, clock, config, date, leader, rate, replica, secret, telemetry};
+use conclave_domain as domain;
+use conclave_http as http;
 use warp::reply::Response;
 
 use crate::app::App;
@@ -46,7 +48,8 @@ use crate::http::problem::{self, Problem};
 use crate::http::router::Surface;
 use crate::telemetry::Metrics;
 use limits::{LimitClass, RequestLimits};
-use routes::{Route, RouteConflict, Routes, in_class, route};
+pub use routes::Route;
+use routes::{RouteConflict, Routes, in_class};
 
 /// The shared state that every handler gets.
 #[derive(Clone, Debug)]
@@ -57,7 +60,7 @@ pub struct Api {
 }
 
 /// The result of a handler: a reply, or a problem that its surface renders in its own format.
-type Answer = Result<Response, Problem>;
+pub type Answer = Result<Response, Problem>;
 
 impl Api {
     /// All surfaces but the console, each with its own error format.

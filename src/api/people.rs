@@ -8,7 +8,7 @@ use crate::domain::{AccountId, Email, Read, Rejection, UserName};
 use crate::http::problem::Problem;
 
 /// Refuses addresses of existing users and lists them. The log's own rejection does not say which of many addresses is taken.
-pub(super) fn must_be_new(rows: &dyn Read, account: AccountId, emails: &[Email]) -> Result<(), Problem> {
+pub fn must_be_new(rows: &dyn Read, account: AccountId, emails: &[Email]) -> Result<(), Problem> {
     let (mut taken, mut leaving) = (Vec::new(), Vec::new());
     for email in emails {
         if let Some(user) = user::find_by_login(rows, account, email.as_str())? {
@@ -28,7 +28,7 @@ pub(super) fn must_be_new(rows: &dyn Read, account: AccountId, emails: &[Email])
 }
 
 /// Rejects a username with which a user signs in, in any spelling.
-pub(super) fn must_be_free(rows: &dyn Read, account: AccountId, name: &UserName) -> Result<(), Rejection> {
+pub fn must_be_free(rows: &dyn Read, account: AccountId, name: &UserName) -> Result<(), Rejection> {
     if user::with_login(rows, account, name.as_str())?.is_empty() {
         Ok(())
     } else {
@@ -38,7 +38,7 @@ pub(super) fn must_be_free(rows: &dyn Read, account: AccountId, name: &UserName)
 
 /// The addresses in pasted texts, without duplicates. Rejects the whole list if a part of it may be a person without a usable
 /// address.
-pub(super) fn addresses(rows: &dyn Read, texts: &[String]) -> Result<Vec<Email>, Problem> {
+pub fn addresses(rows: &dyn Read, texts: &[String]) -> Result<Vec<Email>, Problem> {
     let parse = |text: &str| Email::parse(text).ok().filter(|email| recipient::check(rows, email).is_ok());
     pasted::read(&texts.join("\n"), &parse).map_err(|rule| Rejection::invalid("emails", &rule).into())
 }

@@ -5,7 +5,7 @@ use crate::domain::authority::permission::ALL;
 use crate::http::problem::Problem;
 
 /// Refuses permissions of this API that do not exist.
-pub(super) fn must_exist<'p>(
+pub fn must_exist<'p>(
     given: impl IntoIterator<Item = &'p Permission>,
     field: &str,
 ) -> Result<(), Problem> {
@@ -18,7 +18,7 @@ pub(super) fn must_exist<'p>(
 
 /// The first permission of this API that does not exist, and the nearest one that does. Permissions of this API begin with
 /// `iam:`, so a misspelt one can be recognized.
-pub(super) fn misspelt<'p>(
+pub fn misspelt<'p>(
     given: impl IntoIterator<Item = &'p Permission>,
 ) -> Option<(&'p Permission, String)> {
     let mut own = given.into_iter().filter(|permission| permission.as_str().starts_with("iam:"));
@@ -30,7 +30,7 @@ pub(super) fn misspelt<'p>(
 }
 
 /// The known name that the user probably meant, at most `slips` typing errors away.
-pub(super) fn nearest<'n>(
+pub fn nearest<'n>(
     text: &str,
     slips: usize,
     known: impl IntoIterator<Item = &'n str>,

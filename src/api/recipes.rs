@@ -283,7 +283,7 @@ mod tests {
             let groups = recipe.groups.unwrap_or_default();
             assert!(recipe.group_names.iter().all(|group| groups.contains(&format!("`{group}`"))), "{name}");
         }
-        let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src/api/recipes")).unwrap();
+        let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/recipes")).unwrap();
         assert_eq!(files.count(), Recipe::all().len());
     }
 

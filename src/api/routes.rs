@@ -131,41 +131,42 @@ pub fn with_trimming(trimming: Trimming, routes: Vec<Route>) -> Vec<Route> {
 ///
 /// The access rule is `open` for every caller, `operator`, or a type that implements [`Authorized`]; the handler gets
 /// the value of that type.
+#[macro_export]
 macro_rules! route {
     ($method:ident $pattern:literal, open => $handler:path $(, $argument:tt)*) => {
-        route!(@route $method $pattern, crate::api::access::Access::Open, |api, call| {
+        $crate::route!(@route $method $pattern, $crate::access::Access::Open, |api, call| {
             Box::pin(async move {
                 call.check()?;
-                $handler(api, call $(, route!(@argument call, $argument))*).await
+                $handler(api, call $(, $crate::route!(@argument call, $argument))*).await
             })
         })
     };
     ($method:ident $pattern:literal, operator => $handler:path $(, $argument:tt)*) => {
-        route!(@route $method $pattern, crate::api::access::Access::Operator, |api, call| {
+        $crate::route!(@route $method $pattern, $crate::access::Access::Operator, |api, call| {
             Box::pin(async move {
-                crate::api::routes::caller::<crate::api::access::Operator>(api, call).await?;
-                $handler(api, call $(, route!(@argument call, $argument))*).await
+                $crate::routes::caller::<$crate::access::Operator>(api, call).await?;
+                $handler(api, call $(, $crate::route!(@argument call, $argument))*).await
             })
         })
     };
     ($method:ident $pattern:literal, $caller:ty => $handler:path $(, $argument:tt)*) => {
-        route!(@route $method $pattern, <$caller as crate::api::access::Authorized>::ACCESS, |api, call| {
+        $crate::route!(@route $method $pattern, <$caller as $crate::access::Authorized>::ACCESS, |api, call| {
             Box::pin(async move {
-                let caller: $caller = crate::api::routes::caller(api, call).await?;
-                $handler(api, call, &caller $(, route!(@argument call, $argument))*).await
+                let caller: $caller = $crate::routes::caller(api, call).await?;
+                $handler(api, call, &caller $(, $crate::route!(@argument call, $argument))*).await
             })
         })
     };
     (@route $method:ident $pattern:literal, $access:expr, $handler:expr) => {
-        crate::api::routes::Route::new(concat!(stringify!($method), " ", $pattern), $access, $handler)
+        $crate::routes::Route::new(concat!(stringify!($method), " ", $pattern), $access, $handler)
     };
     (@argument $call:ident, $text:literal) => { $text };
     (@argument $call:ident, $parameter:ident) => { $call.parameter(stringify!($parameter)) };
 }
-pub(super) use route;
+pub use route;
 
 /// Authorizes the caller first, and only then checks the request.
-pub(super) async fn caller<C: Authorized>(api: &Api, call: &Call) -> Result<C, Problem> {
+pub async fn caller<C: Authorized>(api: &Api, call: &Call) -> Result<C, Problem> {
     let caller = C::authorize(api, call).await?;
     call.check()?;
     Ok(caller)
@@ -347,7 +348,7 @@ fn name_in(pattern: &'static str, name: &str) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::{docs, health, iam, native, rodmena};
+    use crate::{docs, health, iam, native, rodmena};
     use crate::domain::UserName;
 
     #[test]

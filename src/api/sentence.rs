@@ -1,8 +1,8 @@
 //! Turns an audit record into a sentence with names: "Ben Novak added Amara Okafor to the group On-call".
 
-pub(super) mod changes;
-pub(super) mod names;
-pub(super) mod phrases;
+pub mod changes;
+pub mod names;
+pub mod phrases;
 #[cfg(test)]
 mod tests;
 
@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::api::events;
+use crate::events;
 use crate::domain::Rejection;
 use crate::domain::audit::AuditRecord;
 use crate::domain::audit::changes::{BY_INVITATION, Changes};
@@ -19,7 +19,7 @@ use crate::domain::audit::search::things;
 use names::{Kind, Name, Named, Names, capitalized};
 
 /// The detail of `access.export` if the report is that of a user's failed sign-ins.
-pub(in crate::api) const FAILURES_REPORT: &str = "sign-in failures";
+pub(crate) const FAILURES_REPORT: &str = "sign-in failures";
 
 /// A record for people. In a template, it renders as HTML with the names in bold.
 #[derive(Template)]
@@ -27,14 +27,14 @@ pub(in crate::api) const FAILURES_REPORT: &str = "sign-in failures";
     ext = "html",
     source = "{% for part in parts %}{% if part.is_name %}<b><bdi>{{ part.text }}</bdi></b>{% else %}{{ part.text }}{% endif %}{% endfor %}"
 )]
-pub(in crate::api) struct Sentence {
+pub struct Sentence {
     parts: Vec<Part>,
-    pub(in crate::api) icon: &'static str,
-    pub(in crate::api) is_failure: bool,
-    pub(in crate::api) actor: Name,
-    pub(in crate::api) targets: Vec<Name>,
+    pub icon: &'static str,
+    pub is_failure: bool,
+    pub actor: Name,
+    pub targets: Vec<Name>,
     /// With names in place of IDs.
-    pub(in crate::api) changes: Changes,
+    pub changes: Changes,
 }
 
 impl HtmlSafe for Sentence {}
@@ -57,7 +57,7 @@ const LISTED: usize = 3;
 const FILLERS: [&str; 6] = ["for", "of", "may", "nobody", "all", "..."];
 
 impl Sentence {
-    pub(in crate::api) fn new(names: &Names<'_>, record: &AuditRecord) -> Result<Self, Rejection> {
+    pub fn new(names: &Names<'_>, record: &AuditRecord) -> Result<Self, Rejection> {
         let mut found = changes::read(record);
         changes::insert_names(names, &mut found)?;
 
@@ -96,7 +96,7 @@ impl Sentence {
     }
 
     /// The sentence without markup.
-    pub(in crate::api) fn text(&self) -> String {
+    pub fn text(&self) -> String {
         self.parts.iter().map(|part| part.text.as_str()).collect()
     }
 }

@@ -248,12 +248,12 @@ fn group_in_path(view: &View, caller: &Caller, call: &Call) -> Result<String, Re
 }
 
 /// The name of the role and the ID of the group in the path; empty if it has none.
-pub(super) fn role_and_group(call: &Call) -> (&str, &str) {
+pub fn role_and_group(call: &Call) -> (&str, &str) {
     (call.parameter("role"), call.parameter("group"))
 }
 
 /// One action as itself, and several as a transaction.
-pub(super) fn atomically(actions: Vec<Action>) -> Action {
+pub fn atomically(actions: Vec<Action>) -> Action {
     <[Action; 1]>::try_from(actions).map_or_else(Action::Transaction, |[action]| action)
 }
 

@@ -56,7 +56,7 @@ fn trim_pairs(text: &str, is_typed: fn(&str) -> bool) -> String {
     text.split('&').map(|pair| trimmed(pair).unwrap_or_else(|| pair.to_owned())).collect::<Vec<_>>().join("&")
 }
 
-pub(super) fn trim(text: &str) -> &str {
+pub fn trim(text: &str) -> &str {
     let is_padding = |c: char| c.is_whitespace() || is_invisible(c);
     let text = text.trim_start_matches(is_padding);
     let kept = text.trim_end_matches(is_padding);

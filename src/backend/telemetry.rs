@@ -133,14 +133,22 @@ fn start_writer() -> BoxMakeWriter {
 /// Parses a log filter. `conclave::app=debug` also holds for `conclave_backend::app`: operators need not know which of our
 /// crates has a module. A plain `info` holds only for our crates: some libraries log every Raft entry at that level.
 fn filter(log_level: &str) -> Result<EnvFilter, ParseError> {
-    let of_modules = log_level.split(',').filter_map(|directive| directive.trim().strip_prefix("conclave::"));
-    let of_crates = of_modules.map(|rest| {
-        let inside = match rest.split([':', '=', '[']).next() {
-            Some("cli" | "http") => "",
-            Some("dev") => "cli::",
-            _ => "backend::",
-        };
-        format!(",conclave_{inside}{rest}")
+    let mut of_modules: Vec<&str> =
+        log_level.split(',').filter_map(|directive| directive.trim().strip_prefix("conclave::")).collect();
+    // `api` covers the console, unless that has a directive of its own.
+    of_modules.sort_by_key(|rest| rest.trim_start_matches("api::").starts_with("console"));
+    let of_crates = of_modules.into_iter().map(|rest| {
+        if let Some(below) = rest.strip_prefix("api::console") {
+            return format!(",conclave_console{below}");
+        }
+
+        let (module, below) = rest.split_at(rest.find([':', '=', '[']).unwrap_or(rest.len()));
+        match module {
+            "api" if !below.starts_with(':') => format!(",conclave_api{below},conclave_console{below}"),
+            "api" | "cli" | "console" | "http" => format!(",conclave_{rest}"),
+            "dev" => format!(",conclave_cli::{rest}"),
+            _ => format!(",conclave_backend::{rest}"),
+        }
     });
     let given: Vec<&str> = log_level.split(',').filter(|directive| directive.trim() != "info").collect();
     let is_info = given.len() < log_level.split(',').count();
@@ -233,6 +241,24 @@ mod tests {
             assert!(tracing::enabled!(target: "conclave_cli::dev", tracing::Level::DEBUG));
             assert!(!tracing::enabled!(target: "conclave_cli::join", tracing::Level::DEBUG));
         });
+    }
+
+    #[test]
+    fn a_filter_for_the_api_covers_the_console() {
+        for (level, expected) in [
+            ("conclave::api=debug", (true, true)),
+            ("conclave::api::native=debug", (true, false)),
+            ("conclave::api::console::users=debug", (false, true)),
+            ("conclave::console=debug", (false, true)),
+            ("conclave::api::console=warn,conclave::api=debug", (true, false)),
+        ] {
+            let subscriber = tracing_subscriber::registry().with(filter(level).unwrap());
+            tracing::subscriber::with_default(subscriber, || {
+                let has_api = tracing::enabled!(target: "conclave_api::native", tracing::Level::DEBUG);
+                let has_console = tracing::enabled!(target: "conclave_console::users", tracing::Level::DEBUG);
+                assert_eq!((has_api, has_console), expected, "{level}");
+            });
+        }
     }
 
     #[test]

@@ -33,7 +33,7 @@ use super::page::{Page, page};
 use super::preview::{AccessPreview, Question};
 use super::undo::{Irreversible, Reversible};
 use crate::api::call::{Call, bad_id};
-use crate::api::console::upload::SMALL_FILE;
+use crate::upload::SMALL_FILE;
 use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadClients;

@@ -77,7 +77,7 @@ mod tests {
     #[test]
     fn templates_keep_to_the_policy() {
         let known = String::from_utf8([&STYLE.text[..], &SCRIPT.text[..]].concat()).unwrap();
-        let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/api/console/pages");
+        let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("pages");
         let mut pages = 0;
         for entry in fs::read_dir(directory).unwrap() {
             let path = entry.unwrap().path();

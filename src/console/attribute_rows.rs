@@ -13,7 +13,7 @@ use crate::domain::user::attributes::Attributes;
 use crate::http::query;
 
 #[derive(Default, Template)]
-#[template(path = "attribute_rows.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "attribute_rows.html", config = "pages/askama.toml")]
 pub(super) struct AttributeRows {
     rows: Vec<Row>,
     error: Option<String>,

@@ -42,7 +42,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "audit.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "audit.html", config = "pages/askama.toml")]
 struct Audit {
     frame: Frame,
     query: AuditQuery,

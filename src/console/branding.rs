@@ -11,7 +11,7 @@ use super::frame::{Frame, Section};
 use super::numbers::grouped;
 use super::page::{Page, page};
 use super::settings::{self, Known, Part};
-use crate::api::console::upload::SMALL_FILE;
+use crate::upload::SMALL_FILE;
 use crate::api::openid::brand::style_of;
 use crate::api::{Answer, Route};
 use crate::domain::authority::permission;
@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 pub(super) const LOGO_RULE: &str = "A logo is a PNG or WebP file of at most 8 KiB. Scale it to about 100 pixels in height and save it as WebP.";
 
 #[derive(Template)]
-#[template(path = "branding.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "branding.html", config = "pages/askama.toml")]
 struct BrandingPage {
     frame: Frame,
     controls: Controls,

@@ -44,7 +44,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// The preview of a change.
 #[derive(Template)]
-#[template(path = "bulk.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "bulk.html", config = "pages/askama.toml")]
 struct Question {
     frame: Frame,
     /// The fields that the next page needs.
@@ -85,7 +85,7 @@ pub(super) struct Offer {
 
 /// The result of a change, or of a part of it.
 #[derive(Template)]
-#[template(path = "bulk_run.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "bulk_run.html", config = "pages/askama.toml")]
 struct Progress {
     frame: Frame,
     /// The progress, such as `1,200 of 4,213`.

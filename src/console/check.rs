@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "check.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "check.html", config = "pages/askama.toml")]
 struct CheckPage {
     frame: Frame,
     who: FieldInput,

@@ -23,7 +23,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "configurations.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "configurations.html", config = "pages/askama.toml")]
 struct Overview {
     frame: Frame,
     /// The name of each configuration, and its objects by kind.

@@ -71,7 +71,7 @@ const MAX_ROLE_BOXES: usize = 30;
 
 /// The body of a form's panel. It is a template of its own, so that it is compiled once.
 #[derive(Template)]
-#[template(path = "controls.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "controls.html", config = "pages/askama.toml")]
 pub(super) struct Controls {
     groups: Vec<Group>,
     is_disabled: bool,

@@ -43,7 +43,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "directories.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "directories.html", config = "pages/askama.toml")]
 struct Directories {
     frame: Frame,
     list: Vec<Summary>,
@@ -51,7 +51,7 @@ struct Directories {
 }
 
 #[derive(Template)]
-#[template(path = "directory.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "directory.html", config = "pages/askama.toml")]
 struct DirectoryPage {
     frame: Frame,
     /// The URL of this page.

@@ -40,7 +40,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "administrators.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "administrators.html", config = "pages/askama.toml")]
 struct AdministratorsPage {
     frame: Frame,
     users: UserList,

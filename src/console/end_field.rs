@@ -19,7 +19,7 @@ use crate::http::problem::Problem;
 use crate::http::query::all_pairs;
 
 #[derive(Clone, Template)]
-#[template(path = "end_field.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "end_field.html", config = "pages/askama.toml")]
 pub(super) struct EndField {
     texts: &'static EndTexts,
     pub(super) text: String,

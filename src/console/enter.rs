@@ -31,7 +31,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Asks for a click first, because programs that preview links would otherwise use the link up.
 #[derive(Template)]
-#[template(path = "enter.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "enter.html", config = "pages/askama.toml")]
 struct Enter<'p> {
     style: &'static str,
     /// The name of the account.

@@ -56,7 +56,7 @@ pub(super) struct Undo {
 
 /// A page for an error, or for a user without a session.
 #[derive(Template)]
-#[template(path = "message.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "message.html", config = "pages/askama.toml")]
 struct Message<'p> {
     style: &'static str,
     title: &'p str,

@@ -61,7 +61,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "groups.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "groups.html", config = "pages/askama.toml")]
 struct Groups {
     frame: Frame,
     list: Listed<GroupRow>,
@@ -81,7 +81,7 @@ struct GroupRow {
 }
 
 #[derive(Template)]
-#[template(path = "group.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "group.html", config = "pages/askama.toml")]
 struct GroupPage {
     frame: Frame,
     header: MembersHeader,

@@ -9,7 +9,7 @@ use crate::api::{Answer, Route};
 
 /// Says where to find the manual, while the node has no `manual_url`.
 #[derive(Template)]
-#[template(path = "help.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "help.html", config = "pages/askama.toml")]
 struct Help {
     frame: Frame,
 }

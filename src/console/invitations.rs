@@ -41,7 +41,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "invitations.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "invitations.html", config = "pages/askama.toml")]
 struct Invitations {
     frame: Frame,
     may_write: bool,

@@ -59,6 +59,10 @@ mod user;
 mod users;
 mod webhooks;
 
+use conclave_api as api;
+use conclave_backend::{app, auth, clock, config, date, replica, secret};
+use conclave_domain as domain;
+use conclave_http as http;
 use conclave_import::export::spreadsheet as csv;
 
 use crate::api::Api;

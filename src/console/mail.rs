@@ -50,7 +50,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "mail.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "mail.html", config = "pages/askama.toml")]
 struct MailPage {
     frame: Frame,
     is_sending: bool,

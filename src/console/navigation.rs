@@ -43,7 +43,7 @@ pub(super) enum Section {
 
 /// It is a template of its own, so that it is compiled once and not into every page.
 #[derive(Template)]
-#[template(path = "navigation.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "navigation.html", config = "pages/askama.toml")]
 pub(super) struct Navigation {
     /// The name of the account, as on its sign-in page.
     pub(super) site: String,

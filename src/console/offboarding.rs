@@ -44,14 +44,14 @@ pub(super) struct OffboardingPanel {
 }
 
 #[derive(Template)]
-#[template(path = "offboarding.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "offboarding.html", config = "pages/askama.toml")]
 struct DeletedUserPage {
     frame: Frame,
     offboarding: OffboardingPanel,
 }
 
 #[derive(Template)]
-#[template(path = "offboardings.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "offboardings.html", config = "pages/askama.toml")]
 struct ListPage {
     frame: Frame,
     leavers: Vec<Leaver>,

@@ -36,7 +36,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "overview.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "overview.html", config = "pages/askama.toml")]
 struct Overview {
     frame: Frame,
     /// The period of the figures.

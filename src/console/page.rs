@@ -43,8 +43,8 @@ use crate::replica::Consistency;
 macro_rules! page {
     ($method:ident $pattern:literal, operator => $handler:path $(, $argument:tt)*) => {
         page!(@route $method $pattern, |api, call| Box::pin(async move {
-            let operator: crate::api::console::cluster::Operator = crate::api::routes::caller(api, call).await?;
-            let context = crate::api::console::page::Page::new(api, call, &operator.signed);
+            let operator: crate::cluster::Operator = crate::api::routes::caller(api, call).await?;
+            let context = crate::page::Page::new(api, call, &operator.signed);
             $handler(&context, &operator $(, crate::api::route!(@argument call, $argument))*).await
         }))
     };
@@ -59,8 +59,8 @@ macro_rules! page {
     };
     (@user $method:ident $pattern:literal, [$($check:ident $permission:path)?] $handler:path $(, $argument:tt)*) => {
         page!(@route $method $pattern, |api, call| Box::pin(async move {
-            let signed: crate::api::console::signed_in::SignedIn = crate::api::routes::caller(api, call).await?;
-            let context = crate::api::console::page::Page::new(api, call, &signed);
+            let signed: crate::signed_in::SignedIn = crate::api::routes::caller(api, call).await?;
+            let context = crate::page::Page::new(api, call, &signed);
             $(context.$check($permission)?;)?
             $handler(&context $(, crate::api::route!(@argument call, $argument))*).await
         }))

@@ -20,7 +20,7 @@ pub(super) use confirmation::{Question, Review, ask_if_access_changes, confirmed
 
 /// The component. A page renders it with `{{ preview }}`.
 #[derive(Template)]
-#[template(path = "access_preview.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "access_preview.html", config = "pages/askama.toml")]
 pub(super) struct AccessPreview {
     /// Administrators, applications and roles.
     entries: Vec<Entry>,

@@ -17,7 +17,7 @@ use super::page::{Page, page};
 use super::roles::{COUNTED, counted};
 use super::time::Moment;
 use crate::api::call::bad_id;
-use crate::api::console::upload::{METADATA_LIMIT, SMALL_FILE};
+use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 use crate::api::ui::icons;
 use crate::api::{Answer, Route};
 use crate::app::Permit;
@@ -56,7 +56,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "providers.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "providers.html", config = "pages/askama.toml")]
 struct Providers {
     frame: Frame,
     list: Vec<Summary>,
@@ -64,7 +64,7 @@ struct Providers {
 }
 
 #[derive(Template)]
-#[template(path = "provider.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provider.html", config = "pages/askama.toml")]
 struct ProviderPage {
     frame: Frame,
     /// The URL of this page.

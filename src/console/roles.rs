@@ -50,7 +50,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "roles.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "roles.html", config = "pages/askama.toml")]
 struct Roles {
     frame: Frame,
     list: Listed<RoleRow>,
@@ -74,7 +74,7 @@ struct RoleRow {
 }
 
 #[derive(Template)]
-#[template(path = "role.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "role.html", config = "pages/askama.toml")]
 struct RolePage {
     frame: Frame,
     header: MembersHeader,

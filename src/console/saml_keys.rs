@@ -38,7 +38,7 @@ pub(super) struct Keys {
 }
 
 #[derive(Template)]
-#[template(path = "saml_keys.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "saml_keys.html", config = "pages/askama.toml")]
 pub(super) struct KeysPanel {
     here: String,
     /// The idempotency key of the forms.

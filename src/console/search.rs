@@ -31,7 +31,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "search.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "search.html", config = "pages/askama.toml")]
 struct Results {
     frame: Frame,
     q: String,

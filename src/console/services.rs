@@ -50,7 +50,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "services.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "services.html", config = "pages/askama.toml")]
 struct Services {
     frame: Frame,
     list: Listed<ServiceRow>,
@@ -69,7 +69,7 @@ struct ServiceRow {
 }
 
 #[derive(Template)]
-#[template(path = "service.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "service.html", config = "pages/askama.toml")]
 struct ServicePage {
     frame: Frame,
     /// The URL of this page.

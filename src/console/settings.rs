@@ -45,7 +45,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "settings.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "settings.html", config = "pages/askama.toml")]
 struct SettingsPage {
     frame: Frame,
     /// The name and the label of each tab, and whether it is open.

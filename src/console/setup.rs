@@ -38,7 +38,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "setup.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "setup.html", config = "pages/askama.toml")]
 struct SetupForm {
     style: &'static str,
     input: Input,
@@ -49,7 +49,7 @@ struct SetupForm {
 
 /// The page after the setup.
 #[derive(Template)]
-#[template(path = "setup_done.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "setup_done.html", config = "pages/askama.toml")]
 struct Completed<'p> {
     style: &'static str,
     /// The URL of the cluster and the link that signs in there, for the person who has just done the setup.

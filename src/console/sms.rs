@@ -33,7 +33,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "sms.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "sms.html", config = "pages/askama.toml")]
 struct SmsPage {
     frame: Frame,
     input: Input,

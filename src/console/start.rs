@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Asks for the slug or ID of an account, or for the credentials of a root user, who needs neither.
 #[derive(Default, Template, Clone, Copy)]
-#[template(path = "start.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "start.html", config = "pages/askama.toml")]
 struct Start<'p> {
     style: &'static str,
     account: &'p str,
@@ -47,7 +47,7 @@ struct Start<'p> {
 }
 
 #[derive(Template)]
-#[template(path = "signed_in.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "signed_in.html", config = "pages/askama.toml")]
 struct Back {
     frame: Frame,
 }

@@ -43,7 +43,7 @@ struct StatisticsQuery {
 }
 
 #[derive(Template)]
-#[template(path = "statistics.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "statistics.html", config = "pages/askama.toml")]
 struct StatisticsPage {
     frame: Frame,
     /// The value of each period, its label, and whether it is shown.

@@ -26,7 +26,7 @@ pub(super) struct Reversible {
 
 /// The page before an irreversible change. Its form is sent to the address of the page.
 #[derive(Template)]
-#[template(path = "irreversible.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "irreversible.html", config = "pages/askama.toml")]
 pub(super) struct Irreversible {
     /// The title is the question.
     pub(super) frame: Frame,

@@ -108,7 +108,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "user.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user.html", config = "pages/askama.toml")]
 struct UserPage {
     frame: Frame,
     /// The URL of this page.

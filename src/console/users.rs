@@ -41,7 +41,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "users.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "users.html", config = "pages/askama.toml")]
 struct Users {
     frame: Frame,
     may_write: bool,

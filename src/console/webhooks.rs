@@ -44,7 +44,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "webhooks.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "webhooks.html", config = "pages/askama.toml")]
 struct Webhooks {
     frame: Frame,
     list: Vec<WebhookRow>,
@@ -62,7 +62,7 @@ struct WebhookRow {
 }
 
 #[derive(Template)]
-#[template(path = "webhook.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "webhook.html", config = "pages/askama.toml")]
 struct WebhookPage {
     frame: Frame,
     /// The path of this page.
@@ -109,7 +109,7 @@ struct Health {
 
 /// The secret of a webhook. It is shown only once.
 #[derive(Template)]
-#[template(path = "webhook_secret.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "webhook_secret.html", config = "pages/askama.toml")]
 struct SecretPage<'s> {
     frame: Frame,
     secret: &'s str,

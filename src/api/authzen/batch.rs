@@ -10,9 +10,9 @@ use warp::http::StatusCode;
 use super::caller::Evaluator;
 use super::evaluation::decide;
 use super::question::{Action, Ignored, Names, Resource, Subject};
-use crate::api::call::Call;
-use crate::api::signed::Signed;
-use crate::api::{Answer, Api, reply};
+use crate::call::Call;
+use crate::signed::Signed;
+use crate::{Answer, Api, reply};
 use crate::http::problem::Problem;
 
 const MAX_EVALUATIONS: usize = 200;

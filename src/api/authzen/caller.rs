@@ -2,10 +2,10 @@
 
 use conclave_cluster::state::View;
 
-use crate::api::Api;
-use crate::api::access::{Access, Authorized, Need};
-use crate::api::call::Call;
-use crate::api::signed::{Signed, view_for_response};
+use crate::Api;
+use crate::access::{Access, Authorized, Need};
+use crate::call::Call;
+use crate::signed::{Signed, view_for_response};
 use crate::app::caller::BadToken;
 use crate::app::permit::Check;
 use crate::app::{Caller, Failure, Permit};

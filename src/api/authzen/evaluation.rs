@@ -6,10 +6,10 @@ use warp::http::StatusCode;
 
 use super::caller::Evaluator;
 use super::question::{Evaluation, Names, find_subject, parse_access};
-use crate::api::call::Call;
-use crate::api::checked::Checked;
-use crate::api::signed::Signed;
-use crate::api::{Answer, Api, reply};
+use crate::call::Call;
+use crate::checked::Checked;
+use crate::signed::Signed;
+use crate::{Answer, Api, reply};
 use crate::app::permit::Check;
 use crate::domain::decision::Question;
 use crate::http::problem::Problem;

@@ -3,19 +3,19 @@
 use serde_json::json;
 use warp::http::StatusCode;
 
-use crate::api::call::Call;
-use crate::api::limits::LimitClass;
-use crate::api::routes::{Route, RouteConflict, Routes, route};
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::limits::LimitClass;
+use crate::routes::{Route, RouteConflict, Routes, route};
+use crate::{Answer, Api};
 use crate::http::json;
 use crate::http::problem::Problem;
 use crate::http::router::Surface;
 
-pub(in crate::api) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     vec![route!(GET "/.well-known/authzen-configuration", open => show).class(LimitClass::Exempt)]
 }
 
-pub(in crate::api) fn surface(api: &Api) -> Result<Surface, RouteConflict> {
+pub(crate) fn surface(api: &Api) -> Result<Surface, RouteConflict> {
     let surface = Routes::new(routes())?.surface(api, "/.well-known/authzen-configuration");
     Ok(surface.render(super::render).echoing_request_ids().shared(|_| true))
 }

@@ -14,13 +14,13 @@ use crate::domain::{AccountId, Permission, Principal, Rejection, UserId, user};
 
 /// Whether a subject may perform an action on a resource.
 #[derive(Debug, Deserialize, ToSchema)]
-pub(in crate::api) struct Evaluation {
+pub(crate) struct Evaluation {
     /// The user or service account that the question is about.
-    pub(in crate::api) subject: Subject,
+    pub subject: Subject,
     /// What the subject wants to do.
-    pub(in crate::api) action: Action,
+    pub action: Action,
     /// What the subject wants to access.
-    pub(in crate::api) resource: Resource,
+    pub resource: Resource,
     /// The circumstances of the request. They do not affect the decision, and are not logged.
     #[expect(dead_code, reason = "bindings have no conditions")]
     #[schema(value_type = Option<Object>)]
@@ -30,7 +30,7 @@ pub(in crate::api) struct Evaluation {
 /// A user or a service account.
 #[derive(Debug, Deserialize, ToSchema)]
 #[schema(as = AuthzenSubject)]
-pub(in crate::api) struct Subject {
+pub struct Subject {
     /// `user`, its alias `identity`, or `service_account`.
     #[serde(rename = "type")]
     kind: String,
@@ -45,7 +45,7 @@ pub(in crate::api) struct Subject {
 /// An action on a resource.
 #[derive(Debug, Deserialize, ToSchema)]
 #[schema(as = AuthzenAction)]
-pub(in crate::api) struct Action {
+pub(crate) struct Action {
     /// A permission. A single word is an action on the resource's type: `read` on a `record` means `record:read`.
     pub(super) name: String,
     /// Its parameters. They do not affect the decision, and are not logged.
@@ -57,7 +57,7 @@ pub(in crate::api) struct Action {
 /// A resource of an application. It needs no registration.
 #[derive(Debug, Deserialize, ToSchema)]
 #[schema(as = AuthzenResource)]
-pub(in crate::api) struct Resource {
+pub(crate) struct Resource {
     /// Its type, such as `record`. For the type `user`, only roles on `*` count.
     #[serde(rename = "type")]
     pub(super) kind: String,
@@ -97,13 +97,13 @@ impl Evaluation {
 }
 
 impl Subject {
-    pub(in crate::api) fn has_known_type(&self) -> bool {
+    pub(crate) fn has_known_type(&self) -> bool {
         parse_subject_type(&self.kind).is_some()
     }
 
     /// The principal; `None` if the type is unknown, or the ID identifies none or several. A principal that is named by
     /// its ID need not exist. Only a caller with `iam:checks:read` may learn the result, unless it is the caller itself.
-    pub(in crate::api) fn find(
+    pub fn find(
         &self,
         rows: &View,
         account: AccountId,
@@ -114,7 +114,7 @@ impl Subject {
 
 impl Resource {
     /// What roles are bound on; `None` for a user, on whom no role can be bound.
-    pub(in crate::api) fn parse_target(&self) -> Result<Option<Target>, Rejection> {
+    pub(crate) fn parse_target(&self) -> Result<Option<Target>, Rejection> {
         parse_target((&self.kind, &self.id))
     }
 
@@ -122,7 +122,7 @@ impl Resource {
     ///
     /// # Errors
     /// For a name that `check` rejects.
-    pub(in crate::api) fn parse_access(
+    pub(crate) fn parse_access(
         &self,
         action: &Action,
     ) -> Result<(Permission, Option<Target>), Rejection> {

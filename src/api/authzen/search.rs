@@ -14,9 +14,9 @@ use super::page::{Page, PageRequest, Pager};
 use super::question::{
     Action, Ignored, Resource, Subject, find_subject, is_single_word, parse_access, parse_subject_type,
 };
-use crate::api::call::Call;
-use crate::api::checked::Checked;
-use crate::api::{Answer, Api, reply};
+use crate::call::Call;
+use crate::checked::Checked;
+use crate::{Answer, Api, reply};
 use crate::domain::binding::Target;
 use crate::domain::decision::search::Found;
 use crate::domain::{AccountId, Permission, Principal, Rejection, service, user};

@@ -3,8 +3,8 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::api::native::{Bounds, CLIENT_BOUNDS, Shape};
-use crate::api::openid::languages;
+use crate::native::{Bounds, CLIENT_BOUNDS, Shape};
+use crate::openid::languages;
 use crate::app::provisioning::settings::MAX_TOKEN_BYTES;
 use crate::domain::mail::text::{MAX_SUBJECT, MAX_TEXT};
 use crate::domain::{provisioning, resource};

@@ -26,7 +26,7 @@ use warp::reply::Response;
 
 pub(super) use operation::{Operation, Section, routes_of};
 #[cfg(any(test, feature = "fuzzing"))]
-pub(crate) use operation::{ReadsBody, ReadsQuery};
+pub use operation::{ReadsBody, ReadsQuery};
 
 use super::call::Call;
 use super::{
@@ -75,7 +75,7 @@ pub fn document() -> &'static [u8] {
 
 /// The parsers for the bodies and queries of all operations, for fuzzing.
 #[cfg(any(test, feature = "fuzzing"))]
-pub(crate) fn readers() -> (Vec<ReadsBody>, Vec<ReadsQuery>) {
+pub fn readers() -> (Vec<ReadsBody>, Vec<ReadsQuery>) {
     let sections = operations();
     let reads = sections.iter().flat_map(|section| &section.operations).map(Operation::reads);
     let (bodies, queries): (Vec<_>, Vec<_>) = reads.unzip();

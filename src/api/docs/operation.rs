@@ -9,9 +9,9 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 use utoipa::{IntoParams, PartialSchema, ToSchema};
 
-use crate::api::access::{Access, Need};
-use crate::api::reply::Page;
-use crate::api::routes::Route;
+use crate::access::{Access, Need};
+use crate::reply::Page;
+use crate::routes::Route;
 #[cfg(any(test, feature = "fuzzing"))]
 use crate::http::{Problem, json, query};
 
@@ -46,16 +46,16 @@ struct Success {
 
 /// Parses a body as the type that the handler reads, with the same parser.
 #[cfg(any(test, feature = "fuzzing"))]
-pub(crate) type ReadsBody = fn(&[u8]) -> Result<(), Problem>;
+pub type ReadsBody = fn(&[u8]) -> Result<(), Problem>;
 
 /// The same for a query.
 #[cfg(any(test, feature = "fuzzing"))]
-pub(crate) type ReadsQuery = fn(Option<&str>) -> Result<(), Problem>;
+pub type ReadsQuery = fn(Option<&str>) -> Result<(), Problem>;
 
 /// A route with its description in the document.
 #[derive(Clone, Debug)]
-pub(in crate::api) struct Operation {
-    pub(in crate::api) route: Route,
+pub(crate) struct Operation {
+    pub route: Route,
     id: &'static str,
     summary: &'static str,
     about: &'static str,
@@ -78,10 +78,10 @@ pub(in crate::api) struct Operation {
 
 /// Operations on one topic.
 #[derive(Clone, Debug)]
-pub(in crate::api) struct Section {
-    pub(in crate::api) tag: &'static str,
-    pub(in crate::api) about: &'static str,
-    pub(in crate::api) operations: Vec<Operation>,
+pub(crate) struct Section {
+    pub tag: &'static str,
+    pub about: &'static str,
+    pub(crate) operations: Vec<Operation>,
 }
 
 const REVISION: &[&str] = &["Conclave-Revision"];
@@ -90,23 +90,23 @@ const CREATED: &[&str] = &["Conclave-Revision", "ETag", "Location"];
 
 impl Route {
     /// An operation that reads. Generated clients use `id` as its name.
-    pub(in crate::api) fn read(self, id: &'static str, summary: &'static str) -> Operation {
+    pub fn read(self, id: &'static str, summary: &'static str) -> Operation {
         Operation::new(Kind::Read, self, id, summary)
     }
 
     /// An operation that changes something.
-    pub(in crate::api) fn write(self, id: &'static str, summary: &'static str) -> Operation {
+    pub fn write(self, id: &'static str, summary: &'static str) -> Operation {
         Operation::new(Kind::Write, self, id, summary)
     }
 
     /// An operation that reports on this node.
-    pub(in crate::api) fn local(self, id: &'static str, summary: &'static str) -> Operation {
+    pub fn local(self, id: &'static str, summary: &'static str) -> Operation {
         Operation::new(Kind::Local, self, id, summary)
     }
 }
 
 /// The routes of these operations.
-pub(in crate::api) fn routes_of(sections: &[Section]) -> Vec<Route> {
+pub(crate) fn routes_of(sections: &[Section]) -> Vec<Route> {
     sections.iter().flat_map(|section| &section.operations).map(|operation| operation.route).collect()
 }
 
@@ -135,31 +135,31 @@ impl Operation {
     }
 
     /// Adds a description to the summary.
-    pub(in crate::api) fn about(mut self, text: &'static str) -> Self {
+    pub fn about(mut self, text: &'static str) -> Self {
         self.about = text;
         self
     }
 
     /// The operation supports `If-Match`.
-    pub(in crate::api) fn guarded(mut self) -> Self {
+    pub(crate) fn guarded(mut self) -> Self {
         self.is_guarded = true;
         self
     }
 
     /// The reply has a revision. This is the default for operations that read or change rows.
-    pub(in crate::api) fn stamped(mut self) -> Self {
+    pub(crate) fn stamped(mut self) -> Self {
         self.is_stamped = true;
         self
     }
 
     /// The reply has no revision: it would tell unauthenticated callers whether something was written.
-    pub(in crate::api) fn unstamped(mut self) -> Self {
+    pub(crate) fn unstamped(mut self) -> Self {
         self.is_stamped = false;
         self
     }
 
     /// Takes this query.
-    pub(in crate::api) fn query<T: IntoParams + DeserializeOwned>(mut self) -> Self {
+    pub fn query<T: IntoParams + DeserializeOwned>(mut self) -> Self {
         self.query = T::into_params(|| None).iter().map(value).collect();
         #[cfg(any(test, feature = "fuzzing"))]
         {
@@ -169,7 +169,7 @@ impl Operation {
     }
 
     /// Takes this body.
-    pub(in crate::api) fn takes<T: ToSchema + DeserializeOwned>(mut self, example: Value) -> Self {
+    pub(crate) fn takes<T: ToSchema + DeserializeOwned>(mut self, example: Value) -> Self {
         let schema = self.name::<T>();
         self.body = Some(Body { schema, is_required: true, example });
         #[cfg(any(test, feature = "fuzzing"))]
@@ -180,7 +180,7 @@ impl Operation {
     }
 
     /// Takes this body or none.
-    pub(in crate::api) fn may_take<T: ToSchema + DeserializeOwned>(self, example: Value) -> Self {
+    pub(crate) fn may_take<T: ToSchema + DeserializeOwned>(self, example: Value) -> Self {
         let mut operation = self.takes::<T>(example);
         if let Some(body) = &mut operation.body {
             body.is_required = false;
@@ -189,53 +189,53 @@ impl Operation {
     }
 
     /// 200 with this body.
-    pub(in crate::api) fn gives<T: ToSchema>(mut self) -> Self {
+    pub(crate) fn gives<T: ToSchema>(mut self) -> Self {
         let schema = self.name::<T>();
         self.gives_schema(schema)
     }
 
     /// 200 with one of two bodies. If the second is a part of the first, a body can match both.
-    pub(in crate::api) fn gives_either<T: ToSchema, U: ToSchema>(mut self) -> Self {
+    pub(crate) fn gives_either<T: ToSchema, U: ToSchema>(mut self) -> Self {
         let schema = json!({"anyOf": [self.name::<T>(), self.name::<U>()]});
         self.gives_schema(schema)
     }
 
     /// 200 with a body that contains this one: `wrap` makes its schema from the reference.
-    pub(in crate::api) fn gives_within<T: ToSchema>(mut self, wrap: fn(Value) -> Value) -> Self {
+    pub(crate) fn gives_within<T: ToSchema>(mut self, wrap: fn(Value) -> Value) -> Self {
         let schema = self.name::<T>();
         self.gives_schema(wrap(schema))
     }
 
     /// 200 with a body of this schema, written inline.
-    pub(in crate::api) fn gives_schema(self, schema: Value) -> Self {
+    pub(crate) fn gives_schema(self, schema: Value) -> Self {
         self.succeeds(200, Some(("application/json", schema)), REVISION)
     }
 
     /// 200 with a body in another format than JSON.
-    pub(in crate::api) fn gives_text(self, format: &'static str) -> Self {
+    pub(crate) fn gives_text(self, format: &'static str) -> Self {
         self.succeeds(200, Some((format, json!({"type": "string"}))), REVISION)
     }
 
     /// 200 with a streamed file. `media_type` is `*/*` if the request chooses the format.
-    pub(in crate::api) fn gives_bytes(self, media_type: &'static str) -> Self {
+    pub(crate) fn gives_bytes(self, media_type: &'static str) -> Self {
         let schema = json!({"type": "string", "format": "binary"});
         self.succeeds(200, Some((media_type, schema)), REVISION)
     }
 
     /// Takes bytes, in parts.
-    pub(in crate::api) fn takes_bytes(mut self) -> Self {
+    pub(crate) fn takes_bytes(mut self) -> Self {
         self.takes_bytes = true;
         self
     }
 
     /// 200 with this body, and the entity tag of the resource.
-    pub(in crate::api) fn gives_tagged<T: ToSchema>(mut self) -> Self {
+    pub(crate) fn gives_tagged<T: ToSchema>(mut self) -> Self {
         let schema = self.name::<T>();
         self.succeeds(200, Some(("application/json", schema)), TAGGED)
     }
 
     /// 200 with one page of a list of these.
-    pub(in crate::api) fn lists<T: ToSchema>(mut self) -> Self {
+    pub fn lists<T: ToSchema>(mut self) -> Self {
         self.include::<T>();
         let name = format!("{}Page", T::name());
         let reference = reference(&name);
@@ -244,59 +244,59 @@ impl Operation {
     }
 
     /// With `format=csv`, a table instead of the body that was named before.
-    pub(in crate::api) fn or_gives_csv(mut self) -> Self {
+    pub(crate) fn or_gives_csv(mut self) -> Self {
         self.success.has_csv = true;
         self
     }
 
     /// 200 with a complete list of texts.
-    pub(in crate::api) fn lists_names(self) -> Self {
+    pub(crate) fn lists_names(self) -> Self {
         let items = json!({"type": "array", "description": "All names; this list has no pages.", "items": {"type": "string"}});
         self.gives_schema(json!({"type": "object", "required": ["items"], "properties": {"items": items}}))
     }
 
     /// 202 with this body: the work continues after the reply.
-    pub(in crate::api) fn accepts<T: ToSchema>(mut self) -> Self {
+    pub(crate) fn accepts<T: ToSchema>(mut self) -> Self {
         let schema = self.name::<T>();
         self.succeeds(202, Some(("application/json", schema)), REVISION)
     }
 
     /// 201 with this body, its entity tag and its location.
-    pub(in crate::api) fn creates<T: ToSchema>(mut self) -> Self {
+    pub(crate) fn creates<T: ToSchema>(mut self) -> Self {
         let schema = self.name::<T>();
         self.succeeds(201, Some(("application/json", schema)), CREATED)
     }
 
     /// 201 with this body and its entity tag, without a location.
-    pub(in crate::api) fn gives_new<T: ToSchema>(mut self) -> Self {
+    pub(crate) fn gives_new<T: ToSchema>(mut self) -> Self {
         let schema = self.name::<T>();
         self.succeeds(201, Some(("application/json", schema)), TAGGED)
     }
 
     /// 201 with a body of this schema, without a location.
-    pub(in crate::api) fn makes(self, schema: Value) -> Self {
+    pub(crate) fn makes(self, schema: Value) -> Self {
         self.succeeds(201, Some(("application/json", schema)), REVISION)
     }
 
     /// 201 with this body, without a location.
-    pub(in crate::api) fn hands_out<T: ToSchema>(mut self) -> Self {
+    pub(crate) fn hands_out<T: ToSchema>(mut self) -> Self {
         let schema = self.name::<T>();
         self.makes(schema)
     }
 
     /// 200 with this body, where an operation that creates something finds it in place.
-    pub(in crate::api) fn or_gives<T: ToSchema>(self, about: &'static str) -> Self {
+    pub(crate) fn or_gives<T: ToSchema>(self, about: &'static str) -> Self {
         self.refuses_with::<T>(200, about)
     }
 
     /// Adds error statuses to those that all operations of this kind have.
-    pub(in crate::api) fn refuses(mut self, statuses: &[u16]) -> Self {
+    pub(crate) fn refuses(mut self, statuses: &[u16]) -> Self {
         self.refusals.extend(statuses);
         self
     }
 
     /// Adds an error response with a body of its own.
-    pub(in crate::api) fn refuses_with<T: ToSchema>(mut self, status: u16, about: &'static str) -> Self {
+    pub(crate) fn refuses_with<T: ToSchema>(mut self, status: u16, about: &'static str) -> Self {
         let schema = self.name::<T>();
         self.own_refusals.push((status, about, schema));
         self

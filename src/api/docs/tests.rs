@@ -116,7 +116,7 @@ fn routes_that_pages_name_exist() {
     let sections = operations();
     let known: Vec<_> =
         sections.iter().flat_map(|section| &section.operations).map(Operation::method_and_path).collect();
-    let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("docs")];
+    let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs")];
     let mut pages = vec![folders[0].with_file_name("README.md")];
     while let Some(folder) = folders.pop() {
         let (inner, files): (Vec<_>, Vec<_>) = std::fs::read_dir(folder)
@@ -151,8 +151,8 @@ const METHODS: [&str; 5] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 /// The headers that handlers read, by the OpenAPI specification and the names below.
 #[test]
 fn pages_may_send_each_header_that_is_read() {
-    use crate::api::call::{CONSISTENCY, IDEMPOTENCY_KEY};
-    let document: serde_json::Value = serde_json::from_slice(crate::api::docs::document()).unwrap();
+    use crate::call::{CONSISTENCY, IDEMPOTENCY_KEY};
+    let document: serde_json::Value = serde_json::from_slice(crate::docs::document()).unwrap();
     let parameters = document["components"]["parameters"].as_object().unwrap().values();
     let headers = parameters.filter(|parameter| parameter["in"] == "header");
     let mut read: Vec<String> =

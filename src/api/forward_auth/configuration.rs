@@ -2,20 +2,20 @@
 //! `scripts/clients/forward_auth.py` runs them.
 
 use super::PREFIX;
-use crate::api::openid::visit::host_of;
+use crate::openid::visit::host_of;
 use crate::domain::AccountId;
 use crate::domain::openid::client::ClientId;
 
 /// A reverse proxy.
-pub(in crate::api) struct Product {
+pub struct Product {
     /// Its name in URLs.
-    pub(in crate::api) name: &'static str,
-    pub(in crate::api) label: &'static str,
+    pub name: &'static str,
+    pub label: &'static str,
     /// Where each text goes, and its template.
     files: &'static [(&'static str, &'static str)],
 }
 
-pub(in crate::api) static PRODUCTS: [Product; 4] = [
+pub static PRODUCTS: [Product; 4] = [
     Product {
         name: "nginx",
         label: "nginx",
@@ -42,16 +42,16 @@ pub(in crate::api) static PRODUCTS: [Product; 4] = [
 ];
 
 /// The address of the application in all configurations. Only its operator knows the real one.
-pub(in crate::api) const UPSTREAM: &str = "127.0.0.1:3000";
+pub const UPSTREAM: &str = "127.0.0.1:3000";
 
 /// The path that a proxy calls for a client.
-pub(in crate::api) fn check_path(account: AccountId, client: &ClientId) -> String {
+pub fn check_path(account: AccountId, client: &ClientId) -> String {
     format!("{PREFIX}/{account}/{client}")
 }
 
 impl Product {
     /// Its files for one origin. `base` is the URL of the cluster, `path` the [`check_path`].
-    pub(in crate::api) fn files(&self, base: &str, path: &str, origin: &str) -> Vec<(&'static str, String)> {
+    pub fn files(&self, base: &str, path: &str, origin: &str) -> Vec<(&'static str, String)> {
         let authority = host_of(origin);
         let colon = authority.rfind(':').filter(|_| !authority.ends_with(']'));
         let (host, port) = authority.split_at(colon.unwrap_or(authority.len()));

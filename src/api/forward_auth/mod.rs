@@ -4,7 +4,7 @@
 //! pass. A check reads linearizably, writes nothing, and counts against no rate limit. It reveals only the identity behind the
 //! cookie or token that it shows, so it requires no trusted proxy.
 
-pub(in crate::api) mod configuration;
+pub mod configuration;
 mod forwarded;
 mod response;
 

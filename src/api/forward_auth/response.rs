@@ -5,7 +5,7 @@ use warp::http::{HeaderMap, StatusCode};
 use warp::reply::Response;
 
 use super::forwarded::Forwarded;
-use crate::api::{Answer, openid};
+use crate::{Answer, openid};
 use crate::app::Failure;
 use crate::app::openid::proxy::Identity;
 use crate::http::problem::Problem;

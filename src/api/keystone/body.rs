@@ -17,7 +17,7 @@ use crate::secret::Secret;
 ///
 /// # Errors
 /// 400 for a text that is not a valid scope.
-pub(crate) fn scopes(text: Option<&str>) -> Result<Option<Vec<Permission>>, Problem> {
+pub fn scopes(text: Option<&str>) -> Result<Option<Vec<Permission>>, Problem> {
     let bad = |_| Problem::bad_request("invalid_scope", "scope: names of scopes, separated by spaces.");
     let words = text.unwrap_or_default().split(' ').filter(|word| !word.is_empty());
     let scopes: Vec<Permission> = words.map(Permission::parse).collect::<Result<_, _>>().map_err(bad)?;
@@ -31,7 +31,7 @@ pub(crate) fn scopes(text: Option<&str>) -> Result<Option<Vec<Permission>>, Prob
 pub(super) const MAX_WORDS: usize = 100;
 
 /// Scopes as one text, for a response.
-pub(crate) fn joined(scopes: &[Permission]) -> String {
+pub fn joined(scopes: &[Permission]) -> String {
     scopes.iter().map(Permission::as_str).collect::<Vec<_>>().join(" ")
 }
 
@@ -78,8 +78,8 @@ pub(super) fn needed<T>(member: &'static str, value: Option<T>) -> Result<T, Pro
 
 /// A client's name and secret, and whether they came by HTTP Basic.
 pub(crate) struct Credentials {
-    pub(crate) id: String,
-    pub(crate) secret: Secret<String>,
+    pub id: String,
+    pub secret: Secret<String>,
     pub(super) is_basic: bool,
 }
 
@@ -125,7 +125,7 @@ fn is_basic(header: &str) -> bool {
 }
 
 /// Decodes HTTP Basic credentials (RFC 7617). Each part is form-encoded (RFC 6749 section 2.3.1).
-pub(crate) fn basic(header: &str) -> Option<Credentials> {
+pub fn basic(header: &str) -> Option<Credentials> {
     let (_, coded) = header.split_once(' ')?;
     let text = Secret::new(String::from_utf8(STANDARD.decode(coded.trim_matches(' ')).ok()?).ok()?);
     let (id, secret) = text.expose().split_once(':')?;

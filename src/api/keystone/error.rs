@@ -8,8 +8,8 @@ use warp::http::StatusCode;
 use warp::http::header::{HeaderValue, WWW_AUTHENTICATE};
 use warp::reply::Response;
 
-use crate::api::Api;
-use crate::api::reply::time;
+use crate::Api;
+use crate::reply::time;
 use crate::app::Failure;
 use crate::app::caller::BadToken;
 use crate::clock::rfc3339;
@@ -21,7 +21,7 @@ use crate::http::problem::{Asked, Problem};
 pub(super) const DETAILS: &str = "details";
 
 /// `{"error", "error_description", "timestamp", "path", "details"}`, and the additional members of the problem.
-pub(in crate::api) fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
+pub(crate) fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
     #[derive(Serialize)]
     struct Body<'a> {
         error: &'a str,

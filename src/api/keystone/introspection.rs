@@ -10,7 +10,7 @@ use warp::http::StatusCode;
 use super::caller::Asker;
 use super::revocation::TokenForm;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
+use crate::reply;
 use crate::app::Caller;
 use crate::app::terms::scopes_of;
 use crate::auth::claims::Audience;

@@ -16,7 +16,7 @@
 
 mod admin_clients;
 mod admin_users;
-pub(crate) mod body;
+pub mod body;
 mod caller;
 mod error;
 mod fields;

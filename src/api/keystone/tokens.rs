@@ -12,7 +12,7 @@ use super::caller::{account, agrees};
 use super::error::of_sign_in;
 use super::service_token::service_token;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
+use crate::reply;
 use crate::app::Failure;
 use crate::app::refresh::Asked;
 use crate::app::sign_in::Who;

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::api::reply::time;
+use crate::reply::time;
 use crate::app::terms::scopes_of;
 use crate::domain::user::User;
 use crate::domain::{AccountId, Principal, Timestamp, lockout, membership};

@@ -11,8 +11,8 @@ use warp::http::StatusCode;
 
 use super::config::in_background;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
-use crate::api::signed::{Reader, Signed};
+use crate::reply;
+use crate::signed::{Reader, Signed};
 use crate::app::access_preview::compare_access;
 use crate::app::permit::{ReadGroups, ReadRoles, ReadUsers};
 use crate::app::{App, Caller};

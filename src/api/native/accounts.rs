@@ -10,10 +10,10 @@ use warp::http::header::{CACHE_CONTROL, HeaderValue};
 
 use super::users::UserView;
 use super::{Answer, Api, Call, Operation, PASSWORDS, route};
-use crate::api::call::bad_id;
-use crate::api::names::given;
-use crate::api::reply::{self, time};
-use crate::api::signed::{self, Signed, WriteKeys, Writer, account_id};
+use crate::call::bad_id;
+use crate::names::given;
+use crate::reply::{self, time};
+use crate::signed::{self, Signed, WriteKeys, Writer, account_id};
 use crate::app::Done;
 use crate::app::accounts::Person;
 use crate::app::keys::KEYS_KEPT;

@@ -6,9 +6,9 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::call::bad_id;
-use crate::api::names::given;
-use crate::api::reply;
+use crate::call::bad_id;
+use crate::names::given;
+use crate::reply;
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
 use crate::domain::policy::PasswordPolicy;

@@ -6,9 +6,9 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_user, route};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page, time};
-use crate::api::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, Page, time};
+use crate::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
 use crate::domain::credential::{Basis, Lapse};
 use crate::domain::ldap::LdapCommand;
@@ -42,7 +42,7 @@ pub(super) fn operations() -> Vec<Operation> {
 /// An app password, without its value.
 #[derive(Serialize, ToSchema)]
 #[schema(as = AppPassword)]
-pub(in crate::api) struct AppPasswordView {
+pub(crate) struct AppPasswordView {
     /// The app password's ID, by which it is revoked.
     #[schema(format = Uuid)]
     id: String,
@@ -66,7 +66,7 @@ pub(in crate::api) struct AppPasswordView {
 
 /// Why an app password does not work now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::api) enum Pause {
+pub enum Pause {
     MfaRequired,
     /// The application requires this assurance.
     AssuranceTooLow(Assurance),
@@ -95,7 +95,7 @@ struct NewAppPassword {
 }
 
 impl Pause {
-    pub(in crate::api) fn of(
+    pub fn of(
         rows: &dyn Read,
         account: AccountId,
         user: UserId,
@@ -130,7 +130,7 @@ impl Pause {
 }
 
 impl AppPasswordView {
-    pub(in crate::api) fn all_of(
+    pub fn all_of(
         rows: &dyn Read,
         account: AccountId,
         user: UserId,
@@ -188,7 +188,7 @@ async fn revoke(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &s
 }
 
 /// The action that revokes the user's app password with this ID.
-pub(in crate::api) fn revocation(
+pub fn revocation(
     rows: &dyn Read,
     account: AccountId,
     user: UserId,

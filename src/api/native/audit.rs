@@ -9,10 +9,10 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, not_named, route};
-use crate::api::reply::{self, Page, PageQuery};
-use crate::api::sentence::names::Names;
-use crate::api::sentence::{Sentence, changes};
-use crate::api::signed::Reader;
+use crate::reply::{self, Page, PageQuery};
+use crate::sentence::names::Names;
+use crate::sentence::{Sentence, changes};
+use crate::signed::Reader;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{ChangeView, HeadView, RecordView, TrailName};
 use crate::app::{App, Caller};
@@ -397,7 +397,7 @@ async fn find_user(
 }
 
 /// The deleted users who had this login, if the account keeps them and the caller may read users.
-pub(in crate::api) async fn deleted_users(
+pub async fn deleted_users(
     app: &App,
     rows: &View,
     account: AccountId,
@@ -418,15 +418,15 @@ pub(in crate::api) async fn deleted_users(
 
 /// The filters for audit records, from an API request or a page.
 #[derive(Clone, Copy, Debug, Default)]
-pub(in crate::api) struct Filters<'q> {
-    pub(in crate::api) action: Option<&'q str>,
-    pub(in crate::api) target: Option<&'q str>,
-    pub(in crate::api) by: Option<&'q str>,
-    pub(in crate::api) success: Option<bool>,
-    pub(in crate::api) since: Option<Timestamp>,
-    pub(in crate::api) until: Option<Timestamp>,
-    pub(in crate::api) about: Option<&'q str>,
-    pub(in crate::api) address: Option<&'q str>,
+pub struct Filters<'q> {
+    pub action: Option<&'q str>,
+    pub target: Option<&'q str>,
+    pub by: Option<&'q str>,
+    pub success: Option<bool>,
+    pub since: Option<Timestamp>,
+    pub until: Option<Timestamp>,
+    pub about: Option<&'q str>,
+    pub address: Option<&'q str>,
 }
 
 impl Filters<'_> {
@@ -434,7 +434,7 @@ impl Filters<'_> {
     ///
     /// # Errors
     /// When `by` names no principal, or several.
-    pub(in crate::api) fn wanted(
+    pub fn wanted(
         &self,
         rows: &View,
         account: AccountId,

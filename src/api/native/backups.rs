@@ -6,10 +6,10 @@ use warp::http::StatusCode;
 use warp::http::header::HeaderValue;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::body::UploadMode;
-use crate::api::call::REVISION;
-use crate::api::reply::{self, time};
-use crate::api::signed::account_id;
+use crate::body::UploadMode;
+use crate::call::REVISION;
+use crate::reply::{self, time};
+use crate::signed::account_id;
 use crate::app::backups::{NotRestored, RestoreLimits, Restored};
 use crate::domain::federation::ProviderId;
 use crate::domain::restore::{Item, Items, Report, RestoreOptions};

@@ -9,9 +9,9 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_principal, references, route};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{AssignRoles, Lister, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{AssignRoles, Lister, Writer, signed_command};
 use crate::app::Caller;
 use crate::app::permit::ReadRoles;
 use crate::clock::parse_rfc3339;

@@ -7,10 +7,10 @@ use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::{Answer, Api, Call, Operation, find_user, route};
-use crate::api::body::BodyLimit;
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page};
-use crate::api::signed::{Reader, ReaderOf};
+use crate::body::BodyLimit;
+use crate::call::bad_id;
+use crate::reply::{self, Page};
+use crate::signed::{Reader, ReaderOf};
 use crate::app::permit::ReadClients;
 use crate::app::{App, Caller};
 use crate::domain::authority::permission;
@@ -51,11 +51,11 @@ struct AccessQuery {
 /// Whether a user may use an application.
 #[derive(Serialize, ToSchema)]
 #[schema(as = ClientAccessDecision)]
-pub(in crate::api) struct Decision {
+pub struct Decision {
     /// Whether the user is admitted. The sign-in must also reach the rule's `assurance`.
-    pub(in crate::api) allowed: bool,
+    pub allowed: bool,
     /// The reason, as a sentence for people. Its wording may change.
-    pub(in crate::api) reason: String,
+    pub reason: String,
 }
 
 /// An application in a user's launcher.
@@ -88,7 +88,7 @@ impl From<Tile> for TileView {
 impl Decision {
     /// Decides for the user whom `login` names; 404 if there is none. The reason names a group only for a caller who may read
     /// groups.
-    pub(in crate::api) fn new(
+    pub fn new(
         app: &App,
         rows: &View,
         caller: &Caller,

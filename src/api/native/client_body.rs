@@ -10,15 +10,15 @@ use conclave_cluster::state::View;
 use serde_json::Value;
 
 use super::references::Names;
-use crate::api::body::BodyLimit;
+use crate::body::BodyLimit;
 use crate::app::{App, Caller};
 use crate::domain::AccountId;
 use crate::domain::openid::client::ClientSetting;
 use crate::http::Patch;
 use crate::http::problem::Problem;
 pub(super) use choices::TypeRequest;
-pub(in crate::api) use declare::{Bounds, Shape};
-pub(in crate::api) use fields::CLIENT_BOUNDS;
+pub(crate) use declare::{Bounds, Shape};
+pub(crate) use fields::CLIENT_BOUNDS;
 pub(super) use fields::{ClientPatch, ClientRequest};
 pub(super) use settings::parse_settings;
 pub(super) use values::{permissions, web_page};
@@ -34,7 +34,7 @@ impl ClientPatch {
 }
 
 /// The settings in the body of a `PATCH`. The console validates its forms with it.
-pub(in crate::api) fn client_settings(
+pub fn client_settings(
     patch: &Value,
     rows: &View,
     caller: &Caller,
@@ -43,7 +43,7 @@ pub(in crate::api) fn client_settings(
 }
 
 /// The same for a client that may already have `allow_http`.
-pub(in crate::api) fn client_changes(
+pub fn client_changes(
     patch: &Value,
     allows_http: bool,
     rows: &View,

@@ -7,9 +7,9 @@ use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::{Answer, Api, Call, Operation, references, route};
-use crate::api::call::bad_id;
-use crate::api::reply;
-use crate::api::signed::Reader;
+use crate::call::bad_id;
+use crate::reply;
+use crate::signed::Reader;
 use crate::app::openid::preview::{Preview, PreviewRequest};
 use crate::app::permit::{ReadClients, ReadUsers};
 use crate::domain::openid::client;

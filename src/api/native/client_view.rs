@@ -5,7 +5,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::client_options::OptionsView;
-use crate::api::reply::time;
+use crate::reply::time;
 use crate::auth::jwks::keep_public;
 use crate::domain::openid::client::{Client, ClientKeys, ClientType, GroupsClaim};
 use crate::domain::openid::options::{self, Options};
@@ -163,7 +163,7 @@ impl ClientView {
 }
 
 /// The client as `GET` returns it. The console fills its forms from it.
-pub(in crate::api) fn client_json(
+pub fn client_json(
     rows: &dyn Read,
     account: AccountId,
     client: &Client,

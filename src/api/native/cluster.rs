@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
+use crate::reply;
 use crate::app::nodes::messages::Seen;
 use crate::app::nodes::report::Reported;
 use crate::app::trails::TrailStatus;

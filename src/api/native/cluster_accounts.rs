@@ -7,9 +7,9 @@ use warp::http::StatusCode;
 
 use super::accounts::{self, NewAccount, Opened};
 use super::{Answer, Api, Call, Operation, bad_id, route};
-use crate::api::names::given;
-use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::account_id;
+use crate::names::given;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::account_id;
 use crate::domain::account::{self, Account, Owner};
 use crate::domain::openid::settings;
 use crate::domain::rows::Ungated;

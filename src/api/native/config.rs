@@ -30,9 +30,9 @@ use warp::http::StatusCode;
 
 use super::export::begin_long_read;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::body::UploadMode;
-use crate::api::reply;
-use crate::api::signed::{Reader, Signed};
+use crate::body::UploadMode;
+use crate::reply;
+use crate::signed::{Reader, Signed};
 use crate::app::permit::ReadSettings;
 use crate::app::{App, Caller, Failure, Request};
 use crate::domain::openid::OpenIdCommand;
@@ -41,7 +41,7 @@ use crate::http::json::{self, or_default};
 use crate::http::problem::Problem;
 use body::Uploaded;
 use change::Change;
-pub(in crate::api) use document::{OwnedObject, export, list_owned};
+pub use document::{OwnedObject, export, list_owned};
 use planner::Planned;
 pub use schema::document as config_schema;
 
@@ -94,7 +94,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api) struct ExportQuery {
+pub struct ExportQuery {
     /// The `name` to give the configuration. Default: `default`.
     name: Option<String>,
     /// Also lists the keys of `settings` and `openid` that have their default, as `null`. A plan then reports a change of them.
@@ -220,7 +220,7 @@ async fn count_guesses(
 }
 
 /// Thousands of objects take too long for a thread of the runtime.
-pub(in crate::api) async fn in_background<T: Send + 'static>(
+pub async fn in_background<T: Send + 'static>(
     api: &Api,
     caller: &Caller,
     work: impl FnOnce(&App, &Caller) -> Result<T, Problem> + Send + 'static,

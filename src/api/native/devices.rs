@@ -6,9 +6,9 @@ use warp::http::StatusCode;
 
 use super::factors::named;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page, time};
-use crate::api::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, Page, time};
+use crate::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
 use crate::domain::factor::{self, FactorCommand, RememberedDevice};
 use crate::domain::{Action, DeviceId, Principal};

@@ -11,10 +11,10 @@ use super::clients::client_id;
 use super::export::begin_long_read;
 use super::users::list::{StatusFilter, parse_filter};
 use super::{Answer, Api, Call, Operation, find_user, resolve_group, route};
-use crate::api::body::BodyLimit;
-use crate::api::call::{REVISION, bad_id};
-use crate::api::reply::{self, Page, PageQuery};
-use crate::api::signed::{Reader, Signed};
+use crate::body::BodyLimit;
+use crate::call::{REVISION, bad_id};
+use crate::reply::{self, Page, PageQuery};
+use crate::signed::{Reader, Signed};
 use crate::app::effective_access::{AccessReader, Report};
 use crate::app::permit::{ReadClients, ReadGroups, ReadRoles, ReadUsers};
 use crate::app::user_list::Wanted;
@@ -108,7 +108,7 @@ enum Format {
 }
 
 /// Audits the export of a report, and responds with its CSV file.
-pub(in crate::api) fn download(api: &Api, call: &Call, reader: AccessReader, report: Report) -> Answer {
+pub fn download(api: &Api, call: &Call, reader: AccessReader, report: Report) -> Answer {
     let name = format!("attachment; filename=\"{}\"", report.file_name());
     let name = HeaderValue::from_str(&name).map_err(|_| Problem::internal())?;
     let reading = begin_long_read(&api.app, reader.caller())?;

@@ -12,8 +12,8 @@ use warp::http::header::{HeaderName, HeaderValue};
 
 use super::audit::Filters;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::call::REVISION;
-use crate::api::signed::Reader;
+use crate::call::REVISION;
+use crate::signed::Reader;
 use crate::app::feed::{End, Event, Listener, NotOpened, Position, Subscription};
 use crate::app::permit::ReadAudit;
 use crate::app::record::RecordView;
@@ -109,7 +109,7 @@ async fn open_or_upgrade(api: &Api, call: &Call, account: AccountId, listener: L
 ///
 /// # Errors
 /// For an invalid query, too many feeds, and a log that cannot be read now.
-pub(in crate::api) async fn open(api: &Api, call: &Call, account: AccountId, listener: Listener) -> Answer {
+pub async fn open(api: &Api, call: &Call, account: AccountId, listener: Listener) -> Answer {
     let write = |events: Vec<Event>| {
         io::Result::Ok(Bytes::from(events.into_iter().map(server_sent).collect::<String>()))
     };

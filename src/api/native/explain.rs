@@ -8,10 +8,10 @@ use warp::http::StatusCode;
 
 use super::bindings::{id_of, path_of};
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::authzen::question::{Evaluation, Subject};
-use crate::api::checked::Checked;
-use crate::api::reply::{self, time};
-use crate::api::signed::Reader;
+use crate::authzen::question::{Evaluation, Subject};
+use crate::checked::Checked;
+use crate::reply::{self, time};
+use crate::signed::Reader;
 use crate::app::checks::Explained;
 use crate::app::permit::{Check, ReadRoles};
 use crate::domain::binding::Grantee;

@@ -9,8 +9,8 @@ use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 use warp::reply::Response;
 
 use super::{Answer, Api, Call, Operation, client_json, route};
-use crate::api::call::REVISION;
-use crate::api::signed::Reader;
+use crate::call::REVISION;
+use crate::signed::Reader;
 use crate::app::admit::reads::{LongRead, TooManyReads};
 use crate::app::exports::Export;
 use crate::app::permit::ReadUsers;
@@ -39,18 +39,18 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api) struct ExportQuery {
+pub struct ExportQuery {
     /// `conclave` (the default), `keycloak`, `auth0` (a tar archive), `csv` or `ldif`.
-    pub(in crate::api) format: Option<String>,
+    pub format: Option<String>,
     /// Includes password hashes. This requires the root user (in the account `default`: a user with `*`), and a
     /// sign-in within the last 10 minutes.
-    pub(in crate::api) passwords: Option<bool>,
+    pub passwords: Option<bool>,
     /// For `ldif`: the domain that the suffix is made of. Default: `example.com`, for `dc=example,dc=com`.
-    pub(in crate::api) ldap_domain: Option<String>,
+    pub ldap_domain: Option<String>,
 }
 
 /// Why an export does not start. The console offers a new sign-in for some failures.
-pub(in crate::api) enum ExportError {
+pub enum ExportError {
     Failed(Failure),
     Invalid(Problem),
 }
@@ -64,7 +64,7 @@ async fn export(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
 }
 
 /// Authorizes and audits an export of `rows`, and responds with the file.
-pub(in crate::api) async fn download(
+pub async fn download(
     api: &Api,
     call: &Call,
     caller: &Caller,
@@ -91,7 +91,7 @@ pub(in crate::api) async fn download(
 ///
 /// # Errors
 /// 429 if the caller has too many of them on this node, 503 if all callers together have too many.
-pub(in crate::api) fn begin_long_read(app: &App, caller: &Caller) -> Result<LongRead, Problem> {
+pub fn begin_long_read(app: &App, caller: &Caller) -> Result<LongRead, Problem> {
     app.long_reads.begin(caller.account(), caller.principal()).map_err(|error| {
         let status = match error {
             TooManyReads::OfUser => StatusCode::TOO_MANY_REQUESTS,

@@ -6,10 +6,10 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_for_writing, route};
-use crate::api::call::bad_id;
-use crate::api::names::given;
-use crate::api::reply::{self, Page, time};
-use crate::api::signed::{OrOwn, ReaderOf, Varied, WriteUsers, Writer, signed_command};
+use crate::call::bad_id;
+use crate::names::given;
+use crate::reply::{self, Page, time};
+use crate::signed::{OrOwn, ReaderOf, Varied, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
 use crate::app::{Caller, Done};
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey};

@@ -1,6 +1,6 @@
 //! Federated credentials of clients: the tokens of platforms that a client may send in place of a secret.
 
-pub(in crate::api) mod body;
+pub(crate) mod body;
 
 use std::collections::BTreeMap;
 
@@ -11,9 +11,9 @@ use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page, time};
-use crate::api::signed::{Reader, WriteClients, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, Page, time};
+use crate::signed::{Reader, WriteClients, Writer, signed_command};
 use crate::app::openid::workload::Verdict;
 use crate::app::permit::ReadClients;
 use crate::domain::openid::federated::{self, FederatedCredential, FederatedCredentialId};

@@ -9,10 +9,10 @@ use warp::http::StatusCode;
 use super::memberships::{Changed, PrincipalView, Reach, parse_principal};
 use super::transactions::named;
 use super::{Answer, Api, Call, Operation, end_dates, find_for_writing, location, route};
-use crate::api::call::bad_id;
-use crate::api::names::given;
-use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{Lister, Reader, ReaderOf, WriteGroups, Writer, signed_command};
+use crate::call::bad_id;
+use crate::names::given;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Lister, Reader, ReaderOf, WriteGroups, Writer, signed_command};
 use crate::app::App;
 use crate::app::permit::ReadGroups;
 use crate::domain::group::ldap_name::LdapNames;
@@ -434,7 +434,7 @@ pub(super) async fn change_members(
 }
 
 /// The ID of the group that a path names. A UUID is never a name, so no group can be named to pass for another.
-pub(in crate::api) fn resolve_group(
+pub(crate) fn resolve_group(
     rows: &dyn Read,
     account: AccountId,
     text: &str,

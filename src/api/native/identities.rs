@@ -6,9 +6,9 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_user, providers, route};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page, time};
-use crate::api::signed::{OrOwn, ReaderOf, WriteProviders, WriteUsers, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, Page, time};
+use crate::signed::{OrOwn, ReaderOf, WriteProviders, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
 use crate::domain::federation::{FederationCommand, Identity, Provider, identity};
 use crate::domain::{AccountId, Action, IdentityId, Principal, Read, Rejection, Reply, UserId};
@@ -39,7 +39,7 @@ pub(super) fn operations() -> Vec<Operation> {
 /// A user's account at an identity provider.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Identity)]
-pub(in crate::api) struct IdentityView {
+pub(crate) struct IdentityView {
     /// The identity's ID.
     #[schema(format = Uuid)]
     id: String,
@@ -110,7 +110,7 @@ async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &s
 }
 
 /// An identity of the user, with its provider.
-pub(in crate::api) fn existing(
+pub fn existing(
     rows: &dyn Read,
     account: AccountId,
     user: UserId,

@@ -14,19 +14,19 @@ use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::{Reply as _, Response};
 
 use super::{Answer, Api, Call, Operation, client_import, route};
-use crate::api::body::UploadMode;
-use crate::api::call::{REVISION, bad_id};
-use crate::api::reply::{self, Page, PageQuery};
-use crate::api::signed::{Reader, WriteImports, Writer, signed_command};
+use crate::body::UploadMode;
+use crate::call::{REVISION, bad_id};
+use crate::reply::{self, Page, PageQuery};
+use crate::signed::{Reader, WriteImports, Writer, signed_command};
 use crate::app::imports::{NewImport, NotStarted};
 use crate::app::permit::ReadImports;
 use crate::app::{Caller, Done, Failure};
 use crate::domain::import::{self, Import, ImportCommand, report};
 use crate::domain::{AccountId, Action, ImportId, Read};
 use crate::http::problem::Problem;
-pub(in crate::api) use query::ImportQuery;
-pub(in crate::api) use upload::Upload;
-pub(in crate::api) use views::{ImportView, LineView};
+pub use query::ImportQuery;
+pub use upload::Upload;
+pub use views::{ImportView, LineView};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -76,7 +76,7 @@ struct ReportQuery {
 }
 
 /// Why an import did not start. The console offers a new sign-in for some failures.
-pub(in crate::api) enum ImportError {
+pub enum ImportError {
     Failed(Failure),
     Invalid(Problem),
 }
@@ -93,7 +93,7 @@ async fn start(api: &Api, call: &Call, by: &Writer<WriteImports>) -> Answer {
 }
 
 /// Reads the files and starts their import.
-pub(in crate::api) async fn start_from(
+pub async fn start_from(
     api: &Api,
     call: &Call,
     caller: &Caller,
@@ -159,7 +159,7 @@ async fn show_report(_: &Api, call: &Call, by: &Reader<ReadImports>, id: &str) -
 }
 
 /// The whole report as a file for spreadsheets.
-pub(in crate::api) fn report_csv(
+pub fn report_csv(
     rows: &dyn Read,
     account: AccountId,
     import: &Import,
@@ -196,7 +196,7 @@ fn changed(api: &Api, done: &Done, account: AccountId, id: ImportId, status: Sta
 }
 
 /// The import with the ID in a path.
-pub(in crate::api) fn existing(rows: &dyn Read, account: AccountId, id: &str) -> Result<Import, Problem> {
+pub fn existing(rows: &dyn Read, account: AccountId, id: &str) -> Result<Import, Problem> {
     let id = id.parse::<ImportId>().map_err(|_| bad_id())?;
     import::find(rows, account, id)?.ok_or_else(bad_id)
 }

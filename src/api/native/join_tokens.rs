@@ -7,7 +7,7 @@ use uuid::Uuid;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, bad_id, route};
-use crate::api::reply::{self, time};
+use crate::reply::{self, time};
 use crate::app::nodes::change::KeptToken;
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::node::{JoinTokenId, MemberRole};

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
+use crate::reply;
 use crate::app::rotation::{KeyReport, NotReloaded, Reloaded};
 use crate::http::problem::Problem;
 

@@ -7,8 +7,8 @@ use warp::http::StatusCode;
 
 use super::providers::existing;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply::{self, time};
-use crate::api::signed::{Reader, WriteProviders, Writer, signed_command};
+use crate::reply::{self, time};
+use crate::signed::{Reader, WriteProviders, Writer, signed_command};
 use crate::app::permit::ReadSettings;
 use crate::domain::directory::ldap::LdapSourceCommand;
 use crate::domain::directory::ldap::sync::{self, Report};

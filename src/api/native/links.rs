@@ -7,10 +7,10 @@ use warp::http::StatusCode;
 
 use super::openid::language_of;
 use super::{Answer, Api, Call, Operation, PASSWORDS, find_for_writing, route};
-use crate::api::call::bad_id;
-use crate::api::names::given;
-use crate::api::reply::{self, time};
-use crate::api::signed::{OrOwn, WriteUsers, Writer, account_id, signed_command};
+use crate::call::bad_id;
+use crate::names::given;
+use crate::reply::{self, time};
+use crate::signed::{OrOwn, WriteUsers, Writer, account_id, signed_command};
 use crate::app::passwords::WantedPassword;
 use crate::app::{Done, Failure};
 use crate::domain::mail::ItemId;

@@ -5,9 +5,9 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_for_writing, route};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, time};
-use crate::api::signed::{ReaderOf, WriteUsers, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, time};
+use crate::signed::{ReaderOf, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
 use crate::domain::factor::{self, FailedAttempts};
 use crate::domain::lockout::{self, Attempts, Count};

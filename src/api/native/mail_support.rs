@@ -8,9 +8,9 @@ use warp::http::StatusCode;
 
 use super::openid::language_of;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::names::given;
-use crate::api::reply::{self, time};
-use crate::api::signed::{Reader, WriteSettings, Writer, signed_command};
+use crate::names::given;
+use crate::reply::{self, time};
+use crate::signed::{Reader, WriteSettings, Writer, signed_command};
 use crate::app::permit::ReadSettings;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::support;

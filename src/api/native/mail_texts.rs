@@ -7,8 +7,8 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
-use crate::api::signed::{Reader, WriteSettings, Writer, signed_command};
+use crate::reply;
+use crate::signed::{Reader, WriteSettings, Writer, signed_command};
 use crate::app::mail::{Preview, built_in_text, fallback_language, languages};
 use crate::app::permit::ReadSettings;
 use crate::domain::mail::outbox::MailCommand;

@@ -6,9 +6,9 @@ use warp::http::StatusCode;
 
 use super::roles::role_name;
 use super::{Answer, Api, Call, Operation, find_for_writing, route};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page, PageQuery};
-use crate::api::signed::{AssignRoles, Reader, ReaderOf, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, Page, PageQuery};
+use crate::signed::{AssignRoles, Reader, ReaderOf, Writer, signed_command};
 use crate::app::permit::{ReadRoles, ReadUsers};
 use crate::domain::{Action, Principal, Reply, RoleName, effective, membership, role};
 

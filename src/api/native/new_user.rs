@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::openid::language_of;
 use super::{PASSWORDS, end_dates, references, user_attributes};
-use crate::api::names::given;
+use crate::names::given;
 use crate::app::accounts::Person;
 use crate::app::mail::recipient;
 use crate::app::passwords::WantedPassword;
@@ -67,18 +67,18 @@ pub(super) struct NewUser {
 }
 
 /// A parsed new user.
-pub(in crate::api) struct Newcomer {
-    pub(in crate::api) names: UserChanges,
-    pub(in crate::api) password: FirstPassword,
-    pub(in crate::api) roles: Vec<RoleName>,
-    pub(in crate::api) groups: Vec<GroupId>,
-    pub(in crate::api) attributes: Attributes,
-    pub(in crate::api) language: Option<Label>,
+pub struct Newcomer {
+    pub names: UserChanges,
+    pub password: FirstPassword,
+    pub roles: Vec<RoleName>,
+    pub groups: Vec<GroupId>,
+    pub attributes: Attributes,
+    pub language: Option<Label>,
     /// In the time of the log.
-    pub(in crate::api) expires_at: Option<Timestamp>,
+    pub expires_at: Option<Timestamp>,
 }
 
-pub(in crate::api) enum FirstPassword {
+pub enum FirstPassword {
     Clear(WantedPassword),
     Hashed(PasswordHash),
     Absent,
@@ -181,7 +181,7 @@ impl Newcomer {
     }
 
     /// The same as one action, which is a transaction only if necessary.
-    pub(in crate::api) async fn action(
+    pub async fn action(
         self,
         app: &App,
         account: AccountId,

@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
+use crate::reply;
 use crate::app::nodes::messages::{Change, Changed};
 use crate::clock::rfc3339;
 use crate::domain::node;

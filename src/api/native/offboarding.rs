@@ -8,9 +8,9 @@ use warp::http::StatusCode;
 use super::factors::named;
 use super::memberships::PrincipalView;
 use super::{Answer, Api, Call, Operation, find_user, route};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{Reader, WriteUsers, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Reader, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
 use crate::app::{App, Caller};
 use crate::domain::authority::permission;
@@ -109,16 +109,16 @@ struct ItemView {
 }
 
 /// A report, with what takes further reads.
-pub(in crate::api) struct Details {
-    pub(in crate::api) report: Report,
-    pub(in crate::api) login: Option<String>,
+pub struct Details {
+    pub report: Report,
+    pub login: Option<String>,
     /// A time of the log.
-    pub(in crate::api) offline_until: Option<Timestamp>,
+    pub offline_until: Option<Timestamp>,
 }
 
 impl Details {
     /// `None` for an unknown user, and for one who was deleted long ago.
-    pub(in crate::api) async fn load(
+    pub async fn load(
         app: &App,
         view: &View,
         account: AccountId,
@@ -134,7 +134,7 @@ impl Details {
     }
 
     /// At most `limit` incomplete offboardings that follow `after`.
-    pub(in crate::api) async fn list(
+    pub async fn list(
         app: &App,
         view: &View,
         account: AccountId,
@@ -162,7 +162,7 @@ impl Details {
 }
 
 /// The error of an item as a sentence. A remote server's own text may show its URL or other users, so it needs `may_read_clients`.
-pub(in crate::api) fn describe_error(state: &State, may_read_clients: bool) -> Option<String> {
+pub fn describe_error(state: &State, may_read_clients: bool) -> Option<String> {
     let quote = |summary: &str, detail: &str| {
         if may_read_clients { format!("{summary}: {detail}") } else { format!("{summary}.") }
     };

@@ -10,10 +10,10 @@ use warp::http::StatusCode;
 use super::client_body::web_page;
 use super::memberships::Changed;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::names::given;
-use crate::api::openid::languages;
-use crate::api::reply;
-use crate::api::signed::{Reader, WriteKeys, WriteSettings, Writer, signed_command};
+use crate::names::given;
+use crate::openid::languages;
+use crate::reply;
+use crate::signed::{Reader, WriteKeys, WriteSettings, Writer, signed_command};
 use crate::app::permit::ReadClients;
 use crate::auth::passkey::RelyingParty;
 use crate::domain::openid::brand::{Brand, Logo};
@@ -297,12 +297,12 @@ impl SettingsPatch {
 }
 
 /// The settings as `GET` returns them. The console fills its forms from it.
-pub(in crate::api) fn openid_json(settings: OpenIdSettings) -> serde_json::Value {
+pub fn openid_json(settings: OpenIdSettings) -> serde_json::Value {
     json!(SettingsView::from(settings))
 }
 
 /// The changes in the body of a `PATCH`. The console validates its forms with it.
-pub(in crate::api) fn openid_changes(patch: &serde_json::Value) -> Result<Vec<OpenIdSetting>, Problem> {
+pub fn openid_changes(patch: &serde_json::Value) -> Result<Vec<OpenIdSetting>, Problem> {
     crate::http::json::parse::<SettingsPatch>(patch.to_string().as_bytes())?.changes()
 }
 
@@ -425,7 +425,7 @@ fn unconfirmed(passkeys: usize) -> Problem {
 }
 
 /// The domain for passkeys, if it differs from the host of that address.
-pub(in crate::api) fn passkey_domain(
+pub fn passkey_domain(
     asked: Option<&str>,
     address: &Label,
 ) -> Result<Option<Label>, Rejection> {

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, not_named, route};
-use crate::api::reply;
+use crate::reply;
 use crate::domain::operator::{self, OperatorCommand, Rights};
 use crate::domain::{AccountId, UserId, named, user};
 

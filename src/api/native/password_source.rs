@@ -7,8 +7,8 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply::{self, time};
-use crate::api::signed::{Reader, WritePasswordSource, Writer, signed_command};
+use crate::reply::{self, time};
+use crate::signed::{Reader, WritePasswordSource, Writer, signed_command};
 use crate::app::password_source::NewSource;
 use crate::app::permit::ReadPasswordSource;
 use crate::clock::parse_rfc3339;

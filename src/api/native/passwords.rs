@@ -6,8 +6,8 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, PASSWORDS, route};
-use crate::api::reply;
-use crate::api::signed::Signed;
+use crate::reply;
+use crate::signed::Signed;
 use crate::app::passwords::{WantedPassword, names_of, password_policy};
 use crate::app::sign_in::RefreshStyle;
 use crate::app::{Caller, Failure};

@@ -3,7 +3,7 @@
 mod keys;
 mod ldap;
 mod oauth;
-pub(in crate::api) mod request;
+pub mod request;
 mod saml;
 
 use std::collections::BTreeMap;
@@ -15,9 +15,9 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, location, route};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page, time};
-use crate::api::signed::{Reader, WriteProviders, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, Page, time};
+use crate::signed::{Reader, WriteProviders, Writer, signed_command};
 use crate::app::App;
 use crate::app::federation::redirect_uri;
 use crate::app::federation::saml::ServiceProviderUrls;
@@ -28,7 +28,7 @@ use crate::domain::federation::{
 use crate::domain::{AccountId, Action, Label, ProviderUid, Read, Resource, Stored, group};
 use crate::http::problem::Problem;
 use request::{GroupClaim, NewProviderRequest, ProviderRequest};
-pub(in crate::api) use saml::fetch_metadata;
+pub use saml::fetch_metadata;
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({
@@ -78,7 +78,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Default, Serialize, ToSchema)]
 #[schema(as = IdentityProvider)]
 #[expect(clippy::struct_excessive_bools, reason = "independent settings")]
-pub(in crate::api) struct ProviderView {
+pub struct ProviderView {
     /// The provider's ID.
     id: String,
     /// The name on the sign-in page.
@@ -257,7 +257,7 @@ struct TestResult {
 }
 
 impl ProviderView {
-    pub(in crate::api) fn new(
+    pub fn new(
         app: &App,
         rows: &View,
         account: AccountId,

@@ -1,6 +1,6 @@
 //! Outbound SCIM: the provisioning settings of a client, and its users and groups in the application.
 
-pub(in crate::api) mod body;
+pub(crate) mod body;
 mod links;
 mod preview;
 
@@ -12,8 +12,8 @@ use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply::{self, time};
-use crate::api::signed::{Reader, WriteClients, Writer, signed_command};
+use crate::reply::{self, time};
+use crate::signed::{Reader, WriteClients, Writer, signed_command};
 use crate::app::permit::{ReadClients, ReadUsers};
 use crate::app::provisioning::settings::SettingsUpdate;
 use crate::domain::openid::client::ClientId;

@@ -6,10 +6,10 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, PASSWORDS, find_for_writing, route};
-use crate::api::call::bad_id;
-use crate::api::names::given;
-use crate::api::reply;
-use crate::api::signed::{WriteUsers, Writer, expected};
+use crate::call::bad_id;
+use crate::names::given;
+use crate::reply;
+use crate::signed::{WriteUsers, Writer, expected};
 use crate::app::passwords::WantedPassword;
 use crate::app::recovery::{Credentials, NextStep, PasswordState, Recovered};
 use crate::domain::{Email, Principal};

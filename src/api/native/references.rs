@@ -47,7 +47,7 @@ impl<'r> Names<'r> {
 }
 
 /// A group by its ID or name.
-pub(in crate::api) fn group(
+pub fn group(
     rows: &View,
     account: AccountId,
     text: &str,
@@ -57,7 +57,7 @@ pub(in crate::api) fn group(
 }
 
 /// The field `groups` of a new user or an invitation, without duplicates.
-pub(in crate::api) fn initial_groups(
+pub fn initial_groups(
     rows: &View,
     account: AccountId,
     texts: &[String],
@@ -73,12 +73,12 @@ pub(in crate::api) fn initial_groups(
 }
 
 /// The name of a role. The command checks that it exists.
-pub(in crate::api) fn role(text: &str, field: &str) -> Result<RoleName, Problem> {
+pub(crate) fn role(text: &str, field: &str) -> Result<RoleName, Problem> {
     RoleName::parse(text).map_err(|_| unknown("role", text, field))
 }
 
 /// A user by ID, username or email address.
-pub(in crate::api) fn user(rows: &View, caller: &Caller, text: &str, field: &str) -> Result<UserId, Problem> {
+pub fn user(rows: &View, caller: &Caller, text: &str, field: &str) -> Result<UserId, Problem> {
     Names::of(rows, caller).user(text, field)
 }
 

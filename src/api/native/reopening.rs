@@ -8,9 +8,9 @@ use warp::http::StatusCode;
 
 use super::links::{self, PasswordLink};
 use super::{Answer, Api, Call, Operation, PASSWORDS, route};
-use crate::api::names::given;
-use crate::api::reply;
-use crate::api::signed::account_id;
+use crate::names::given;
+use crate::reply;
+use crate::signed::account_id;
 use crate::app::passwords::WantedPassword;
 use crate::domain::Email;
 use crate::secret::Secret;

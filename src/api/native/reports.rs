@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
+use crate::reply;
 use crate::app::nodes::report::Reported;
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::AccountId;

@@ -9,8 +9,8 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route, user_attributes};
-use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{Reader, WriteResources, Writer, signed_command};
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Reader, WriteResources, Writer, signed_command};
 use crate::app::permit::ReadResources;
 use crate::domain::binding::Target;
 use crate::domain::resource::{self, Registered, ResourceCommand};

@@ -11,11 +11,11 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, location, route};
-use crate::api::call::bad_id;
-use crate::api::names::given;
-use crate::api::permissions::must_exist;
-use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{Lister, Reader, WriteRoles, Writer, atomically, signed_command};
+use crate::call::bad_id;
+use crate::names::given;
+use crate::permissions::must_exist;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Lister, Reader, WriteRoles, Writer, atomically, signed_command};
 use crate::app::permit::ReadRoles;
 use crate::domain::delegation::{self, DelegationCommand, Template};
 use crate::domain::role::{self, Role, RoleChanges};

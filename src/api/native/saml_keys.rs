@@ -6,9 +6,9 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page, time};
-use crate::api::signed::{Signed, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, Page, time};
+use crate::signed::{Signed, signed_command};
 use crate::app::saml::pem;
 use crate::app::{Caller, Done, Request};
 use crate::domain::saml::SamlCommand;

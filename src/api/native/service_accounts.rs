@@ -6,10 +6,10 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_for_writing, location, route};
-use crate::api::call::bad_id;
-use crate::api::names::given;
-use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{Reader, ReaderOf, WriteServices, Writer, signed_command};
+use crate::call::bad_id;
+use crate::names::given;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Reader, ReaderOf, WriteServices, Writer, signed_command};
 use crate::app::Caller;
 use crate::app::permit::ReadServices;
 use crate::auth::mint::ApiKeyForm;

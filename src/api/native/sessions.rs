@@ -5,9 +5,9 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_for_writing, route};
-use crate::api::call::bad_id;
-use crate::api::reply::{self, Page, time};
-use crate::api::signed::{EndSessions, OrOwn, ReaderOf, Varied, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply::{self, Page, time};
+use crate::signed::{EndSessions, OrOwn, ReaderOf, Varied, Writer, signed_command};
 use crate::app::permit::ReadSessions;
 use crate::domain::session::{Method, Refresh, Session};
 use crate::domain::{Action, SessionId};

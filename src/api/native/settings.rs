@@ -8,9 +8,9 @@ use warp::http::StatusCode;
 
 use super::passwords::PasswordsRule;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::names::domain;
-use crate::api::reply;
-use crate::api::signed::{Reader, WriteSettings, Writer, atomically, signed_command};
+use crate::names::domain;
+use crate::reply;
+use crate::signed::{Reader, WriteSettings, Writer, atomically, signed_command};
 use crate::app::permit::ReadSettings;
 use crate::domain::delegation::{self, DelegationCommand};
 use crate::domain::lockout::Lockout;

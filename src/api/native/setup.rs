@@ -6,8 +6,8 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, bad_id, route};
-use crate::api::names::given;
-use crate::api::reply;
+use crate::names::given;
+use crate::reply;
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
 use crate::app::setup::{NewOrganization, SETUP_LIFETIME};

@@ -7,8 +7,8 @@ use warp::http::StatusCode;
 use warp::reply::Response;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::openid::suggested_name;
-use crate::api::reply::{self, time};
+use crate::openid::suggested_name;
+use crate::reply::{self, time};
 use crate::app::factors::DeviceCookie;
 use crate::app::sign_in::{RefreshStyle, Who};
 use crate::app::terms::Terms;

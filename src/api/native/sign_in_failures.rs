@@ -9,10 +9,10 @@ use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::Response;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::call::{REVISION, bad_id};
-use crate::api::reply::{self, time};
-use crate::api::sentence::FAILURES_REPORT;
-use crate::api::signed::ReaderOf;
+use crate::call::{REVISION, bad_id};
+use crate::reply::{self, time};
+use crate::sentence::FAILURES_REPORT;
+use crate::signed::ReaderOf;
 use crate::app::Caller;
 use crate::app::console::access::Obstacle;
 use crate::app::permit::ReadUsers;
@@ -165,7 +165,7 @@ async fn show(api: &Api, call: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
 }
 
 /// Audits the export of a user's failures, and responds with their CSV file.
-pub(in crate::api) fn export_failures(
+pub fn export_failures(
     api: &Api,
     call: &Call,
     caller: &Caller,

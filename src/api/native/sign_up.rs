@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
+use crate::reply;
 use crate::domain::sign_up::{self, SignUp};
 
 pub(super) fn operations() -> Vec<Operation> {

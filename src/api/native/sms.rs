@@ -8,8 +8,8 @@ use warp::http::StatusCode;
 
 use super::phones::SentView;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply::{self, time};
-use crate::api::signed::{Reader, WriteSmsGateway, Writer, signed_command};
+use crate::reply::{self, time};
+use crate::signed::{Reader, WriteSmsGateway, Writer, signed_command};
 use crate::app::permit::ReadSettings;
 use crate::app::sms::GatewaySettings;
 use crate::app::{App, Failure};

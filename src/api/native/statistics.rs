@@ -7,8 +7,8 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply::{self, time};
-use crate::api::signed::Reader;
+use crate::reply::{self, time};
+use crate::signed::Reader;
 use crate::app::permit::ReadAudit;
 use crate::app::statistics::{Period, Statistics, shares};
 
@@ -38,7 +38,7 @@ struct StatisticsQuery {
 /// The period that statistics cover.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub(in crate::api) enum PeriodName {
+pub enum PeriodName {
     Day,
     #[default]
     Month,

@@ -4,9 +4,9 @@ use warp::http::StatusCode;
 use warp::http::header::HeaderValue;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::call::REVISION;
-use crate::api::limits::LimitClass;
-use crate::api::signed::account_id;
+use crate::call::REVISION;
+use crate::limits::LimitClass;
+use crate::signed::account_id;
 use crate::app::status_lists::ListName;
 use crate::domain::status_list::Issuer;
 use crate::http::problem::Problem;
@@ -30,7 +30,7 @@ pub(super) fn operations() -> Vec<Operation> {
 const FORMAT: &str = "application/statuslist+jwt";
 
 /// Whether this is the path of a list. Scripts of every origin may read those.
-pub(in crate::api) fn is_list(path: &str) -> bool {
+pub(crate) fn is_list(path: &str) -> bool {
     let below = path.strip_prefix("/v1/accounts/").or_else(|| path.strip_prefix("/oidc/"));
     below.and_then(|rest| rest.split_once('/')).is_some_and(|(_, rest)| rest.starts_with("status-lists/"))
 }
@@ -39,7 +39,7 @@ async fn of_native_tokens(api: &Api, call: &Call) -> Answer {
     show(api, call, Issuer::Native).await
 }
 
-pub(in crate::api) async fn of_openid_tokens(api: &Api, call: &Call) -> Answer {
+pub(crate) async fn of_openid_tokens(api: &Api, call: &Call) -> Answer {
     show(api, call, Issuer::OpenId).await
 }
 

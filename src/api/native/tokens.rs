@@ -8,8 +8,8 @@ use warp::http::StatusCode;
 
 use super::sign_in::{TokensView, given};
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
-use crate::api::signed::{Asker, account_id};
+use crate::reply;
+use crate::signed::{Asker, account_id};
 use crate::app::Caller;
 use crate::app::permit::Introspect;
 use crate::app::refresh::Asked;

@@ -7,9 +7,9 @@ use warp::http::StatusCode;
 
 use super::factors::named;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::call::bad_id;
-use crate::api::reply;
-use crate::api::signed::{AssignRoles, ReaderOf, Writer, signed_command};
+use crate::call::bad_id;
+use crate::reply;
+use crate::signed::{AssignRoles, ReaderOf, Writer, signed_command};
 use crate::app::permit::ReadUsers;
 use crate::domain::user::UserCommand;
 use crate::domain::user::attributes::{self, Attributes};
@@ -44,7 +44,7 @@ impl UserAttributes {
 }
 
 /// The stored form. The keys of a [`Map`] are sorted at every depth, so equal objects have equal texts.
-pub(in crate::api) fn parse(object: Map<String, Value>) -> Result<Attributes, Rejection> {
+pub fn parse(object: Map<String, Value>) -> Result<Attributes, Rejection> {
     Attributes::new(Value::Object(object).to_string())
 }
 

@@ -3,7 +3,7 @@
 use super::factors::named;
 use super::users::{UserView, changed};
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::signed::{WriteUsers, Writer, signed_command};
+use crate::signed::{WriteUsers, Writer, signed_command};
 use crate::app::console::bulk::{restoring, revision_for_restoring};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::user::deletion::{self, DeletionCommand};

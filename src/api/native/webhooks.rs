@@ -6,10 +6,10 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, location, route};
-use crate::api::call::bad_id;
-use crate::api::event_types;
-use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{Reader, WriteWebhooks, Writer, signed_command};
+use crate::call::bad_id;
+use crate::event_types;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Reader, WriteWebhooks, Writer, signed_command};
 use crate::app::permit::ReadWebhooks;
 use crate::app::webhooks::{NewHeader, as_action};
 use crate::domain::console::ConsoleCommand;

@@ -12,7 +12,7 @@ use super::identities::IdentityView;
 use super::sessions::SessionView;
 use super::user_attributes::UserAttributes;
 use super::users::UserView;
-use crate::api::reply::time;
+use crate::reply::time;
 use crate::app::App;
 use crate::domain::federation::identity;
 use crate::domain::offboarding::uses;
@@ -25,7 +25,7 @@ use crate::domain::{
 };
 
 #[derive(Serialize)]
-pub(in crate::api) struct WholeUser {
+pub struct WholeUser {
     #[serde(flatten)]
     user: UserView,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -67,7 +67,7 @@ struct ProvisionedAccount {
 
 impl WholeUser {
     /// `current` is the session of the caller.
-    pub(in crate::api) fn new(
+    pub fn new(
         app: &App,
         rows: &View,
         account: AccountId,

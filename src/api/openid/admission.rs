@@ -11,7 +11,7 @@ use super::pages::Frame;
 use super::redirect;
 use super::texts::fill;
 use super::visit::Visit;
-use crate::api::Answer;
+use crate::Answer;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::authorize::Browser;
 use crate::domain::openid::access::{self, Denial};
@@ -43,7 +43,7 @@ pub(super) enum Obstacle {
 }
 
 #[derive(Template)]
-#[template(path = "denied.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "denied.html", config = "openid/pages/askama.toml")]
 pub(super) struct Denied<'p> {
     pub(super) frame: Frame,
     pub(super) title: String,

@@ -4,8 +4,8 @@ use warp::http::StatusCode;
 
 use super::pages::SHEET;
 use super::{CSS, cached, issuer_urls, own_file};
-use crate::api::call::{Call, bad_id};
-use crate::api::{Answer, Api};
+use crate::call::{Call, bad_id};
+use crate::{Answer, Api};
 use crate::domain::openid::settings;
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
@@ -49,7 +49,7 @@ pub(super) async fn logo(api: &Api, call: &Call, account: &str) -> Answer {
 }
 
 /// The colors for `base.css`, derived from the color of a brand.
-pub(in crate::api) fn style_of(color: Color) -> String {
+pub fn style_of(color: Color) -> String {
     let rule = |colors: [Color; 4]| {
         let [accent, strong, subtle, on] = colors.map(text);
         format!(

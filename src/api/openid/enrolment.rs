@@ -11,7 +11,7 @@ use super::passkeys::{default_name, elsewhere, is_security_key};
 use super::pending::PendingRequest;
 use super::sign_in::{Refusal, code_refusal, in_time};
 use super::visit::Visit;
-use crate::api::Answer;
+use crate::Answer;
 use crate::app::factors::Enrolment;
 use crate::app::tokens::Tokens;
 use crate::app::{Failure, Request};

@@ -19,8 +19,8 @@ use super::sign_in::{
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
 use super::{enrolment, passkeys, phones, way_back};
-use crate::api::call::Call;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::{Answer, Api};
 use crate::app::factors::{Challenge, Recipient};
 use crate::app::tokens::Tokens;
 use crate::app::{Failure, Request};

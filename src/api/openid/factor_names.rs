@@ -6,7 +6,7 @@ use warp::http::StatusCode;
 use super::factors::{Step, back, change};
 use super::pages::OneField;
 use super::visit::Visit;
-use crate::api::Answer;
+use crate::Answer;
 use crate::app::Caller;
 use crate::domain::factor::{self, FactorCommand};
 use crate::domain::{FactorId, Label, Principal};

@@ -13,9 +13,9 @@ use super::sign_in::{code_refusal, passkey_refusal};
 use super::texts::{Texts, fill};
 use super::visit::{MessagePage, Visit};
 use super::{factor_names, passkeys, phones, providers, remembered, step_up};
-use crate::api::call::Call;
-use crate::api::reply::time;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::reply::time;
+use crate::{Answer, Api};
 use crate::app::openid::authorize::Browser;
 use crate::app::{Caller, Failure, Request};
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, MAX_PASSKEYS, MAX_TOTP, Passkey};
@@ -165,7 +165,7 @@ fn listed(t: &Texts, factor: &Factor) -> Option<ListedFactor> {
 }
 
 /// The icon of a factor in lists.
-pub(in crate::api) const fn icon_of(factor: &Factor) -> &'static str {
+pub const fn icon_of(factor: &Factor) -> &'static str {
     match factor.kind {
         FactorKind::Passkey(Passkey { is_security_key: true, .. }) => "key",
         FactorKind::Passkey(_) => "passkey",

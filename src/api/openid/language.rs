@@ -5,7 +5,7 @@ use warp::http::header::ACCEPT_LANGUAGE;
 
 use super::texts::{Texts, choose, known};
 use super::visit::{LANGUAGE, Visit, cookie, cookie_name};
-use crate::api::call::Call;
+use crate::call::Call;
 use crate::domain::openid::settings;
 use crate::domain::{AccountId, Action, Label, Principal, Read, level};
 use crate::http::problem::Problem;
@@ -17,7 +17,7 @@ struct Choice {
 
 /// The language of a page: the `requested` one, else the one that the user has chosen in this browser, the `stored` one of
 /// the email or the user, one that the browser prefers, or that of the account.
-pub(in crate::api) fn preferred(
+pub fn preferred(
     call: &Call,
     is_secure: bool,
     rows: &dyn Read,
@@ -30,7 +30,7 @@ pub(in crate::api) fn preferred(
 }
 
 /// The language for a user who has chosen none: one that the browser prefers, or that of the account.
-pub(in crate::api) fn fallback(call: &Call, rows: &dyn Read, account: AccountId) -> &'static Texts {
+pub fn fallback(call: &Call, rows: &dyn Read, account: AccountId) -> &'static Texts {
     let accepted = call.headers().get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
     known(&[accepted]).unwrap_or_else(|| {
         // A damaged row is reported when the page is rendered.

@@ -11,8 +11,8 @@ use super::sign_in::refusal;
 use super::texts::{Texts, fill, sentences};
 use super::visit::{MessagePage, Visit};
 use super::way_back::{self, Application};
-use crate::api::call::Call;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::{Answer, Api};
 use crate::app::links::{ExpiredLink, OpenLink};
 use crate::app::passwords::WantedPassword;
 use crate::app::{Failure, Request};
@@ -303,7 +303,7 @@ fn password_changed_page(visit: &Visit<'_>, pending: &PendingRequest, factors: &
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::openid::texts::{ALL, choose};
+    use crate::openid::texts::{ALL, choose};
 
     #[test]
     fn whoever_has_lost_an_address_hears_whom_to_ask() {

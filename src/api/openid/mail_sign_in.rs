@@ -15,8 +15,8 @@ use super::sign_in::{
 use super::texts::sentences;
 use super::visit::Visit;
 use super::way_back;
-use crate::api::call::Call;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::domain::mail::link::MAX_WRONG_CODES;
 use crate::domain::{Rejection, mail, sign_in};

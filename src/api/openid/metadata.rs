@@ -9,9 +9,9 @@ use warp::http::header::{CACHE_CONTROL, ETAG, HeaderValue, IF_NONE_MATCH};
 use warp::reply::Reply;
 
 use super::{issuer_urls, not_configured, root};
-use crate::api::call::Call;
-use crate::api::signed::account_id;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::signed::account_id;
+use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::cacheable::CacheableView;
 use crate::app::openid::assurance::Assurance;

@@ -6,37 +6,37 @@
 mod address;
 mod admission;
 mod authorize;
-pub(in crate::api) mod brand;
+pub mod brand;
 mod devices;
 mod enrolment;
 mod factor;
 mod factor_names;
 mod factors;
-pub(in crate::api) mod language;
+pub mod language;
 mod links;
 mod logout;
 mod mail_sign_in;
 mod metadata;
 mod own_pages;
-pub(in crate::api) mod pages;
+pub mod pages;
 mod passkeys;
 mod pending;
 mod phones;
 mod protocol;
-pub(in crate::api) mod providers;
+pub mod providers;
 mod proxy;
 mod registration;
 mod remembered;
 mod reset;
-pub(in crate::api) mod rights;
+pub mod rights;
 pub mod root;
-pub(in crate::api) mod saml;
+pub(crate) mod saml;
 mod sign_in;
 mod step_up;
-pub(in crate::api) mod texts;
+pub mod texts;
 mod token;
-pub(in crate::api) mod visit;
-pub(in crate::api) mod way_back;
+pub mod visit;
+pub mod way_back;
 
 use bytes::Bytes;
 use serde_json::json;
@@ -49,8 +49,8 @@ use super::native::status_lists;
 use super::signed::account_id;
 use super::ui::encoding::Encoding;
 use super::{Answer, Api, LimitClass, Route, in_class, route};
-use crate::api::routes::with_trimming;
-use crate::api::typed::Trimming;
+use crate::routes::with_trimming;
+use crate::typed::Trimming;
 use crate::app::Failure;
 use crate::app::openid::IssuerUrls;
 use crate::domain::AccountId;
@@ -58,8 +58,8 @@ use crate::http::problem::{Asked, Problem};
 use crate::http::query::encode;
 use crate::replica::{Consistency, MAX_STALENESS};
 use conclave_cluster::state::View;
-pub(super) use factors::icon_of;
-pub(super) use passkeys::suggested_name;
+pub use factors::icon_of;
+pub use passkeys::suggested_name;
 
 /// All routes below `/oidc`.
 pub fn routes() -> Vec<Route> {
@@ -176,7 +176,7 @@ pub(super) fn languages() -> impl Iterator<Item = &'static str> {
 }
 
 /// The same, each with its name in the language itself.
-pub(super) fn named_languages() -> impl Iterator<Item = (&'static str, &'static str)> {
+pub fn named_languages() -> impl Iterator<Item = (&'static str, &'static str)> {
     texts::ALL.into_iter().map(|texts| (texts.tag, texts.language))
 }
 
@@ -198,7 +198,7 @@ pub fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
 }
 
 /// The rows, the account and the addresses of its issuer.
-pub(in crate::api) async fn issuer_urls(
+pub async fn issuer_urls(
     api: &Api,
     call: &Call,
     account: &str,
@@ -210,7 +210,7 @@ pub(in crate::api) async fn issuer_urls(
     Ok((view, account, urls))
 }
 
-pub(in crate::api) fn not_configured() -> Problem {
+pub fn not_configured() -> Problem {
     let how = "There is no such account, or an operator has not set the cluster's URL yet: `conclave openid base \
         https://id.example.com`.";
     Problem::new(StatusCode::NOT_FOUND, "openid_not_configured", how)
@@ -262,7 +262,7 @@ fn cached(mut response: Response) -> Response {
 }
 
 /// Redirects a browser.
-pub(in crate::api) fn redirect(to: &str) -> Result<Response, Problem> {
+pub fn redirect(to: &str) -> Result<Response, Problem> {
     let mut response = Response::default();
     *response.status_mut() = StatusCode::SEE_OTHER;
     let to = HeaderValue::from_str(to).map_err(|_| Failure::Internal("a URL is not a valid header value"))?;
@@ -271,7 +271,7 @@ pub(in crate::api) fn redirect(to: &str) -> Result<Response, Problem> {
 }
 
 /// An address with more parameters in its query.
-pub(in crate::api) fn with_query(address: &str, parameters: &[(&str, &str)]) -> String {
+pub fn with_query(address: &str, parameters: &[(&str, &str)]) -> String {
     let separator = if address.contains('?') { '&' } else { '?' };
     let separator = if parameters.is_empty() { None } else { Some(separator) };
     [address, separator.map(String::from).as_deref().unwrap_or_default(), &encode(parameters)].concat()

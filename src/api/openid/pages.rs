@@ -16,7 +16,7 @@ use super::registration::Names;
 use super::remembered::RememberBox;
 use super::rights::Right;
 use super::texts::{ALL, Texts, choose, fill};
-use crate::api::{reply, ui};
+use crate::{reply, ui};
 use crate::app::factors::NewTotp;
 use crate::auth::qr_code;
 use crate::domain::{AccountId, Rejection};
@@ -24,11 +24,11 @@ use crate::http::problem::{Asked, Problem};
 use crate::secret::Secret;
 
 /// The release, in the addresses of files that change with each release.
-pub(in crate::api) const RELEASE: &str = env!("CARGO_PKG_VERSION");
+pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
 /// The style sheet of all pages.
 pub(super) static SHEET: LazyLock<String> = LazyLock::new(|| ui::style_sheet(include_str!("pages/ui.css")));
 /// The script of the pages that have passwords, keys or passkeys, and of `/me`.
-pub(in crate::api) const SCRIPT: &str = concat!("/oidc/ui.js?", env!("CARGO_PKG_VERSION"));
+pub const SCRIPT: &str = concat!("/oidc/ui.js?", env!("CARGO_PKG_VERSION"));
 
 /// The common parts of all pages.
 pub(super) struct Frame {
@@ -65,7 +65,7 @@ pub(super) struct Here {
 
 /// The buttons for the other languages of a page.
 #[derive(Template)]
-#[template(path = "languages.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "languages.html", config = "openid/pages/askama.toml")]
 struct Languages {
     others: Vec<&'static Texts>,
 }
@@ -104,7 +104,7 @@ impl Frame {
 
 /// The sign-in form.
 #[derive(Template)]
-#[template(path = "sign_in.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "sign_in.html", config = "openid/pages/askama.toml")]
 pub(super) struct SignIn<'p> {
     pub(super) frame: Frame,
     pub(super) title: String,
@@ -132,7 +132,7 @@ pub(super) struct SignIn<'p> {
 
 /// The second step of a sign-in: a code or a passkey.
 #[derive(Template)]
-#[template(path = "factor.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "factor.html", config = "openid/pages/askama.toml")]
 pub(super) struct SecondFactor<'p> {
     pub(super) frame: Frame,
     pub(super) hidden: &'p [(&'static str, String)],
@@ -160,7 +160,7 @@ pub(super) struct SecondFactor<'p> {
 
 /// The second factors of a user.
 #[derive(Template)]
-#[template(path = "factors.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "factors.html", config = "openid/pages/askama.toml")]
 #[expect(clippy::struct_excessive_bools, reason = "each shows a part of the page")]
 pub(super) struct Factors<'p> {
     pub(super) frame: Frame,
@@ -198,7 +198,7 @@ pub(super) struct ListedFactor {
 
 /// A passkey or security key that the browser will create.
 #[derive(Template)]
-#[template(path = "new_passkey.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "new_passkey.html", config = "openid/pages/askama.toml")]
 pub(super) struct NewPasskey<'p> {
     pub(super) frame: Frame,
     /// Its kind, as a value of the form field `step`.
@@ -214,7 +214,7 @@ pub(super) struct NewPasskey<'p> {
 
 /// Asks for the code from an email, before a change of factors.
 #[derive(Template)]
-#[template(path = "step_up_code.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "step_up_code.html", config = "openid/pages/askama.toml")]
 pub(super) struct StepUpCode<'p> {
     pub(super) frame: Frame,
     pub(super) email: &'p str,
@@ -226,7 +226,7 @@ pub(super) struct StepUpCode<'p> {
 
 /// A new authenticator app, which the user confirms with its first code.
 #[derive(Template)]
-#[template(path = "new_authenticator.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "new_authenticator.html", config = "openid/pages/askama.toml")]
 pub(super) struct NewAuthenticator<'p> {
     pub(super) frame: Frame,
     /// The id of the app.
@@ -239,7 +239,7 @@ pub(super) struct NewAuthenticator<'p> {
 
 /// Adds the first second factor for a user who cannot sign in without one.
 #[derive(Template)]
-#[template(path = "first_factor.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "first_factor.html", config = "openid/pages/askama.toml")]
 pub(super) struct FirstFactor<'p> {
     pub(super) frame: Frame,
     pub(super) hidden: &'p [(&'static str, String)],
@@ -288,7 +288,7 @@ impl TotpEnrolment {
 
 /// Recovery codes, which are shown once.
 #[derive(Template)]
-#[template(path = "recovery_codes.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "recovery_codes.html", config = "openid/pages/askama.toml")]
 pub(super) struct RecoveryCodes<'p> {
     pub(super) frame: Frame,
     pub(super) codes: &'p [Secret<String>],
@@ -299,7 +299,7 @@ pub(super) struct RecoveryCodes<'p> {
 
 /// A new password.
 #[derive(Template)]
-#[template(path = "password.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "password.html", config = "openid/pages/askama.toml")]
 pub(super) struct NewPassword<'p> {
     pub(super) frame: Frame,
     pub(super) hidden: &'p [(&'static str, String)],
@@ -316,7 +316,7 @@ pub(super) struct NewPassword<'p> {
 
 /// One field, and a button that requests an email or sends the code from it.
 #[derive(Template)]
-#[template(path = "field.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "field.html", config = "openid/pages/askama.toml")]
 pub(super) struct OneField<'p> {
     pub(super) frame: Frame,
     pub(super) title: &'p str,
@@ -346,7 +346,7 @@ impl OneField<'_> {
 
 /// The form for a new user.
 #[derive(Template)]
-#[template(path = "new_user.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "new_user.html", config = "openid/pages/askama.toml")]
 pub(super) struct NewUser<'p> {
     pub(super) frame: Frame,
     /// The domains whose addresses may register, as a sentence.
@@ -371,7 +371,7 @@ pub(super) struct NewUser<'p> {
 
 /// The consent page.
 #[derive(Template)]
-#[template(path = "consent.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "consent.html", config = "openid/pages/askama.toml")]
 pub(super) struct Consent<'p> {
     pub(super) frame: Frame,
     pub(super) title: String,
@@ -390,7 +390,7 @@ pub(super) struct Consent<'p> {
 
 /// The form for the code that a device shows.
 #[derive(Template)]
-#[template(path = "device.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "device.html", config = "openid/pages/askama.toml")]
 pub(super) struct Device<'p> {
     pub(super) frame: Frame,
     pub(super) code: &'p str,
@@ -399,7 +399,7 @@ pub(super) struct Device<'p> {
 
 /// The applications that a user is connected with.
 #[derive(Template)]
-#[template(path = "apps.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "apps.html", config = "openid/pages/askama.toml")]
 pub(super) struct Apps<'p> {
     pub(super) frame: Frame,
     pub(super) list: &'p [App],
@@ -417,7 +417,7 @@ pub(super) struct App {
 
 /// A message, with a link to the next page.
 #[derive(Template)]
-#[template(path = "message.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "message.html", config = "openid/pages/askama.toml")]
 pub(super) struct Message<'p> {
     pub(super) frame: Frame,
     pub(super) title: &'p str,
@@ -428,7 +428,7 @@ pub(super) struct Message<'p> {
 
 /// Asks the user to confirm an action.
 #[derive(Template)]
-#[template(path = "question.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "question.html", config = "openid/pages/askama.toml")]
 pub(super) struct Question<'p> {
     pub(super) frame: Frame,
     pub(super) title: &'p str,
@@ -444,7 +444,7 @@ pub(super) struct Question<'p> {
 
 /// A response that the browser posts to the application.
 #[derive(Template)]
-#[template(path = "form_post.html", config = "src/api/openid/pages/askama.toml")]
+#[template(path = "form_post.html", config = "openid/pages/askama.toml")]
 pub(super) struct FormPost<'p> {
     pub(super) frame: Frame,
     pub(super) title: String,
@@ -495,7 +495,7 @@ pub(super) fn show_form_post(page: &FormPost<'_>) -> Result<Response, Problem> {
 }
 
 /// A page for an error outside the handlers.
-pub(in crate::api) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
+pub(crate) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
     let t = choose(&[Some(asked.languages)]);
     let request = fill(t.request, &[("id", asked.request_id)]);
     let too_often = t.too_often_for(problem.seconds_to_wait());

@@ -9,8 +9,8 @@ use super::enrolment::NEW_FACTOR;
 use super::issuer_urls;
 use super::texts::fill;
 use super::visit::{Visit, host_of};
-use crate::api::call::Call;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::{Answer, Api};
 use crate::app::passkeys::PasskeyRequest;
 use crate::http::json::reply;
 use crate::http::problem::Problem;
@@ -111,7 +111,7 @@ const SYSTEMS: [(&str, &str); 7] = [
 ];
 
 /// A name for a passkey that this browser creates, such as `Firefox, Windows`; empty if the browser is unknown.
-pub(in crate::api) fn suggested_name(headers: &HeaderMap) -> String {
+pub fn suggested_name(headers: &HeaderMap) -> String {
     let agent = headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     let named = |names: &[(&str, &'static str)]| {
         names.iter().find(|(mark, _)| agent.contains(mark)).map(|(_, name)| *name)

@@ -8,7 +8,7 @@ use super::authorize::{
 use super::visit::Visit;
 use super::way_back::{self, Application};
 use super::{redirect, with_query};
-use crate::api::Answer;
+use crate::Answer;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{AuthorizationRequest, OAuthError};

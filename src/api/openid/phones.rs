@@ -10,7 +10,7 @@ use super::pages::OneField;
 use super::pending::PendingRequest;
 use super::sign_in::{Refusal, code_refusal, in_time};
 use super::visit::Visit;
-use crate::api::Answer;
+use crate::Answer;
 use crate::app::factors::Recipient;
 use crate::app::{Caller, Failure, Request};
 use crate::domain::sms::PhoneNumber;

@@ -9,8 +9,8 @@ use warp::reply::Response;
 
 use super::issuer_urls;
 use super::token::{DPOP, FromClient, refused, refused_with, unkept, with_nonce};
-use crate::api::call::Call;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::openid::proof::NEEDS_NONCE;
 use crate::app::openid::registration::Registration;

@@ -5,8 +5,8 @@ use warp::http::StatusCode;
 
 use super::authorize::{InvalidRequest, continue_authorization, invalid_request_page, open};
 use super::visit::{MessagePage, Visit};
-use crate::api::call::Call;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::{Answer, Api};
 
 #[derive(Deserialize)]
 struct Sealed {

@@ -11,13 +11,13 @@ use crate::domain::{AccountId, Label, Read};
 
 /// One thing that an application may do.
 #[derive(Clone, PartialEq, Eq)]
-pub(in crate::api) struct Right {
-    pub(in crate::api) icon: &'static str,
-    pub(in crate::api) text: String,
+pub struct Right {
+    pub icon: &'static str,
+    pub text: String,
 }
 
 /// The rights that these scopes and resources give to a client.
-pub(in crate::api) fn of(
+pub fn of(
     t: &Texts,
     rows: &dyn Read,
     account: AccountId,

@@ -8,9 +8,9 @@ use warp::http::StatusCode;
 use warp::reply::Response;
 
 use super::{is_shared, issuer_urls, redirect, root};
-use crate::api::call::Call;
-use crate::api::routes::ResolveAccount;
-use crate::api::{Api, Route};
+use crate::call::Call;
+use crate::routes::ResolveAccount;
+use crate::{Api, Route};
 use crate::http::problem::Problem;
 use crate::replica::{Consistency, MAX_STALENESS};
 

@@ -1,6 +1,6 @@
 //! The first and the last step of a sign-in to a SAML application. The pages in between are those of any authorization request.
 
-pub(in crate::api) mod logout;
+pub(crate) mod logout;
 
 use conclave_saml::{Error, Form, Incoming, Status};
 use serde::Deserialize;
@@ -12,8 +12,8 @@ use super::pages::{FormPost, show_form_post};
 use super::texts::fill;
 use super::visit::Visit;
 use super::way_back;
-use crate::api::call::Call;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::openid::authorize::Browser;
 use crate::app::openid::request::{AuthorizationRequest, Return};
@@ -30,7 +30,7 @@ struct Sealed {
 }
 
 /// Receives an `AuthnRequest`, by either binding.
-pub(in crate::api) async fn sso(api: &Api, call: &Call, account: &str, client: &str) -> Answer {
+pub(crate) async fn sso(api: &Api, call: &Call, account: &str, client: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let Some(application) = arrive(&mut visit, client).await? else { return unknown_page(&visit) };
     match incoming(call).and_then(|incoming| api.app.read_saml_request(&visit.view, &application, &incoming))
@@ -47,7 +47,7 @@ pub(in crate::api) async fn sso(api: &Api, call: &Call, account: &str, client: &
 }
 
 /// Begins an IdP-initiated sign-in.
-pub(in crate::api) async fn start(api: &Api, call: &Call, account: &str, client: &str) -> Answer {
+pub(crate) async fn start(api: &Api, call: &Call, account: &str, client: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let Some(application) = arrive(&mut visit, client).await? else { return unknown_page(&visit) };
     match api.app.start_saml_sign_in(&visit.view, &application) {

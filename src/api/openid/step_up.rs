@@ -12,7 +12,7 @@ use super::providers::notice::Notice;
 use super::sign_in::{Refusal, SignInInput, code_refusal, sign_in_page, sign_in_page_with};
 use super::texts::fill;
 use super::visit::Visit;
-use crate::api::Answer;
+use crate::Answer;
 use crate::app::{Caller, Failure};
 use crate::domain::federation::sessions::via;
 use crate::domain::{Principal, Rejection, UserId, factor, mail, readable, user};

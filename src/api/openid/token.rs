@@ -10,8 +10,8 @@ use warp::http::{HeaderName, StatusCode};
 use warp::reply::Response;
 
 use super::{account_id, issuer_urls, with_query};
-use crate::api::call::Call;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::openid::clients::ClientProof;
 use crate::app::openid::grants::{Grant, Wanted};

@@ -11,9 +11,9 @@ use super::pages::{self, Face, FormPost, Frame, Here, Message, show_form_post};
 use super::texts::{Texts, choose, fill};
 use super::way_back::{self, Application};
 use super::{issuer_urls, providers, redirect, with_query};
-use crate::api::call::Call;
-use crate::api::signed::account_id;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::signed::account_id;
+use crate::{Answer, Api};
 use crate::app::factors::DeviceCookie;
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
@@ -67,12 +67,12 @@ struct Sent {
 }
 
 /// The name of the cookie for the language.
-pub(in crate::api) const LANGUAGE: &str = "lang";
+pub const LANGUAGE: &str = "lang";
 /// The parameter that the language buttons send beside the language. Applications and other links name a language too,
 /// but the user has not chosen that one.
 const CHOSEN: &str = "chosen=language";
 /// How long a browser keeps the chosen language.
-pub(in crate::api) const A_YEAR_S: u64 = 365 * 86_400;
+pub const A_YEAR_S: u64 = 365 * 86_400;
 
 impl<'c> Visit<'c> {
     pub(super) async fn new(api: &'c Api, call: &'c Call, account: &str) -> Result<Self, Problem> {
@@ -365,7 +365,7 @@ impl<'c> Visit<'c> {
 }
 
 /// Sets a cookie that the browser sends only to this host, and hides from scripts.
-pub(in crate::api) fn set_cookie(
+pub fn set_cookie(
     response: &mut Response,
     urls: &IssuerUrls,
     name: &str,
@@ -393,7 +393,7 @@ fn is_own_form(call: &Call, urls: &IssuerUrls) -> bool {
     }
 }
 
-pub(in crate::api) fn is_secure(urls: &IssuerUrls) -> bool {
+pub fn is_secure(urls: &IssuerUrls) -> bool {
     urls.endpoints.starts_with("https://")
 }
 
@@ -403,12 +403,12 @@ fn device_name(account: AccountId) -> String {
 }
 
 /// Browsers accept a cookie with this prefix only over TLS, and only from this host.
-pub(in crate::api) fn cookie_name(is_secure: bool, name: &str) -> String {
+pub fn cookie_name(is_secure: bool, name: &str) -> String {
     let prefix = if is_secure { "__Host-" } else { "" };
     format!("{prefix}conclave-{name}")
 }
 
-pub(in crate::api) fn cookie<'c>(call: &'c Call, name: &str) -> Option<&'c str> {
+pub fn cookie<'c>(call: &'c Call, name: &str) -> Option<&'c str> {
     all_cookies(call).find(|(found, _)| *found == name).map(|(_, value)| value)
 }
 
@@ -418,7 +418,7 @@ pub(super) fn all_cookies(call: &Call) -> impl Iterator<Item = (&str, &str)> {
 }
 
 /// The host of a web address. An address of a program is returned whole, because a program may use any name.
-pub(in crate::api) fn host_of(address: &str) -> &str {
+pub fn host_of(address: &str) -> &str {
     let web = address.strip_prefix("https://").or_else(|| address.strip_prefix("http://"));
     let host = web.and_then(|rest| rest.split(['/', '?']).next());
     host.filter(|host| !host.is_empty()).unwrap_or(address)

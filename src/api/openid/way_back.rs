@@ -9,8 +9,8 @@ use warp::reply::Response;
 
 use super::pending::{PendingRequest, Purpose, pending_request};
 use super::visit::{Visit, cookie, cookie_name, host_of, is_secure, set_cookie};
-use crate::api::Answer;
-use crate::api::call::Call;
+use crate::Answer;
+use crate::call::Call;
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::Return;
@@ -177,7 +177,7 @@ pub(super) fn forget_answered(
 }
 
 /// Deletes the cookie, if the browser has one.
-pub(in crate::api) fn forget(
+pub fn forget(
     call: &Call,
     response: &mut Response,
     urls: &IssuerUrls,

@@ -19,7 +19,7 @@ use super::envelope::{envelope, wraps};
 use super::seen::Seen;
 use super::time::naive;
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
+use crate::reply;
 use crate::domain::audit::search::{NotHere, Records};
 use crate::domain::audit::{self, AuditHead, AuditRecord, Trail};
 use crate::domain::{AccountId, Actor, Origin, Timestamp};

@@ -7,8 +7,8 @@ use warp::http::HeaderMap;
 use warp::http::header::AUTHORIZATION;
 
 use super::{Api, Call, RECOVER};
-use crate::api::access::{Access, Authorized};
-use crate::api::signed::view_for_response;
+use crate::access::{Access, Authorized};
+use crate::signed::view_for_response;
 use crate::app::holders::{Absent, Executed};
 use crate::app::{Failure, Request};
 use crate::auth::client_key::ClientKey;
@@ -214,7 +214,7 @@ mod tests {
         }
         let twice = format!("Bearer {KEY}");
         assert_eq!(status(&[&twice, &twice]), 400);
-        assert!(crate::api::rodmena::routes().iter().any(|route| route.pattern == RECOVER));
+        assert!(crate::rodmena::routes().iter().any(|route| route.pattern == RECOVER));
         assert!(gate(&HeaderMap::new(), RECOVER).is_ok());
         assert!(gate(&HeaderMap::new(), "/api/keys/recover/").is_err());
     }

@@ -11,7 +11,7 @@ use warp::reply::Response;
 
 use super::time::naive;
 use super::{Api, Operation};
-use crate::api::reply;
+use crate::reply;
 use crate::domain::Timestamp;
 use crate::http::problem::{Asked, OUTCOME_UNKNOWN, Problem};
 

@@ -23,7 +23,7 @@ mod permissions;
 mod roles;
 mod seen;
 mod settings;
-pub(crate) mod time;
+pub mod time;
 mod user_keys;
 mod workflows;
 

@@ -5,14 +5,14 @@ use crate::domain::Timestamp;
 
 /// `2026-11-22T03:55:33.734000`: UTC without a time zone.
 pub(crate) fn naive(at: Timestamp) -> String {
-    let mut text = crate::api::reply::time(at);
+    let mut text = crate::reply::time(at);
     text.truncate(text.len().saturating_sub(1));
     text.push_str("000");
     text
 }
 
 /// Reads a date, or a date with a time and an optional zone. Digits below a millisecond are cut.
-pub(crate) fn parse(text: &str) -> Option<Timestamp> {
+pub fn parse(text: &str) -> Option<Timestamp> {
     let (local, zone) = split_zone(text.trim())?;
     let local = if local.len() == DATE_LENGTH { format!("{local}T00:00:00") } else { local.to_owned() };
     moment(&local, zone.unwrap_or_default()).map(|at| Timestamp(at.0))

@@ -5,9 +5,9 @@ use warp::http::StatusCode;
 use warp::http::header::{CONTENT_TYPE, HeaderValue};
 use warp::reply::Reply;
 
-use crate::api::call::Call;
-use crate::api::openid::issuer_urls;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::openid::issuer_urls;
+use crate::{Answer, Api};
 use crate::app::saml::ServiceProvider;
 use crate::domain::openid::client::ClientId;
 use crate::http::problem::Problem;

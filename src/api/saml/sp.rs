@@ -4,9 +4,9 @@ use conclave_saml::metadata::MEDIA_TYPE;
 use warp::http::header::{CONTENT_TYPE, HeaderValue};
 use warp::reply::Reply;
 
-use crate::api::call::Call;
-use crate::api::openid::{issuer_urls, redirect};
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::openid::{issuer_urls, redirect};
+use crate::{Answer, Api};
 use crate::domain::federation::{Provider, ProviderId, provider};
 use crate::domain::{AccountId, Read};
 use crate::http::problem::Problem;

@@ -5,8 +5,8 @@ use serde_json::Value;
 use warp::http::StatusCode;
 
 use super::reply;
-use crate::api::call::Call;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::{Answer, Api};
 use crate::app::scim::ScimClient;
 use crate::http::problem::Problem;
 use crate::http::query;

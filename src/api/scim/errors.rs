@@ -5,8 +5,8 @@ use serde_json::Value;
 use warp::http::StatusCode;
 use warp::reply::Response;
 
-use crate::api::Answer;
-use crate::api::call::Call;
+use crate::Answer;
+use crate::call::Call;
 use crate::app::Failure;
 use crate::app::scim::ScimFailure;
 use crate::domain::Rejection;

@@ -9,8 +9,8 @@ use warp::reply::Response;
 
 use super::errors::{of_protocol, problem};
 use super::reply;
-use crate::api::call::{Call, bad_id};
-use crate::api::{Answer, Api};
+use crate::call::{Call, bad_id};
+use crate::{Answer, Api};
 use crate::app::scim::{ScimClient, Target, entity_tag};
 use crate::http::problem::Problem;
 use crate::http::{json, query};

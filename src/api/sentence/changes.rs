@@ -2,7 +2,7 @@
 
 use super::names::{Name, Names};
 use super::{Part, plain};
-use crate::api::events;
+use crate::events;
 use crate::domain::Rejection;
 use crate::domain::audit::AuditRecord;
 use crate::domain::audit::changes::{Change, Changes, Difference, HOST, NAME};
@@ -35,7 +35,7 @@ const ACRONYMS: [&str; 21] = [
 ];
 
 /// The changes as they are stored. Empty if the event has none, or if its detail cannot be read.
-pub(in crate::api) fn read(record: &AuditRecord) -> Changes {
+pub fn read(record: &AuditRecord) -> Changes {
     let Some(list) = events::find(&record.action).and_then(|event| event.changes) else {
         return Changes::default();
     };
@@ -94,7 +94,7 @@ fn has_references(field: &str) -> bool {
 }
 
 /// One change in full: `access.groups: added Finance, removed Platform`.
-pub(in crate::api) fn to_text(change: &Change) -> String {
+pub fn to_text(change: &Change) -> String {
     let field = quote(&change.field);
     match &change.difference {
         Difference::Withheld => format!("{field}: changed"),

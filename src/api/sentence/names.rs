@@ -21,29 +21,29 @@ use crate::domain::{
 };
 
 /// The names in an account, as one viewer may see them.
-pub(in crate::api) struct Names<'r> {
+pub struct Names<'r> {
     rows: &'r View,
-    pub(in crate::api) account: AccountId,
+    pub account: AccountId,
     viewer: Option<Principal>,
     readable: Vec<Kind>,
 }
 
 /// An actor or a target.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::api) struct Name {
-    pub(in crate::api) kind: Kind,
-    pub(in crate::api) id: String,
+pub struct Name {
+    pub kind: Kind,
+    pub id: String,
     /// `None` if the viewer may not read the name, or if it is gone.
-    pub(in crate::api) text: Option<String>,
+    pub text: Option<String>,
     /// The username or email address of a user.
-    pub(in crate::api) login: String,
-    pub(in crate::api) is_deleted: bool,
+    pub login: String,
+    pub is_deleted: bool,
     /// The user is gone for good, and the account has kept the login.
-    pub(in crate::api) is_kept_login: bool,
+    pub is_kept_login: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::api) enum Kind {
+pub enum Kind {
     User,
     Service,
     /// A user of an account that a key owns.
@@ -63,13 +63,13 @@ pub(in crate::api) enum Kind {
 }
 
 /// All that a record refers to.
-pub(in crate::api) struct Named {
-    pub(in crate::api) actor: Name,
-    pub(in crate::api) targets: Vec<Name>,
+pub(crate) struct Named {
+    pub actor: Name,
+    pub targets: Vec<Name>,
     /// The identity provider whose group mapping has caused the record.
-    pub(in crate::api) source: Option<Name>,
+    pub source: Option<Name>,
     /// The kind of MFA method, if it is known: `a passkey`.
-    pub(in crate::api) factor: Option<&'static str>,
+    pub factor: Option<&'static str>,
 }
 
 const PERMISSIONS: [(Kind, &str); 10] = [
@@ -88,7 +88,7 @@ const PERMISSIONS: [(Kind, &str); 10] = [
 const SHORT_ID: usize = 8;
 
 impl<'r> Names<'r> {
-    pub(in crate::api) fn new(
+    pub fn new(
         rows: &'r View,
         account: AccountId,
         viewer: &Caller,
@@ -103,15 +103,15 @@ impl<'r> Names<'r> {
     }
 
     /// For the cluster's own log, in which users are operators.
-    pub(in crate::api) fn of_operators(rows: &'r View) -> Self {
+    pub fn of_operators(rows: &'r View) -> Self {
         Self { rows, account: AccountId::DEFAULT, viewer: None, readable: vec![Kind::User] }
     }
 
-    pub(in crate::api) fn may_read(&self, kind: Kind) -> bool {
+    pub fn may_read(&self, kind: Kind) -> bool {
         self.readable.contains(&kind)
     }
 
-    pub(in crate::api) fn of_record(&self, record: &AuditRecord) -> Result<Named, Rejection> {
+    pub(crate) fn of_record(&self, record: &AuditRecord) -> Result<Named, Rejection> {
         let mut targets = Vec::new();
         if record.action == "user.invite" {
             targets = self.invited(record)?;
@@ -148,7 +148,7 @@ impl<'r> Names<'r> {
     }
 
     /// What a word of a target refers to, such as `group/<id>`. `None` for other words.
-    pub(in crate::api) fn of_word(&self, word: &str) -> Result<Option<Name>, Rejection> {
+    pub fn of_word(&self, word: &str) -> Result<Option<Name>, Rejection> {
         if let Some(principal) = principal(word) {
             return self.of_principal(&principal).map(Some);
         }
@@ -207,7 +207,7 @@ impl<'r> Names<'r> {
         }))
     }
 
-    pub(in crate::api) fn of_principal(&self, principal: &Principal) -> Result<Name, Rejection> {
+    pub fn of_principal(&self, principal: &Principal) -> Result<Name, Rejection> {
         let (rows, account) = (self.rows, self.account);
         Ok(match principal {
             Principal::User(id) if self.may_read_user(*id) => {
@@ -285,7 +285,7 @@ impl<'r> Names<'r> {
 }
 
 impl Name {
-    pub(in crate::api) fn new(kind: Kind, id: &str) -> Self {
+    pub fn new(kind: Kind, id: &str) -> Self {
         Self {
             kind,
             id: id.to_owned(),
@@ -297,21 +297,21 @@ impl Name {
     }
 
     /// The same with the result of a lookup.
-    pub(in crate::api) fn with(self, text: Option<String>) -> Self {
+    pub fn with(self, text: Option<String>) -> Self {
         Self { is_deleted: text.is_none(), text, ..self }
     }
 
-    pub(in crate::api) const fn is_principal(&self) -> bool {
+    pub const fn is_principal(&self) -> bool {
         matches!(self.kind, Kind::User | Kind::Service | Kind::Subject)
     }
 
     /// The name of a user, for an avatar.
-    pub(in crate::api) fn person(&self) -> Option<&str> {
+    pub fn person(&self) -> Option<&str> {
         self.text.as_deref().filter(|_| self.kind == Kind::User)
     }
 
     /// The name outside a sentence: `Ben Novak`, `Deleted user 3f2a91c0`, or `User 3f2a91c0` if it is hidden.
-    pub(in crate::api) fn label(&self) -> String {
+    pub fn label(&self) -> String {
         let noun = self.kind.noun();
         match (&self.text, self.is_deleted) {
             (Some(text), false) => text.clone(),
@@ -325,12 +325,12 @@ impl Name {
         }
     }
 
-    pub(in crate::api) fn short_id(&self) -> String {
+    pub fn short_id(&self) -> String {
         self.id.chars().take(SHORT_ID).collect()
     }
 
     /// The query parameter that finds all records of it.
-    pub(in crate::api) fn filter(&self) -> (&'static str, String) {
+    pub fn filter(&self) -> (&'static str, String) {
         let id = &self.id;
         match self.kind {
             Kind::User => ("involves", format!("user/{id}")),
@@ -352,7 +352,7 @@ impl Name {
 
 impl Kind {
     /// The kind and the ID in a word such as `group/<id>`. A part of the object may follow the ID.
-    pub(in crate::api) fn of_word(word: &str) -> Option<(Self, &str)> {
+    pub fn of_word(word: &str) -> Option<(Self, &str)> {
         let (prefix, rest) = word.split_once('/')?;
         let kind = match prefix {
             "user" => Self::User,
@@ -371,7 +371,7 @@ impl Kind {
         Some((kind, rest.split('/').next().filter(|id| !id.is_empty())?))
     }
 
-    pub(in crate::api) const fn noun(self) -> &'static str {
+    pub const fn noun(self) -> &'static str {
         match self {
             Self::User | Self::Subject => "user",
             Self::Service => "service account",
@@ -408,7 +408,7 @@ fn own_objects(record: &AuditRecord) -> &str {
 }
 
 /// The user or service account in a word of a record, such as `user/<id>`.
-pub(in crate::api) fn principal(word: &str) -> Option<Principal> {
+pub fn principal(word: &str) -> Option<Principal> {
     match Kind::of_word(word)? {
         (Kind::User, id) => id.parse().ok().map(Principal::User),
         (Kind::Service, id) => id.parse().ok().map(Principal::Service),
@@ -417,17 +417,17 @@ pub(in crate::api) fn principal(word: &str) -> Option<Principal> {
 }
 
 /// What follows `prefix` in a word of a target.
-pub(in crate::api) fn id_in<'t>(target: &'t str, prefix: &str) -> Option<&'t str> {
+pub(crate) fn id_in<'t>(target: &'t str, prefix: &str) -> Option<&'t str> {
     target.split(' ').find_map(|word| word.strip_prefix(prefix))
 }
 
-pub(in crate::api) fn capitalized(text: &str) -> String {
+pub fn capitalized(text: &str) -> String {
     let mut letters = text.chars();
     letters.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(letters).collect()
 }
 
 /// The display name of a user.
-pub(in crate::api) fn called(user: &User) -> String {
+pub fn called(user: &User) -> String {
     let names = [&user.first_name, &user.last_name].into_iter().flatten().map(Label::as_str);
     let name = names.collect::<Vec<_>>().join(" ");
     if name.trim().is_empty() { readable(&user.login()) } else { name }

@@ -1,14 +1,14 @@
 //! Chooses the sentence of a record, and words the stored details of sign-ins.
 
 use super::names::is_mapped;
-use crate::api::events;
+use crate::events;
 use crate::domain::Actor;
 use crate::domain::audit::AuditRecord;
 use crate::domain::end_date::EXPIRED;
 use crate::domain::federation::parse_detail;
 
 /// The phrase of a record, and whether it states a failure.
-pub(in crate::api) fn of(record: &AuditRecord) -> Option<(&'static str, bool)> {
+pub fn of(record: &AuditRecord) -> Option<(&'static str, bool)> {
     let event = events::find(&record.action)?;
     let done = event.done.map(|phrase| (phrase, false));
     let failed = event.failed.map(|phrase| (phrase, true));
@@ -74,7 +74,7 @@ fn is_own_session(record: &AuditRecord) -> bool {
 }
 
 /// A sign-in method of a record: its label, and its words in a sentence.
-pub(in crate::api) fn method(detail: &str) -> Option<(&'static str, &'static str)> {
+pub(crate) fn method(detail: &str) -> Option<(&'static str, &'static str)> {
     if let Some((_, second)) = parse_detail(detail) {
         return Some(match second {
             Some(_) => ("Identity provider and MFA", "an identity provider and MFA"),
@@ -99,7 +99,7 @@ pub(in crate::api) fn method(detail: &str) -> Option<(&'static str, &'static str
 }
 
 /// Why a sign-in failed. Stored details keep their wording, so this translates them.
-pub(in crate::api) fn reason(detail: &str) -> &str {
+pub(crate) fn reason(detail: &str) -> &str {
     match detail.split(';').next().unwrap_or_default() {
         "wrong code" => "wrong MFA code",
         "wrong code from a mail" => "wrong email code",

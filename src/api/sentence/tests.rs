@@ -219,7 +219,7 @@ fn names_stay_text() {
 
 #[test]
 fn the_reference_lists_all_actions() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/audit-events.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/audit-events.md");
     let page = std::fs::read_to_string(&path).unwrap();
     let mut expected =
         page.split(&format!("\n## {}\n", events::SECTIONS[0].title)).next().unwrap().to_owned();

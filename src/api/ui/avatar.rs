@@ -6,12 +6,12 @@ use std::fmt::Display;
 const HUES: u32 = 6;
 
 /// The color of an object. It stays the same when the object is renamed.
-pub(in crate::api) fn hue(id: impl Display) -> u32 {
+pub fn hue(id: impl Display) -> u32 {
     id.to_string().bytes().fold(0, |hash, byte| (hash * 31 + u32::from(byte)) % 65_521) % HUES
 }
 
 /// The first letters of the first and the last word of a name, a username or an email address.
-pub(in crate::api) fn initials(name: impl Display) -> String {
+pub fn initials(name: impl Display) -> String {
     let name = name.to_string();
     let words = name.split('@').next().unwrap_or_default().split([' ', '.', '_', '-']);
     let mut letters = words.filter_map(|word| word.chars().find(|letter| letter.is_alphanumeric()));
@@ -22,7 +22,7 @@ pub(in crate::api) fn initials(name: impl Display) -> String {
 }
 
 /// The initials of an application. A name of one word gets its second letter too, because many such names begin alike.
-pub(in crate::api) fn monogram(name: impl Display) -> String {
+pub fn monogram(name: impl Display) -> String {
     let name = name.to_string();
     let initials = initials(&name);
 

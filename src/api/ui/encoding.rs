@@ -11,14 +11,14 @@ use warp::reply::Response;
 
 /// The content coding of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::api) enum Encoding {
+pub enum Encoding {
     Identity,
     Gzip,
 }
 
 impl Encoding {
     /// For a file without secrets: gzip if the request accepts it.
-    pub(in crate::api) fn for_file(request: &HeaderMap) -> Self {
+    pub fn for_file(request: &HeaderMap) -> Self {
         let values = request.get_all(ACCEPT_ENCODING).iter().filter_map(|value| value.to_str().ok());
         let accepts_gzip = values.flat_map(|value| value.split(',')).any(|coding| {
             let (name, weight) = coding.split_once(';').unwrap_or((coding, ""));
@@ -31,13 +31,13 @@ impl Encoding {
 
     /// For a page: gzip only if no other site has caused the request. The size of a compressed page reveals its content to
     /// a site that can put text into it (BREACH).
-    pub(in crate::api) fn for_page(request: &HeaderMap) -> Self {
+    pub(crate) fn for_page(request: &HeaderMap) -> Self {
         let is_own =
             request.get("sec-fetch-site").is_some_and(|site| site == "same-origin" || site == "none");
         if is_own { Self::for_file(request) } else { Self::Identity }
     }
 
-    pub(in crate::api) fn response(
+    pub fn response(
         self,
         status: StatusCode,
         content_type: &'static str,
@@ -54,7 +54,7 @@ impl Encoding {
     }
 }
 
-pub(in crate::api) fn gzip(body: &[u8]) -> io::Result<Vec<u8>> {
+pub fn gzip(body: &[u8]) -> io::Result<Vec<u8>> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
     encoder.write_all(body)?;
     encoder.finish()

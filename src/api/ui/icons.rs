@@ -8,7 +8,7 @@ use crate::domain::federation::{OAuthKind, ProviderKind};
 const SYMBOLS: &str = include_str!("icons.svg");
 
 /// Adds the symbols that a page uses to the end of its body.
-pub(in crate::api) fn embed(mut page: String) -> String {
+pub(crate) fn embed(mut page: String) -> String {
     let used = page.split("<use href=\"#i-").skip(1).filter_map(|rest| rest.split('"').next());
     let mut names: BTreeSet<&str> = used.collect();
     // Scripts turn the icon of a copy button into a check mark.
@@ -23,7 +23,7 @@ pub(in crate::api) fn embed(mut page: String) -> String {
 }
 
 /// The `<symbol>` element of an icon.
-pub(in crate::api) fn symbol(name: &str) -> Option<&'static str> {
+pub fn symbol(name: &str) -> Option<&'static str> {
     SYMBOLS.lines().find(|line| {
         let rest = line.strip_prefix("<symbol id=\"i-").and_then(|rest| rest.strip_prefix(name));
         rest.is_some_and(|rest| rest.starts_with('"'))
@@ -31,7 +31,7 @@ pub(in crate::api) fn symbol(name: &str) -> Option<&'static str> {
 }
 
 /// The icon for a kind of identity provider.
-pub(in crate::api) const fn of_provider(kind: ProviderKind) -> &'static str {
+pub const fn of_provider(kind: ProviderKind) -> &'static str {
     match kind {
         ProviderKind::Ldap => "tree",
         ProviderKind::OAuth(OAuthKind::Oidc) => "building",

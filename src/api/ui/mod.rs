@@ -1,12 +1,12 @@
 //! What the console and the hosted pages share: the base style sheet, icons, avatars, notices and compression.
 
-pub(super) mod avatar;
-pub(super) mod encoding;
-pub(super) mod icons;
-pub(super) mod notice;
+pub mod avatar;
+pub mod encoding;
+pub mod icons;
+pub mod notice;
 
 /// The base style sheet followed by `own`, without comments and indentation.
-pub(super) fn style_sheet(own: &str) -> String {
+pub fn style_sheet(own: &str) -> String {
     let mut sheet = String::new();
     for source in [include_str!("base.css"), own] {
         let rules: String =

@@ -2,7 +2,7 @@
 
 use warp::reply::Response;
 
-use crate::api::openid::visit::set_cookie;
+use crate::openid::visit::set_cookie;
 use crate::app::openid::IssuerUrls;
 use crate::http::problem::Problem;
 use crate::http::query::encode;

@@ -13,10 +13,10 @@ use conclave_cluster::state::View;
 use super::user_picker::UserPicker;
 use super::{page_of, shared_groups};
 use crate::api::Route;
-use crate::api::console::effective_access::{self, Count, UserList};
-use crate::api::console::members::{FieldInput, Names};
-use crate::api::console::page::{Page, page};
-use crate::api::console::picker::Picker;
+use crate::effective_access::{self, Count, UserList};
+use crate::members::{FieldInput, Names};
+use crate::page::{Page, page};
+use crate::picker::Picker;
 use crate::api::native::client_access::Decision;
 use crate::domain::authority::permission;
 use crate::domain::effective::{self, Audience, Entitlement};
@@ -41,7 +41,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "application_access.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_access.html", config = "pages/askama.toml")]
 pub(super) struct AccessTab {
     frame: FormFrame,
     /// The URL of the application's page.

@@ -2,8 +2,8 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::api::console::controls::Input::Lines;
-use crate::api::console::controls::{FLAG, Field, ON, Values, words};
+use crate::controls::Input::Lines;
+use crate::controls::{FLAG, Field, ON, Values, words};
 use crate::domain::Rejection;
 
 pub(super) const SERVICE: Field = Field::new(

@@ -2,8 +2,8 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::api::console::controls::Input::{Checks, Choice, Code, Json, Lines, Switch};
-use crate::api::console::controls::{FLAG, Field, Values};
+use crate::controls::Input::{Checks, Choice, Code, Json, Lines, Switch};
+use crate::controls::{FLAG, Field, Values};
 
 pub(super) const REDIRECT_PREFIXES: Field = Field::new(
     "redirect_prefixes",

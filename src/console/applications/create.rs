@@ -14,10 +14,10 @@ use super::kind::Kind;
 use super::{ldap, page_of, proxy, recipes, saml, secrets};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::controls::{Field, ON, Rejected, Values, field_error, words};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::{find_role, quoted};
-use crate::api::console::page::Page;
+use crate::controls::{Field, ON, Rejected, Values, field_error, words};
+use crate::frame::{Frame, Section};
+use crate::members::{find_role, quoted};
+use crate::page::Page;
 use crate::api::native::client_changes;
 use crate::api::recipes::Recipe;
 use crate::app::Failure;
@@ -29,7 +29,7 @@ use crate::secret::Secret;
 use controls::{NewControls, RARE};
 
 #[derive(Template)]
-#[template(path = "application_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_form.html", config = "pages/askama.toml")]
 struct NewApplication {
     frame: Frame,
     kind: Kind,

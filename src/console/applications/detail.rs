@@ -19,10 +19,10 @@ use super::tab::{Tab, Tabs};
 use super::users::Users;
 use super::{enabling, existing, fields, page_of};
 use crate::api::Answer;
-use crate::api::console::controls::Rejected;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
-use crate::api::console::saml_keys::KeysPanel;
+use crate::controls::Rejected;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::saml_keys::KeysPanel;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::Client;
@@ -46,7 +46,7 @@ pub(super) struct Context<'c> {
 }
 
 #[derive(Template)]
-#[template(path = "application.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application.html", config = "pages/askama.toml")]
 struct ApplicationPage<'c> {
     frame: Frame,
     here: String,

@@ -9,10 +9,10 @@ use super::fields::{self, ALLOW_HTTP, CONSENT, JWKS, JWKS_URI, SERVICE_ACCOUNT, 
 use super::tab::Tab;
 use super::{api_access, compatibility, existing, ldap, page_of, proxy, shared_groups, tile};
 use crate::api::Answer;
-use crate::api::console::controls::{Field, ON, Rejected, Values};
-use crate::api::console::forms::{Change, undo_of};
-use crate::api::console::page::{Page, Saved};
-use crate::api::console::undo::offered;
+use crate::controls::{Field, ON, Rejected, Values};
+use crate::forms::{Change, undo_of};
+use crate::page::{Page, Saved};
+use crate::undo::offered;
 use crate::api::native::{client_changes, client_json};
 use crate::app::permit::ReadClients;
 use crate::app::{Done, Failure};

@@ -11,11 +11,11 @@ use super::detail::Context;
 use super::kind::Kind;
 use super::{existing, page_of};
 use crate::api::call::bad_id;
-use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::page::{Page, page};
-use crate::api::console::time::Moment;
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::page::{Page, page};
+use crate::time::Moment;
 use crate::api::{Answer, Route};
 use crate::domain::authority::permission;
 use crate::domain::openid::OpenIdCommand;
@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// The list on the tab Settings.
 #[derive(Template)]
-#[template(path = "federated_credentials.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "federated_credentials.html", config = "pages/askama.toml")]
 pub(super) struct FederatedPanel {
     here: String,
     rows: Vec<CredentialRow>,

@@ -5,11 +5,11 @@ use conclave_cluster::state::View;
 use super::kind::Kind;
 use super::tab::Tab;
 use super::{api_access, compatibility, ldap, proxy, shared_groups, tile};
-use crate::api::console::controls::Input::{
+use crate::controls::Input::{
     Checks, Choice, Code, Duration, Json, Lines, Roles, Switch, Text,
 };
-use crate::api::console::controls::{FLAG, Field, Values};
-use crate::api::console::page::Page;
+use crate::controls::{FLAG, Field, Values};
+use crate::page::Page;
 use crate::api::native::client_json;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{Client, ClientType, GrantType};

@@ -3,9 +3,9 @@
 use conclave_cluster::state::View;
 use serde_json::{Value, json};
 
-use crate::api::console::controls::Input::{Choice, Groups};
-use crate::api::console::controls::{Field, ON, Rejected, Values, entries, field_error};
-use crate::api::console::page::Page;
+use crate::controls::Input::{Choice, Groups};
+use crate::controls::{Field, ON, Rejected, Values, entries, field_error};
+use crate::page::Page;
 use crate::api::native::references;
 use crate::http::problem::Problem;
 use crate::http::query::split_off;

@@ -5,13 +5,13 @@ use askama::filters::HtmlSafe;
 
 use super::detail::Context;
 use super::fields::values_of;
-use crate::api::console::controls::{Controls, Field};
-use crate::api::console::time::Moment;
+use crate::controls::{Controls, Field};
+use crate::time::Moment;
 use crate::domain::authority::permission;
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "application_settings.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_settings.html", config = "pages/askama.toml")]
 pub(super) struct SettingsForm {
     pub(super) controls: Controls,
     heading: &'static str,

@@ -12,7 +12,7 @@ use super::first_rule::{ALLOW, ALLOWED_GROUPS, Rule};
 use super::ldap::POSIX;
 use super::proxy::{ORIGINS, PUBLIC_PATHS, SESSION_SECONDS};
 use super::saml;
-use crate::api::console::controls::Field;
+use crate::controls::Field;
 use crate::app::openid::IssuerUrls;
 use crate::domain::openid::client::{Client, ClientType, GrantType};
 use crate::domain::openid::options;

@@ -6,8 +6,8 @@ use conclave_cluster::state::View;
 use serde_json::{Map, Value, json};
 
 use super::kind::Endpoint;
-use crate::api::console::controls::{FLAG, Field, ON, Values};
-use crate::api::console::page::Page;
+use crate::controls::{FLAG, Field, ON, Values};
+use crate::page::Page;
 use crate::api::openid::visit;
 use crate::app::ldap::{groups_dn, people_dn, reader_dn};
 use crate::config::{LdapPorts, host_of};
@@ -31,7 +31,7 @@ pub(super) const FIELDS: [Field; 2] = [ENABLED, POSIX];
 
 /// What the application's LDAP settings ask for, filled in.
 #[derive(Template)]
-#[template(path = "application_ldap.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_ldap.html", config = "pages/askama.toml")]
 pub(super) struct LdapSetup {
     /// Empty if this node serves no LDAP.
     urls: Vec<Endpoint>,

@@ -8,10 +8,10 @@ use super::kind::Kind;
 use super::saml;
 use super::secrets::{SecretRow, needs_secret};
 use crate::api::Answer;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::listed::{ListQuery, Listed, MAX_ROWS};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::frame::{Frame, Section};
+use crate::listed::{ListQuery, Listed, MAX_ROWS};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::app::permit::ReadClients;
 use crate::domain::Rejection;
 use crate::domain::authority::permission;
@@ -20,7 +20,7 @@ use crate::domain::openid::{access, cli_client};
 use crate::http::query::encode;
 
 #[derive(Template)]
-#[template(path = "applications.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "applications.html", config = "pages/askama.toml")]
 #[expect(clippy::struct_excessive_bools, reason = "each shows a part of the page")]
 struct Applications {
     frame: Frame,

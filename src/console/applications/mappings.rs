@@ -17,9 +17,9 @@ use super::tab::Tab;
 use super::{edit, existing, saml};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::controls::{Controls, Field, Input, Values, field_error};
-use crate::api::console::page::{Page, Saved};
-use crate::api::console::settings::rule_of;
+use crate::controls::{Controls, Field, Input, Values, field_error};
+use crate::page::{Page, Saved};
+use crate::settings::rule_of;
 use crate::api::native::{client_json, client_settings};
 use crate::app::Failure;
 use crate::domain::authority::permission;
@@ -40,7 +40,7 @@ pub(super) enum Protocol {
 }
 
 #[derive(Template)]
-#[template(path = "application_mappings.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_mappings.html", config = "pages/askama.toml")]
 pub(super) struct MappingsTab {
     protocol: Protocol,
     /// The URL of the form for a mapping.

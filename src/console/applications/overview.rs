@@ -10,7 +10,7 @@ use super::kind::{Endpoint, Kind};
 use super::saml::Details;
 use super::secrets::{SecretRow, needs_secret};
 use super::tile::TileForms;
-use crate::api::console::controls::Field;
+use crate::controls::Field;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{ClientId, ClientType};
 use crate::domain::openid::{email, options};
@@ -18,7 +18,7 @@ use crate::domain::{Principal, effective, self_service, user};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "application_overview.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_overview.html", config = "pages/askama.toml")]
 pub(super) struct SettingsTab {
     here: String,
     client_id: ClientId,

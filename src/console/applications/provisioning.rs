@@ -11,13 +11,13 @@ use conclave_cluster::state::View;
 
 use super::detail::Context;
 use super::{existing, page_of};
-use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::{Page, page};
-use crate::api::console::time::Moment;
-use crate::api::console::undo::seen;
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::numbers::grouped;
+use crate::page::{Page, page};
+use crate::time::Moment;
+use crate::undo::seen;
 use crate::api::{Answer, Route};
 use crate::app::provisioning::settings::SettingsUpdate;
 use crate::domain::authority::permission;
@@ -46,7 +46,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 #[derive(Template)]
-#[template(path = "application_provisioning.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_provisioning.html", config = "pages/askama.toml")]
 pub(super) struct ProvisioningTab {
     /// What the URLs of the forms begin with.
     forms: String,

@@ -7,9 +7,9 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::page_of;
-use crate::api::console::controls::Input::{Duration, Lines};
-use crate::api::console::controls::{FLAG, Field, Values};
-use crate::api::console::page::Page;
+use crate::controls::Input::{Duration, Lines};
+use crate::controls::{FLAG, Field, Values};
+use crate::page::Page;
 use crate::api::forward_auth::configuration::{PRODUCTS, Product, UPSTREAM, check_path};
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::proxy::{self, Proxy, SIGN_OUT};
@@ -45,7 +45,7 @@ pub(super) const FIELDS: [Field; 4] = [ORIGINS, PUBLIC_PATHS, SESSION_SECONDS, A
 
 /// The configuration of one proxy, filled in.
 #[derive(Template)]
-#[template(path = "application_proxy.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_proxy.html", config = "pages/askama.toml")]
 pub(super) struct ProxySetup {
     here: String,
     products: &'static [Product],

@@ -13,9 +13,9 @@ use super::saml::Details;
 use super::shared_groups::{self, Warning};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::controls::{Field, Input, ON, Rejected, Values, field_error};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
+use crate::controls::{Field, Input, ON, Rejected, Values, field_error};
+use crate::frame::{Frame, Section};
+use crate::page::Page;
 use crate::api::native::client_settings;
 use crate::api::recipes::{BaseUrl, Connection, Recipe, SECRET_PLACEHOLDER, Step};
 use crate::app::Failure;
@@ -45,7 +45,7 @@ fn rule_of(recipe: &Recipe) -> Rule {
 }
 
 #[derive(Template)]
-#[template(path = "recipe_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "recipe_form.html", config = "pages/askama.toml")]
 struct RecipeForm {
     frame: Frame,
     recipe: &'static Recipe,
@@ -56,7 +56,7 @@ struct RecipeForm {
 }
 
 #[derive(Template)]
-#[template(path = "recipe_created.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "recipe_created.html", config = "pages/askama.toml")]
 struct Created<'c> {
     frame: Frame,
     client: &'c Client,
@@ -68,7 +68,7 @@ struct Created<'c> {
 
 /// The instructions of a recipe for one client.
 #[derive(Template)]
-#[template(path = "recipe_setup.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "recipe_setup.html", config = "pages/askama.toml")]
 pub(super) struct Setup {
     recipe: &'static Recipe,
     steps: Vec<Step>,
@@ -82,7 +82,7 @@ pub(super) struct Setup {
 impl HtmlSafe for Setup {}
 
 #[derive(Template)]
-#[template(path = "recipe_notes.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "recipe_notes.html", config = "pages/askama.toml")]
 struct Notes {
     recipe: &'static Recipe,
 }

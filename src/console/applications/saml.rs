@@ -13,11 +13,11 @@ use super::access::recent_checks;
 use super::detail::{Context, show};
 use super::edit;
 use super::tab::Tab;
-use crate::api::console::controls::{Controls, Field, Rejected, Values};
-use crate::api::console::page::{Page, Saved, page};
-use crate::api::console::saml_keys::KeyRow;
-use crate::api::console::time::Moment;
-use crate::api::console::upload::{METADATA_LIMIT, SMALL_FILE};
+use crate::controls::{Controls, Field, Rejected, Values};
+use crate::page::{Page, Saved, page};
+use crate::saml_keys::KeyRow;
+use crate::time::Moment;
+use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 use crate::api::native::{client_json, client_settings, fetch_saml_metadata};
 use crate::api::{Answer, Route};
 use crate::app::saml::REJECTION_EVENT;
@@ -66,7 +66,7 @@ pub(super) enum Status {
 
 /// The identity provider, as the application must be told about it.
 #[derive(Template)]
-#[template(path = "application_saml_details.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_saml_details.html", config = "pages/askama.toml")]
 pub(super) struct Details {
     here: String,
     pub(super) entity_id: String,
@@ -78,7 +78,7 @@ pub(super) struct Details {
 impl HtmlSafe for Details {}
 
 #[derive(Template)]
-#[template(path = "application_saml.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_saml.html", config = "pages/askama.toml")]
 pub(super) struct SamlTab {
     here: String,
     /// The idempotency key of the forms.

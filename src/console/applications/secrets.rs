@@ -11,12 +11,12 @@ use super::ldap::LdapSetup;
 use super::{existing, page_of};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
-use crate::api::console::settings::rule_of;
-use crate::api::console::time::Moment;
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::page::Page;
+use crate::settings::rule_of;
+use crate::time::Moment;
 use crate::api::names::given;
 use crate::app::openid::clients::MintedSecret;
 use crate::domain::openid::client::{Client, ClientId, ClientKeys};
@@ -37,7 +37,7 @@ pub(super) struct SecretRow {
 
 /// The values that an application is configured with.
 #[derive(Template)]
-#[template(path = "application_credentials.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_credentials.html", config = "pages/askama.toml")]
 struct Credentials<'c> {
     frame: Frame,
     client: &'c Client,
@@ -52,7 +52,7 @@ struct Credentials<'c> {
 }
 
 #[derive(Template)]
-#[template(path = "application_secret.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_secret.html", config = "pages/askama.toml")]
 struct SecretForm {
     frame: Frame,
     id: ClientId,
@@ -93,7 +93,7 @@ impl SecretRow {
 }
 
 /// Whether the client gets no tokens without a secret: it has neither keys (`private_key_jwt`) nor federated credentials.
-pub(in crate::api::console) fn needs_secret(rows: &View, account: AccountId, client: &Client) -> bool {
+pub(crate) fn needs_secret(rows: &View, account: AccountId, client: &Client) -> bool {
     client.keys == ClientKeys::None && !federated::has_any(rows, account, &client.id)
 }
 

@@ -11,11 +11,11 @@ use super::form::SettingsForm;
 use super::kind::Kind;
 use super::tab::Tab;
 use super::{page_of, recipes};
-use crate::api::console::controls::Input::{Choice, Groups};
-use crate::api::console::controls::{Field, Values, entries};
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Pick};
+use crate::controls::Input::{Choice, Groups};
+use crate::controls::{Field, Values, entries};
+use crate::members::quoted;
+use crate::page::Page;
+use crate::picker::{self, Pick};
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{Client, GroupsClaim};
 use crate::domain::openid::mapping::Source;
@@ -38,7 +38,7 @@ const ALL: &str = "all";
 
 /// The form, below what is wrong with its settings.
 #[derive(Template)]
-#[template(path = "application_groups.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_groups.html", config = "pages/askama.toml")]
 pub(super) struct GroupsPanel {
     warnings: Vec<Warning>,
     /// The URL of the setting by which the claim `groups` lists roles, if it does.
@@ -49,7 +49,7 @@ pub(super) struct GroupsPanel {
 impl HtmlSafe for GroupsPanel {}
 
 #[derive(Template)]
-#[template(path = "application_groups_warning.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_groups_warning.html", config = "pages/askama.toml")]
 pub(super) struct Warning {
     heading: String,
     text: &'static str,

@@ -4,7 +4,7 @@ use conclave_cluster::state::View;
 
 use super::kind::Kind;
 use super::{fields, provisioning, recipes, saml};
-use crate::api::console::page::Page;
+use crate::page::Page;
 use crate::domain::level;
 use crate::domain::openid::client::{Client, ClientType};
 use crate::domain::openid::options;

@@ -13,10 +13,10 @@ use super::form::SettingsForm;
 use super::kind::Kind;
 use super::tab::Tab;
 use crate::api::Answer;
-use crate::api::console::branding::logo_of;
-use crate::api::console::controls::Input::{File, Text};
-use crate::api::console::controls::{Controls, FLAG, Field, Values};
-use crate::api::console::page::Page;
+use crate::branding::logo_of;
+use crate::controls::Input::{File, Text};
+use crate::controls::{Controls, FLAG, Field, Values};
+use crate::page::Page;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::brand::Logo;
 use crate::domain::openid::client::ClientSetting;
@@ -40,7 +40,7 @@ const ICON: Field = Field::new(
 .required();
 
 #[derive(Template)]
-#[template(path = "application_tile.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_tile.html", config = "pages/askama.toml")]
 pub(super) struct TileForms {
     here: String,
     /// The idempotency key of the forms.

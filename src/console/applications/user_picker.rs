@@ -5,11 +5,11 @@ use askama::filters::HtmlSafe;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
-use crate::api::console::members::{called, email_or_login, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::picker::Pick;
-use crate::api::console::search::users_named;
-use crate::api::console::users::with;
+use crate::members::{called, email_or_login, quoted};
+use crate::page::Page;
+use crate::picker::Pick;
+use crate::search::users_named;
+use crate::users::with;
 use crate::api::native::references;
 use crate::domain::authority::permission;
 use crate::domain::user::{self, User};
@@ -18,7 +18,7 @@ use crate::http::problem::Problem;
 /// A search field that sets the parameter `user`, and the users who match. Without the permission to read users, it
 /// finds only an exact name, and shows none.
 #[derive(Template)]
-#[template(path = "user_picker.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user_picker.html", config = "pages/askama.toml")]
 pub(super) struct UserPicker {
     /// The path of the page, and the other parameters of its query.
     here: String,

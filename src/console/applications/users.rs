@@ -8,10 +8,10 @@ use serde::Deserialize;
 use super::page_of;
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::{Names, Somebody};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::frame::{Frame, Section};
+use crate::members::{Names, Somebody};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::app::Permit;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
@@ -23,7 +23,7 @@ use crate::http::problem::Problem;
 
 /// A page of users, with the scopes that they have allowed.
 #[derive(Template)]
-#[template(path = "application_users.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_users.html", config = "pages/askama.toml")]
 pub(super) struct Users {
     rows: Vec<Row>,
     /// The URL of the next page.
@@ -50,7 +50,7 @@ struct Row {
 }
 
 #[derive(Template)]
-#[template(path = "consents.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "consents.html", config = "pages/askama.toml")]
 struct Consents {
     frame: Frame,
     here: String,

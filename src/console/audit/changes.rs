@@ -3,20 +3,20 @@
 use crate::api::sentence::Sentence;
 use crate::domain::audit::changes::{BY_IMPORT, BY_INVITATION, Change, Difference};
 
-pub(in crate::api::console) struct ChangeTable {
-    pub(in crate::api::console) rows: Vec<ChangeRow>,
+pub(crate) struct ChangeTable {
+    pub(crate) rows: Vec<ChangeRow>,
     /// `SCIM` or `LDAP`, if a directory has made the changes.
-    pub(in crate::api::console) through: Option<String>,
-    pub(in crate::api::console) is_continued: bool,
+    pub(crate) through: Option<String>,
+    pub(crate) is_continued: bool,
 }
 
-pub(in crate::api::console) struct ChangeRow {
-    pub(in crate::api::console) field: String,
+pub(crate) struct ChangeRow {
+    pub(crate) field: String,
     /// The old value, or the entries that a list has lost.
-    pub(in crate::api::console) from: Vec<String>,
-    pub(in crate::api::console) to: Vec<String>,
+    pub(crate) from: Vec<String>,
+    pub(crate) to: Vec<String>,
     /// A list shows only the entries that differ.
-    pub(in crate::api::console) is_list: bool,
+    pub(crate) is_list: bool,
 }
 
 impl ChangeTable {
@@ -45,7 +45,7 @@ impl ChangeRow {
         }
     }
 
-    pub(in crate::api::console) fn is_withheld(&self) -> bool {
+    pub(crate) fn is_withheld(&self) -> bool {
         self.from.is_empty() && self.to.is_empty()
     }
 }

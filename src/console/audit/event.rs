@@ -2,44 +2,44 @@
 
 use super::Sentence;
 use super::changes::ChangeTable;
-use crate::api::console::calendar::Date;
+use crate::calendar::Date;
 use crate::api::events;
 use crate::api::sentence::names::{Name, Names};
 use crate::domain::audit::AuditRecord;
 use crate::domain::{Rejection, Timestamp};
 
 /// The events of one day, in UTC.
-pub(in crate::api::console) struct Day {
-    pub(in crate::api::console) heading: String,
-    pub(in crate::api::console) events: Vec<Event>,
+pub(crate) struct Day {
+    pub(crate) heading: String,
+    pub(crate) events: Vec<Event>,
 }
 
-pub(in crate::api::console) struct Event {
-    pub(in crate::api::console) sentence: Sentence,
-    pub(in crate::api::console) at: Date,
-    pub(in crate::api::console) count: u32,
-    pub(in crate::api::console) action: Value,
-    pub(in crate::api::console) actor: Value,
-    pub(in crate::api::console) targets: Vec<Value>,
-    pub(in crate::api::console) address: Option<Value>,
+pub(crate) struct Event {
+    pub(crate) sentence: Sentence,
+    pub(crate) at: Date,
+    pub(crate) count: u32,
+    pub(crate) action: Value,
+    pub(crate) actor: Value,
+    pub(crate) targets: Vec<Value>,
+    pub(crate) address: Option<Value>,
     /// What neither the sentence nor the changes say.
-    pub(in crate::api::console) note: String,
-    pub(in crate::api::console) changes: Option<ChangeTable>,
+    pub(crate) note: String,
+    pub(crate) changes: Option<ChangeTable>,
     /// The page of the record.
-    pub(in crate::api::console) page: Option<String>,
+    pub(crate) page: Option<String>,
 }
 
 /// A detail. Its link adds a filter to the list.
-pub(in crate::api::console) struct Value {
-    pub(in crate::api::console) text: String,
-    pub(in crate::api::console) to: Option<String>,
+pub(crate) struct Value {
+    pub(crate) text: String,
+    pub(crate) to: Option<String>,
 }
 
 /// The most targets in the details. The page of the record has all.
 const TARGETS: usize = 5;
 
 /// Groups records, newest first, by day. `filtered` gives the URL of the list with a filter, `page` that of a record.
-pub(in crate::api::console) fn days(
+pub(crate) fn days(
     names: &Names<'_>,
     records: &[AuditRecord],
     now: Timestamp,

@@ -4,7 +4,7 @@ use crate::api::sentence::names::{Kind, Name, Names};
 
 impl Names<'_> {
     /// The page of an object, if it exists and the viewer may open it.
-    pub(in crate::api::console) fn page_of(&self, name: &Name) -> Option<String> {
+    pub(crate) fn page_of(&self, name: &Name) -> Option<String> {
         let list = match name.kind {
             Kind::User => "users",
             Kind::Service => "service-accounts",

@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use serde::Deserialize;
 
-use crate::api::console::calendar::DAY;
-use crate::api::console::page::Page;
+use crate::calendar::DAY;
+use crate::page::Page;
 use crate::api::native::audit::{Filters, deleted_users};
 use crate::api::reply;
 use crate::api::sentence::names::{Kind, principal};
@@ -48,7 +48,7 @@ pub(super) struct AuditQuery {
 }
 
 /// A value of `action` that only the console has: the two actions that the statistics count as failed sign-ins.
-pub(in crate::api::console) const FAILED_SIGN_INS: &str = "failed-sign-ins";
+pub(crate) const FAILED_SIGN_INS: &str = "failed-sign-ins";
 /// The most users that a search offers.
 const CANDIDATES: usize = 8;
 /// The most applications among which a name is searched.

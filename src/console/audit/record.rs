@@ -7,10 +7,10 @@ use serde::Deserialize;
 use super::Sentence;
 use super::changes::ChangeTable;
 use crate::api::Answer;
-use crate::api::console::calendar::Date;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
+use crate::calendar::Date;
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::api::events;
 use crate::api::sentence::names::{self, Name};
 use crate::app::permit::ReadAudit;
@@ -21,7 +21,7 @@ use crate::domain::{AccountId, Principal, Rejection, RoleName, audit, membership
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "audit_record.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "audit_record.html", config = "pages/askama.toml")]
 struct Record {
     frame: Frame,
     what: String,

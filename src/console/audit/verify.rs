@@ -8,9 +8,9 @@ use serde::Deserialize;
 use tokio::time::Instant;
 use warp::http::header::{HeaderName, HeaderValue};
 
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::api::{Answer, reply};
 use crate::app::Failure;
 use crate::app::permit::ReadAudit;
@@ -19,7 +19,7 @@ use crate::domain::audit::search::{NotHere, Records};
 use crate::domain::audit::{self, AuditHead, Chain};
 
 #[derive(Template)]
-#[template(path = "audit_verify.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "audit_verify.html", config = "pages/askama.toml")]
 struct Verified {
     frame: Frame,
     list: String,

@@ -6,16 +6,16 @@ use warp::reply::Response;
 
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::end_field::{self, EndField, EndTexts};
-use crate::api::console::forms::{Errors, rule};
-use crate::api::console::frame::{Frame, Section, Undo};
-use crate::api::console::groups::GroupLink;
-use crate::api::console::members::{Names, find_role, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Pick};
-use crate::api::console::preview::{Question, Review, ask_if_access_changes, confirmed};
-use crate::api::console::resources::trim_unless_known;
-use crate::api::console::undo::offered;
+use crate::end_field::{self, EndField, EndTexts};
+use crate::forms::{Errors, rule};
+use crate::frame::{Frame, Section, Undo};
+use crate::groups::GroupLink;
+use crate::members::{Names, find_role, quoted};
+use crate::page::Page;
+use crate::picker::{self, Pick};
+use crate::preview::{Question, Review, ask_if_access_changes, confirmed};
+use crate::resources::trim_unless_known;
+use crate::undo::offered;
 use crate::app::Done;
 use crate::domain::authority::permission;
 use crate::domain::binding::{self, Binding, BindingKey, Grantee, Target};
@@ -23,7 +23,7 @@ use crate::domain::{Principal, Reply, RoleName, Timestamp, group};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "binding_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "binding_form.html", config = "pages/askama.toml")]
 struct BindingForm {
     frame: Frame,
     owner: Owner,

@@ -4,19 +4,19 @@ use askama::Template;
 
 use super::form::{BindingInput, END, Owner, create_binding, delete_binding};
 use crate::api::Answer;
-use crate::api::console::end_field::EndField;
-use crate::api::console::forms::Errors;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::groups::GroupLink;
-use crate::api::console::members::{self, Names, find_role, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Pick};
+use crate::end_field::EndField;
+use crate::forms::Errors;
+use crate::frame::{Frame, Section};
+use crate::groups::GroupLink;
+use crate::members::{self, Names, find_role, quoted};
+use crate::page::Page;
+use crate::picker::{self, Pick};
 use crate::domain::binding::{BindingKey, Grantee, Target};
 use crate::domain::{RoleName, group};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "role_binding_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "role_binding_form.html", config = "pages/askama.toml")]
 struct RoleBindingForm {
     frame: Frame,
     role: RoleName,

@@ -1,7 +1,7 @@
 //! The API request that makes a bulk change for one user.
 
-use crate::api::console::forms::by_api;
-use crate::api::console::frame::Frame;
+use crate::forms::by_api;
+use crate::frame::Frame;
 use crate::app::console::bulk::Change;
 
 /// `what` is the value of an offer. `change` is `None` as long as its role or group is not chosen.

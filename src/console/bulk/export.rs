@@ -11,9 +11,9 @@ use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::Response;
 
 use crate::api::Answer;
-use crate::api::console::csv;
-use crate::api::console::page::Page;
-use crate::api::console::users::Filters;
+use crate::csv;
+use crate::page::Page;
+use crate::users::Filters;
 use crate::api::reply::time;
 use crate::app::feed::SLOWEST;
 use crate::app::permit::{ReadGroups, ReadUsers};

@@ -3,15 +3,15 @@
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::api::console::groups::GroupLink;
-use crate::api::console::members::{called, quoted};
-use crate::api::console::page::Page;
+use crate::groups::GroupLink;
+use crate::members::{called, quoted};
+use crate::page::Page;
 use crate::app::console::bulk::{Change, Keepers};
 use crate::domain::{UserId, user};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "bulk_keepers.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "bulk_keepers.html", config = "pages/askama.toml")]
 pub(super) struct KeepersPanel {
     title: String,
     /// The URL of the user list.

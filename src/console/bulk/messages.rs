@@ -1,7 +1,7 @@
 //! Texts for a change of many users: its name, its effect, and the reasons why users are skipped.
 
-use crate::api::console::members::quoted;
-use crate::api::console::numbers::grouped;
+use crate::members::quoted;
+use crate::numbers::grouped;
 use crate::app::console::bulk::{Change, Why};
 use crate::domain::Rejection;
 use crate::http::problem::Problem;

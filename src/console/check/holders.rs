@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use super::{CheckResult, MOST, Row, Source, on_resource};
 use crate::api::checked::Checked;
-use crate::api::console::bindings::{Grantees, list_on};
-use crate::api::console::members::Names;
-use crate::api::console::page::Page;
-use crate::api::console::resources::NO_INHERITANCE;
+use crate::bindings::{Grantees, list_on};
+use crate::members::Names;
+use crate::page::Page;
+use crate::resources::NO_INHERITANCE;
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::binding::{Binding, Grantee, Target};

@@ -1,10 +1,10 @@
 //! Reads the permission and the resource of a question.
 
-use crate::api::console::forms::rule;
-use crate::api::console::members::FieldInput;
-use crate::api::console::page::Page;
-use crate::api::console::resources::trim_unless_known;
-use crate::api::console::roles::form::known;
+use crate::forms::rule;
+use crate::members::FieldInput;
+use crate::page::Page;
+use crate::resources::trim_unless_known;
+use crate::roles::form::known;
 use crate::api::permissions::nearest;
 use crate::app::Failure;
 use crate::app::permit::ReadRoles;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::{CheckResult, Row, Source, on_resource};
-use crate::api::console::members::{Names, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::resources::NO_INHERITANCE;
+use crate::members::{Names, quoted};
+use crate::page::Page;
+use crate::resources::NO_INHERITANCE;
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::authority::permission;

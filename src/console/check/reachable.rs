@@ -2,9 +2,9 @@
 
 use super::{CheckQuery, CheckResult, verdict};
 use crate::api::checked::Checked;
-use crate::api::console::members::{Names, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::resources::{PAGE, ResourceLink, url_with};
+use crate::members::{Names, quoted};
+use crate::page::Page;
+use crate::resources::{PAGE, ResourceLink, url_with};
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::binding::Target;

@@ -2,8 +2,8 @@
 
 use super::CheckResult;
 use crate::api::checked::Checked;
-use crate::api::console::bindings::Assignments;
-use crate::api::console::page::Page;
+use crate::bindings::Assignments;
+use crate::page::Page;
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::authority::permission;

@@ -9,11 +9,11 @@ use serde::Deserialize;
 
 use super::{Operator, Tabs, add_factor, sign, tabs};
 use crate::api::Answer;
-use crate::api::console::forms::{Errors, rule};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::forms::{Errors, rule};
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
+use crate::time::Moment;
 use crate::api::names::given;
 use crate::api::signed::account_id;
 use crate::app::Failure;
@@ -30,7 +30,7 @@ use crate::http::problem::Problem;
 use crate::secret::Secret;
 
 #[derive(Template)]
-#[template(path = "cluster_accounts.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster_accounts.html", config = "pages/askama.toml")]
 struct Accounts {
     frame: Frame,
     tabs: Tabs,
@@ -53,7 +53,7 @@ struct Row {
 }
 
 #[derive(Template)]
-#[template(path = "cluster_new_account.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster_new_account.html", config = "pages/askama.toml")]
 struct NewForm {
     frame: Frame,
     add_factor: Option<String>,
@@ -62,7 +62,7 @@ struct NewForm {
 }
 
 #[derive(Template)]
-#[template(path = "cluster_account.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster_account.html", config = "pages/askama.toml")]
 struct EditForm {
     frame: Frame,
     add_factor: Option<String>,

@@ -9,10 +9,10 @@ use super::labels::{capitalize, standing, voters, with_another};
 use super::{Operator, add_factor, record};
 use crate::api::Answer;
 use crate::api::call::Call;
-use crate::api::console::forms::Errors;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
+use crate::forms::Errors;
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::app::Failure;
 use crate::app::console::cluster::Overview;
 use crate::app::nodes::messages::Change;
@@ -38,7 +38,7 @@ enum ClusterCommand {
 
 /// Shows the effect of a command, and asks for the reason and the confirmation.
 #[derive(Template)]
-#[template(path = "cluster_order.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster_order.html", config = "pages/askama.toml")]
 struct CommandForm {
     frame: Frame,
     /// The effects, one sentence each.
@@ -68,7 +68,7 @@ struct CommandForm {
 
 /// Shows the command that a new machine must run.
 #[derive(Template)]
-#[template(path = "cluster_join.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster_join.html", config = "pages/askama.toml")]
 struct Join {
     frame: Frame,
     /// The command with the join token. It is shown only once.

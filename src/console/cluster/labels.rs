@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use conclave_cluster::{Condition, Placement};
 
-use crate::api::console::numbers::{bytes, grouped, span};
+use crate::numbers::{bytes, grouped, span};
 use crate::app::console::cluster::{Member, Overview};
 use crate::app::console::cluster_health::{Health, of_backup, of_condition, of_tolerance};
 

@@ -7,11 +7,11 @@ use serde::Deserialize;
 
 use super::{Operator, Tabs, tabs};
 use crate::api::Answer;
-use crate::api::console::audit::{Day, Names, days};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::{bytes, grouped, span};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::audit::{Day, Names, days};
+use crate::frame::{Frame, Section};
+use crate::numbers::{bytes, grouped, span};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::domain::AccountId;
 use crate::domain::audit::search::{Order, Pattern, Wanted};
 use crate::domain::audit::{self, Trail};
@@ -27,7 +27,7 @@ struct BackupRow {
 }
 
 #[derive(Template)]
-#[template(path = "cluster_backups.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster_backups.html", config = "pages/askama.toml")]
 struct Backups {
     frame: Frame,
     tabs: Tabs,
@@ -36,7 +36,7 @@ struct Backups {
 }
 
 #[derive(Template)]
-#[template(path = "cluster_audit.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster_audit.html", config = "pages/askama.toml")]
 struct Audit {
     frame: Frame,
     tabs: Tabs,

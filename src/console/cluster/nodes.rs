@@ -9,10 +9,10 @@ use super::labels::{
     with_another, zone_tolerance,
 };
 use super::{Operator, Tabs, tabs};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
+use crate::time::Moment;
 use crate::api::openid::visit::host_of;
 use crate::api::{Answer, reply};
 use crate::app::console::cluster::Member;
@@ -20,7 +20,7 @@ use crate::app::console::cluster_health::Health;
 use crate::domain::node;
 
 #[derive(Template)]
-#[template(path = "cluster.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster.html", config = "pages/askama.toml")]
 struct Nodes {
     frame: Frame,
     tabs: Tabs,

@@ -10,9 +10,9 @@ use warp::http::StatusCode;
 
 use super::{Operator, Tabs, add_factor, sign, tabs};
 use crate::api::Answer;
-use crate::api::console::forms::Errors;
-use crate::api::console::frame::{Frame, Section, Undo};
-use crate::api::console::page::Page;
+use crate::forms::Errors;
+use crate::frame::{Frame, Section, Undo};
+use crate::page::Page;
 use crate::domain::console::ConsoleCommand;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::operator::{self, OperatorCommand, Rights};
@@ -20,7 +20,7 @@ use crate::domain::{Action, Principal, UserId, user};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "cluster_operators.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster_operators.html", config = "pages/askama.toml")]
 struct Operators {
     frame: Frame,
     tabs: Tabs,

@@ -5,9 +5,9 @@ use serde::Deserialize;
 
 use super::{Operator, Tabs, add_factor, record, sign, tabs};
 use crate::api::Answer;
-use crate::api::console::forms::Errors;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
+use crate::forms::Errors;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
 use crate::api::native::passkey_domain;
 use crate::api::openid::not_configured;
 use crate::app::sign_up::Exposure;
@@ -18,7 +18,7 @@ use crate::domain::{AccountId, account, slug};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "cluster_settings.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster_settings.html", config = "pages/askama.toml")]
 struct Settings {
     frame: Frame,
     tabs: Tabs,

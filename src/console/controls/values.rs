@@ -6,8 +6,8 @@ use serde_json::{Map, Value, json};
 use warp::http::StatusCode;
 
 use super::{Field, Input, ON, duration};
-use crate::api::console::members::quoted;
-use crate::api::console::settings::rule_of;
+use crate::members::quoted;
+use crate::settings::rule_of;
 use crate::app::Failure;
 use crate::domain::Rejection;
 use crate::http::problem::Problem;
@@ -15,11 +15,11 @@ use crate::http::query::all_pairs;
 
 /// The text of each field of a form.
 #[derive(Clone, Debug, Default)]
-pub(in crate::api::console) struct Values(BTreeMap<&'static str, String>);
+pub(crate) struct Values(BTreeMap<&'static str, String>);
 
 /// A form that was not saved.
 #[derive(Debug)]
-pub(in crate::api::console) struct Rejected {
+pub(crate) struct Rejected {
     pub(super) typed: Values,
     /// By field; the empty name is for the whole form. Without any, someone else has changed these fields.
     pub(super) errors: BTreeMap<&'static str, String>,
@@ -27,7 +27,7 @@ pub(in crate::api::console) struct Rejected {
 
 impl Values {
     /// The submitted values. Browsers send nothing for a switch that is off, so a missing field is empty.
-    pub(in crate::api::console) fn typed(fields: &[Field], form: &str) -> Self {
+    pub(crate) fn typed(fields: &[Field], form: &str) -> Self {
         let pairs = all_pairs(form);
         let text = |field: &Field| {
             let given = pairs.iter().filter(|(name, _)| name == field.name).map(|(_, text)| text.as_str());
@@ -39,7 +39,7 @@ impl Values {
     }
 
     /// The values in a response of the API, whose members have the names of the fields.
-    pub(in crate::api::console) fn of_json(fields: &[Field], object: &Value) -> Self {
+    pub(crate) fn of_json(fields: &[Field], object: &Value) -> Self {
         let text = |field: &Field| match object.get(field.name).unwrap_or(&Value::Null) {
             Value::Null | Value::Bool(false) => String::new(),
             Value::Bool(true) => ON.to_owned(),
@@ -54,11 +54,11 @@ impl Values {
         fields.iter().map(|field| (field.name, text(field))).collect()
     }
 
-    pub(in crate::api::console) fn text(&self, name: &str) -> &str {
+    pub(crate) fn text(&self, name: &str) -> &str {
         self.0.get(name).map_or("", String::as_str)
     }
 
-    pub(in crate::api::console) fn set(&mut self, name: &'static str, text: impl Into<String>) {
+    pub(crate) fn set(&mut self, name: &'static str, text: impl Into<String>) {
         self.0.insert(name, text.into());
     }
 
@@ -77,7 +77,7 @@ impl Values {
 
     /// Whether saving these values would overwrite a change that the form did not show. `shown` is `None` if the revision of the
     /// form is no longer kept. Changes of other fields do not matter.
-    pub(in crate::api::console) fn overwrites(
+    pub(crate) fn overwrites(
         &self,
         fields: &[Field],
         stored: &Self,
@@ -89,7 +89,7 @@ impl Values {
 
     /// Gives the fields that differ from `stored` to `parse`, the API's parser of a patch. Each field is also parsed alone, so that
     /// all errors are shown at once, at their fields.
-    pub(in crate::api::console) fn parse_changes<T>(
+    pub(crate) fn parse_changes<T>(
         &self,
         fields: &[Field],
         stored: &Self,
@@ -114,19 +114,19 @@ impl Values {
     }
 
     /// The form with one error.
-    pub(in crate::api::console) fn invalid(&self, field: &'static str, error: impl Into<String>) -> Rejected {
+    pub(crate) fn invalid(&self, field: &'static str, error: impl Into<String>) -> Rejected {
         Rejected { typed: self.clone(), errors: BTreeMap::from([(field, error.into())]) }
     }
 
     /// The form with a problem, at the one of `fields` that it is about: `access.groups` is the control `groups`.
-    pub(in crate::api::console) fn invalid_in(&self, fields: &[Field], problem: &Problem) -> Rejected {
+    pub(crate) fn invalid_in(&self, fields: &[Field], problem: &Problem) -> Rejected {
         let name = problem.extra().get("field").and_then(|field| field.as_str()?.rsplit('.').next());
         let field = fields.iter().find(|field| Some(field.name) == name);
         self.invalid(field.map_or("", |field| field.name), field_error(problem))
     }
 
     /// Like [`Self::failed`], for fields that are nested in the API.
-    pub(in crate::api::console) fn failed_in(&self, fields: &[Field], failure: &Failure) -> Option<Rejected> {
+    pub(crate) fn failed_in(&self, fields: &[Field], failure: &Failure) -> Option<Rejected> {
         let Failure::Rejected(rejection @ Rejection::Invalid { .. }) = failure else {
             return self.failed(failure);
         };
@@ -134,12 +134,12 @@ impl Values {
     }
 
     /// The form after someone else has changed its fields.
-    pub(in crate::api::console) fn stale(&self) -> Rejected {
+    pub(crate) fn stale(&self) -> Rejected {
         Rejected { typed: self.clone(), errors: BTreeMap::new() }
     }
 
     /// The form with the rule that rejected its command; `None` for failures that correcting it cannot solve.
-    pub(in crate::api::console) fn failed(&self, failure: &Failure) -> Option<Rejected> {
+    pub(crate) fn failed(&self, failure: &Failure) -> Option<Rejected> {
         let Failure::Rejected(rejection @ Rejection::Invalid { field, .. }) = failure else {
             return Some(self.invalid("", rule_of(failure)?));
         };
@@ -160,12 +160,12 @@ impl Rejected {
     }
 
     /// Whether the form has this field, for a page with several forms.
-    pub(in crate::api::console) fn has(&self, field: &Field) -> bool {
+    pub(crate) fn has(&self, field: &Field) -> bool {
         self.typed.has(field.name)
     }
 
     /// The status of a page that may show a rejected form.
-    pub(in crate::api::console) fn status(rejected: Option<&Self>) -> StatusCode {
+    pub(crate) fn status(rejected: Option<&Self>) -> StatusCode {
         match rejected.map(Self::is_stale) {
             None => StatusCode::OK,
             Some(true) => StatusCode::PRECONDITION_FAILED,
@@ -175,7 +175,7 @@ impl Rejected {
 }
 
 /// The entries of a list, separated by whitespace or commas. A comma inside a URI belongs to it.
-pub(in crate::api::console) fn words(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
     let parts = text.split_whitespace().map(|word| word.trim_end_matches(','));
     parts
         .flat_map(|word| word.split(move |c| c == ',' && !word.contains('/')))
@@ -183,12 +183,12 @@ pub(in crate::api::console) fn words(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The entries of a list that has one per line, because they may contain spaces and commas.
-pub(in crate::api::console) fn entries(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn entries(text: &str) -> impl Iterator<Item = &str> {
     text.lines().map(str::trim).filter(|line| !line.is_empty())
 }
 
 /// The message of a problem as a sentence, without the API's name of the field.
-pub(in crate::api::console) fn field_error(problem: &Problem) -> String {
+pub(crate) fn field_error(problem: &Problem) -> String {
     let field = problem.extra().get("field").and_then(Value::as_str).unwrap_or_default();
     let rule = problem.detail().strip_prefix(&format!("{field}: ")).unwrap_or(problem.detail());
     if rule.starts_with("http") {

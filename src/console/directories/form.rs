@@ -5,10 +5,10 @@ use serde::Deserialize;
 
 use super::{existing, keys, listed_domains, page_of};
 use crate::api::Answer;
-use crate::api::console::forms::{Errors, ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::page::{Page, Saved};
+use crate::forms::{Errors, ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::page::{Page, Saved};
 use crate::app::Failure;
 use crate::app::directories::{DirectorySettings, provider_id, provider_uid};
 use crate::domain::directory::{self, Directory, DirectoryChanges, DirectoryCommand};
@@ -17,7 +17,7 @@ use crate::domain::{Action, Read, Rejection, Resource, ServiceId, Stored, UserNa
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "directory_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "directory_form.html", config = "pages/askama.toml")]
 struct DirectoryForm {
     frame: Frame,
     here: String,

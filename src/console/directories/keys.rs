@@ -5,23 +5,23 @@ use askama::Template;
 use super::{existing, page_of};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::calendar::Date;
-use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
-use crate::api::console::services::form::mint_key;
+use crate::calendar::Date;
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::services::form::mint_key;
 use crate::app::users::MintedKey;
 use crate::domain::{AccountId, Action, ApiKeyId, Lifetime, Read, Rejection, ServiceId, Timestamp, service};
 use crate::http::problem::Problem;
 
 /// A directory that has no valid key, or soon will have none.
-pub(in crate::api::console) struct Expiry {
+pub(crate) struct Expiry {
     /// The day on which the last key expires; `None` if there is no valid one.
-    pub(in crate::api::console) day: Option<String>,
+    pub(crate) day: Option<String>,
 }
 
 #[derive(Template)]
-#[template(path = "directory_key.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "directory_key.html", config = "pages/askama.toml")]
 struct NewKey<'k> {
     frame: Frame,
     url: String,
@@ -35,7 +35,7 @@ const WARN_BEFORE: Lifetime = Lifetime::from_secs(30 * 86_400);
 
 impl Expiry {
     /// `None` as long as a key is valid for more than 30 days.
-    pub(in crate::api::console) fn of(
+    pub(crate) fn of(
         rows: &dyn Read,
         account: AccountId,
         id: ServiceId,

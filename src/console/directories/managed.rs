@@ -6,9 +6,9 @@ use serde::Deserialize;
 use super::page_of;
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::{called, quoted};
-use crate::api::console::page::Page;
+use crate::frame::{Frame, Section};
+use crate::members::{called, quoted};
+use crate::page::Page;
 use crate::domain::authority::permission;
 use crate::domain::directory::{self, Directory, DirectoryCommand, groups, users};
 use crate::domain::user::{self, UserStatus};
@@ -16,16 +16,16 @@ use crate::domain::{Action, GroupId, ServiceId, UserId, group};
 use crate::http::problem::Problem;
 
 /// Who manages a user or a group.
-pub(in crate::api::console) struct ManagedBy {
+pub(crate) struct ManagedBy {
     /// The name of the directory.
-    pub(in crate::api::console) name: Option<String>,
+    pub(crate) name: Option<String>,
     /// Its page, if the signed-in user may open it.
-    pub(in crate::api::console) page: Option<String>,
-    pub(in crate::api::console) may_change: bool,
+    pub(crate) page: Option<String>,
+    pub(crate) may_change: bool,
 }
 
 #[derive(Template)]
-#[template(path = "managed_by_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "managed_by_form.html", config = "pages/askama.toml")]
 struct ManagedByForm {
     frame: Frame,
     /// `users/ID` or `groups/ID`.
@@ -48,7 +48,7 @@ enum Object {
 }
 
 impl ManagedBy {
-    pub(in crate::api::console) fn new(
+    pub(crate) fn new(
         page: &Page<'_>,
         directory: Option<Directory>,
     ) -> Result<Self, Problem> {

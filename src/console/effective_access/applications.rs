@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::api::console::groups::GroupLink;
-use crate::api::console::page::Page;
+use crate::groups::GroupLink;
+use crate::page::Page;
 use crate::domain::authority::permission;
 use crate::domain::binding::{self, Filter, Grantee, Target};
 use crate::domain::group::nested;
@@ -17,8 +17,8 @@ use crate::domain::{AccountId, GroupId, RoleName};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "assigned_applications.html", config = "src/api/console/pages/askama.toml")]
-pub(in crate::api::console) struct AssignedApplications {
+#[template(path = "assigned_applications.html", config = "pages/askama.toml")]
+pub(crate) struct AssignedApplications {
     account: AccountId,
     /// `group` or `role`.
     noun: &'static str,
@@ -40,7 +40,7 @@ const DIRECT: &str = "Assigned directly";
 
 impl AssignedApplications {
     /// `None` if the signed-in user may not see applications.
-    pub(in crate::api::console) fn of_group(
+    pub(crate) fn of_group(
         page: &Page<'_>,
         group: GroupId,
     ) -> Result<Option<Self>, Problem> {
@@ -75,7 +75,7 @@ impl AssignedApplications {
     }
 
     /// `None` if the signed-in user may not see applications.
-    pub(in crate::api::console) fn of_role(
+    pub(crate) fn of_role(
         page: &Page<'_>,
         role: &RoleName,
     ) -> Result<Option<Self>, Problem> {

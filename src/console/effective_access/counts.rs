@@ -5,25 +5,25 @@ use std::fmt;
 use conclave_cluster::state::View;
 use uuid::Uuid;
 
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::domain::effective::{self, Audience, Entitlement};
 use crate::domain::{AccountId, Principal, Rejection, UserId, group, membership};
 use crate::http::problem::Problem;
 
 /// A number that is exact up to a limit, and shown like `1,000+` above it.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::api::console) struct Count {
+pub(crate) struct Count {
     found: usize,
     limit: usize,
 }
 
 /// The users of a group or a role. Service accounts are not counted.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::api::console) struct MemberCounts {
-    pub(in crate::api::console) direct: Count,
+pub(crate) struct MemberCounts {
+    pub(crate) direct: Count,
     /// With those who are members through a group.
-    pub(in crate::api::console) all: Count,
+    pub(crate) all: Count,
 }
 
 /// Counting stops here, so that a page stays fast in an account of any size.
@@ -32,13 +32,13 @@ const LIMIT: usize = 10_000;
 const ROW_LIMIT: usize = 1_000;
 
 impl Count {
-    pub(in crate::api::console) async fn of(page: &Page<'_>, audience: &Audience) -> Result<Self, Problem> {
+    pub(crate) async fn of(page: &Page<'_>, audience: &Audience) -> Result<Self, Problem> {
         let audience = audience.clone();
         read(page, move |rows, account| Self::of_users(rows, account, &audience, LIMIT)).await
     }
 
     /// The users of each row of a list.
-    pub(in crate::api::console) async fn of_each(
+    pub(crate) async fn of_each(
         page: &Page<'_>,
         entitlements: Vec<Entitlement>,
     ) -> Result<Vec<Self>, Problem> {
@@ -59,12 +59,12 @@ impl Count {
     }
 
     /// `None` above the limit.
-    pub(in crate::api::console) fn exact(self) -> Option<usize> {
+    pub(crate) fn exact(self) -> Option<usize> {
         (self.found <= self.limit).then_some(self.found)
     }
 
     /// Such as `1 user`.
-    pub(in crate::api::console) fn users(self) -> String {
+    pub(crate) fn users(self) -> String {
         if self.found == 1 { "1 user".to_owned() } else { format!("{self} users") }
     }
 }
@@ -79,12 +79,12 @@ impl fmt::Display for Count {
 }
 
 impl MemberCounts {
-    pub(in crate::api::console) async fn of(page: &Page<'_>, of: Entitlement) -> Result<Self, Problem> {
+    pub(crate) async fn of(page: &Page<'_>, of: Entitlement) -> Result<Self, Problem> {
         read(page, move |rows, account| Self::count(rows, account, of, LIMIT)).await
     }
 
     /// The members of each row of a list.
-    pub(in crate::api::console) async fn of_each(
+    pub(crate) async fn of_each(
         page: &Page<'_>,
         entitlements: Vec<Entitlement>,
     ) -> Result<Vec<Self>, Problem> {
@@ -108,12 +108,12 @@ impl MemberCounts {
     }
 
     /// Whether some users are members only through a group, as far as they were counted.
-    pub(in crate::api::console) const fn has_inherited(self) -> bool {
+    pub(crate) const fn has_inherited(self) -> bool {
         self.all.found > self.direct.found
     }
 
     /// Such as `239 users: 2 direct, 237 through groups`.
-    pub(in crate::api::console) fn summary(self) -> String {
+    pub(crate) fn summary(self) -> String {
         let Self { direct, all } = self;
         match all.exact() {
             Some(count) => {

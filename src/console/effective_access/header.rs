@@ -5,8 +5,8 @@ use askama::filters::HtmlSafe;
 
 use super::{MemberCounts, UserList, may_list};
 use crate::api::Answer;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
 use crate::domain::AccountId;
 use crate::domain::authority::permission;
 use crate::domain::effective::{Audience, Entitlement};
@@ -15,13 +15,13 @@ use crate::domain::role::Role;
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "members_header.html", config = "src/api/console/pages/askama.toml")]
-pub(in crate::api::console) struct MembersHeader {
+#[template(path = "members_header.html", config = "pages/askama.toml")]
+pub(crate) struct MembersHeader {
     account: AccountId,
     subject: Subject,
-    pub(in crate::api::console) counts: MemberCounts,
+    pub(crate) counts: MemberCounts,
     /// The URL of the tab with all users; `None` if the signed-in user may not open it.
-    pub(in crate::api::console) all_users: Option<String>,
+    pub(crate) all_users: Option<String>,
     is_on_all_users: bool,
     may_write: bool,
 }
@@ -42,7 +42,7 @@ struct Subject {
 }
 
 #[derive(Template)]
-#[template(path = "all_users.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "all_users.html", config = "pages/askama.toml")]
 struct AllUsersTab {
     frame: Frame,
     header: MembersHeader,
@@ -50,7 +50,7 @@ struct AllUsersTab {
 }
 
 impl MembersHeader {
-    pub(in crate::api::console) async fn of_group(page: &Page<'_>, group: &Group) -> Result<Self, Problem> {
+    pub(crate) async fn of_group(page: &Page<'_>, group: &Group) -> Result<Self, Problem> {
         let subject = Subject {
             entitlement: Entitlement::Group(group.id),
             section: Section::Groups,
@@ -63,7 +63,7 @@ impl MembersHeader {
         Self::new(page, subject, permission::WRITE_GROUPS).await
     }
 
-    pub(in crate::api::console) async fn of_role(page: &Page<'_>, role: &Role) -> Result<Self, Problem> {
+    pub(crate) async fn of_role(page: &Page<'_>, role: &Role) -> Result<Self, Problem> {
         let subject = Subject {
             entitlement: Entitlement::Role(role.name.clone()),
             section: Section::Roles,
@@ -89,7 +89,7 @@ impl MembersHeader {
         })
     }
 
-    pub(in crate::api::console) async fn show_all_users(self, page: &Page<'_>) -> Answer {
+    pub(crate) async fn show_all_users(self, page: &Page<'_>) -> Answer {
         let users = UserList::new(page, &Audience::Of(self.subject.entitlement.clone())).await?;
         let frame = Frame::new(page, self.subject.section, self.subject.name.clone())?;
         page.show(&AllUsersTab { frame, header: Self { is_on_all_users: true, ..self }, users })

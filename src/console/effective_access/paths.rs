@@ -3,13 +3,13 @@
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::page::Page;
+use crate::time::Moment;
 use crate::app::effective_access::{Item, Kind, Path, Step};
 
 #[derive(Template)]
-#[template(path = "access_paths.html", config = "src/api/console/pages/askama.toml")]
-pub(in crate::api::console) struct Paths {
+#[template(path = "access_paths.html", config = "pages/askama.toml")]
+pub(crate) struct Paths {
     paths: Vec<ShownPath>,
     /// The number of paths that are not shown.
     more: usize,
@@ -44,7 +44,7 @@ struct Grant {
 
 impl Paths {
     /// The first `most` paths to one application, group or role. The page names it, so it has no tag.
-    pub(in crate::api::console) fn to_one(page: &Page<'_>, paths: &[Path], most: usize) -> Self {
+    pub(crate) fn to_one(page: &Page<'_>, paths: &[Path], most: usize) -> Self {
         Self::new(page, paths, most, |steps| match steps {
             [] => Vec::new(),
             [only] => vec![Tag::direct(only)],
@@ -58,7 +58,7 @@ impl Paths {
     }
 
     /// For a table that has a column for the end date of a direct membership.
-    pub(in crate::api::console) fn without_direct_end(mut self) -> Self {
+    pub(crate) fn without_direct_end(mut self) -> Self {
         for path in self.paths.iter_mut().filter(|path| path.grants.len() == 1) {
             path.end = None;
         }
@@ -117,7 +117,7 @@ impl Grant {
 }
 
 /// The name of an item, or its kind if the signed-in user may not read it.
-pub(in crate::api::console) fn name_of(item: &Item) -> String {
+pub(crate) fn name_of(item: &Item) -> String {
     match item.kind {
         Kind::Root => "Root user".to_owned(),
         Kind::Operator => "Cluster operator".to_owned(),
@@ -126,7 +126,7 @@ pub(in crate::api::console) fn name_of(item: &Item) -> String {
 }
 
 /// The URL of an item's page, if the signed-in user may open it.
-pub(in crate::api::console) fn page_of(page: &Page<'_>, item: &Item) -> Option<String> {
+pub(crate) fn page_of(page: &Page<'_>, item: &Item) -> Option<String> {
     let (account, id) = (page.account, item.id.as_ref()?);
     match item.kind {
         Kind::Application => Some(format!("/console/{account}/applications/{id}?tab=access")),

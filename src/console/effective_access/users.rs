@@ -5,11 +5,11 @@ use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
 use super::{Count, Paths, open_reader};
-use crate::api::console::members::{called, email_or_login};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
-use crate::api::console::users::{Chip, Filters, with};
+use crate::members::{called, email_or_login};
+use crate::numbers::grouped;
+use crate::page::Page;
+use crate::time::Moment;
+use crate::users::{Chip, Filters, with};
 use crate::app::effective_access::{ListedUser, Mfa, Status};
 use crate::domain::effective::{Audience, Entitlement};
 use crate::domain::{AccountId, UserId};
@@ -17,11 +17,11 @@ use crate::http::problem::Problem;
 
 /// A page has one of these at most, as its part `list`.
 #[derive(Template)]
-#[template(path = "access_users.html", config = "src/api/console/pages/askama.toml")]
-pub(in crate::api::console) struct UserList {
+#[template(path = "access_users.html", config = "pages/askama.toml")]
+pub(crate) struct UserList {
     account: AccountId,
     /// The number of users without filters.
-    pub(in crate::api::console) total: Count,
+    pub(crate) total: Count,
     /// The URL of the page, without a query.
     path: String,
     /// The query that the search keeps.
@@ -81,7 +81,7 @@ const PATHS: usize = 3;
 
 impl UserList {
     /// Rejects a user who may not list the audience.
-    pub(in crate::api::console) async fn new(page: &Page<'_>, audience: &Audience) -> Result<Self, Problem> {
+    pub(crate) async fn new(page: &Page<'_>, audience: &Audience) -> Result<Self, Problem> {
         let filters = Filters::of_list(page)?;
         let paging: Paging = page.call.query()?;
         let after = paging.after.as_deref().and_then(|id| id.parse::<UserId>().ok());

@@ -6,12 +6,12 @@ use serde::Deserialize;
 
 use super::{existing, page_of};
 use crate::api::Answer;
-use crate::api::console::forms::{Change, Errors, by_api, undo_of};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::page::{Page, Saved};
-use crate::api::console::preview::AccessPreview;
-use crate::api::console::undo::Irreversible;
+use crate::forms::{Change, Errors, by_api, undo_of};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::page::{Page, Saved};
+use crate::preview::AccessPreview;
+use crate::undo::Irreversible;
 use crate::app::permit::ReadGroups;
 use crate::app::{Done, Failure};
 use crate::domain::authority::permission;
@@ -21,7 +21,7 @@ use crate::domain::{Action, GroupId, Label, Rejection, Reply, Resource, Stored, 
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "group_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "group_form.html", config = "pages/askama.toml")]
 struct GroupForm {
     frame: Frame,
     here: String,

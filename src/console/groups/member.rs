@@ -6,12 +6,12 @@ use warp::http::StatusCode;
 
 use super::{GroupLink, existing, page_of};
 use crate::api::Answer;
-use crate::api::console::end_field::{self, End, EndField, EndTexts};
-use crate::api::console::frame::{Frame, Section, Undo};
-use crate::api::console::members::{Names, find, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::preview::{Question, Review, ask_if_access_changes, confirmed};
-use crate::api::console::undo::{Reversible, offered};
+use crate::end_field::{self, End, EndField, EndTexts};
+use crate::frame::{Frame, Section, Undo};
+use crate::members::{Names, find, quoted};
+use crate::page::Page;
+use crate::preview::{Question, Review, ask_if_access_changes, confirmed};
+use crate::undo::{Reversible, offered};
 use crate::app::Failure;
 use crate::domain::end_date::{self, EndDateCommand};
 use crate::domain::group::{self, GroupCommand};
@@ -19,7 +19,7 @@ use crate::domain::{Action, GroupId, Principal, Rejection, Reply, Timestamp, lev
 use crate::http::problem::Problem;
 
 /// A membership as it is before the change, if it exists at all.
-pub(in crate::api::console) struct Membership<'p> {
+pub(crate) struct Membership<'p> {
     page: &'p Page<'p>,
     from: StartPage,
     group: GroupId,
@@ -34,7 +34,7 @@ pub(in crate::api::console) struct Membership<'p> {
 /// The page on which a change begins, and to which it returns.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(in crate::api::console) enum StartPage {
+pub(crate) enum StartPage {
     #[default]
     Group,
     User,
@@ -42,7 +42,7 @@ pub(in crate::api::console) enum StartPage {
 
 /// The form with only the date. It also shows the error in the date of a picker.
 #[derive(Template)]
-#[template(path = "member_end.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "member_end.html", config = "pages/askama.toml")]
 struct EndForm {
     frame: Frame,
     group: GroupId,
@@ -72,7 +72,7 @@ const MANAGED: &str =
     "A directory or an identity provider sets the members of this group, so they cannot have end dates.";
 
 /// The field for the picker that adds a member, unless the cluster is still being upgraded.
-pub(in crate::api::console) fn picker_field(page: &Page<'_>) -> Result<Option<EndField>, Problem> {
+pub(crate) fn picker_field(page: &Page<'_>) -> Result<Option<EndField>, Problem> {
     let is_available = level::of(page.view)? >= level::END_DATES;
     is_available.then(|| EndField::read(page, &IN_PICKER)).transpose()
 }
@@ -96,7 +96,7 @@ pub(super) async fn save_end(page: &Page<'_>) -> Answer {
 }
 
 impl<'p> Membership<'p> {
-    pub(in crate::api::console) fn new(
+    pub(crate) fn new(
         page: &'p Page<'p>,
         from: StartPage,
         group: GroupId,
@@ -126,7 +126,7 @@ impl<'p> Membership<'p> {
     }
 
     /// Adds the member, with the date in the form. Without one, a present member keeps its date.
-    pub(in crate::api::console) async fn add(self) -> Answer {
+    pub(crate) async fn add(self) -> Answer {
         let page = self.page;
         let field = EndField::read(page, &IN_FORM)?;
         let end = match field.parse(page) {
@@ -154,7 +154,7 @@ impl<'p> Membership<'p> {
     }
 
     /// Removes the member. "Undo" brings it back with its date.
-    pub(in crate::api::console) async fn remove(self) -> Answer {
+    pub(crate) async fn remove(self) -> Answer {
         let message = match self.from {
             StartPage::Group => format!("{} was removed from {}.", self.member_name, self.group_name),
             StartPage::User => "The user was removed from the group.".to_owned(),

@@ -4,23 +4,23 @@ use serde::Deserialize;
 
 use super::{InvalidInput, existing, page_of, show_group};
 use crate::api::Answer;
-use crate::api::console::frame::{Section, Undo};
-use crate::api::console::members::{FieldInput, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Picker, Texts, find_group};
-use crate::api::console::preview::Question;
-use crate::api::console::undo::Reversible;
+use crate::frame::{Section, Undo};
+use crate::members::{FieldInput, quoted};
+use crate::page::Page;
+use crate::picker::{self, Picker, Texts, find_group};
+use crate::preview::Question;
+use crate::undo::Reversible;
 use crate::domain::authority::permission;
 use crate::domain::group::{self, Group, GroupCommand, nested};
 use crate::domain::{Action, GroupId, directory};
 use crate::http::problem::Problem;
 
 /// A group on the page of something else.
-pub(in crate::api::console) struct GroupLink {
-    pub(in crate::api::console) id: GroupId,
+pub(crate) struct GroupLink {
+    pub(crate) id: GroupId,
     /// A part of the ID if the signed-in user may not read the group.
-    pub(in crate::api::console) name: String,
-    pub(in crate::api::console) page: Option<String>,
+    pub(crate) name: String,
+    pub(crate) page: Option<String>,
 }
 
 /// The neighbors of a group, sorted by name.
@@ -44,7 +44,7 @@ const CHILD: Texts = Texts {
 };
 
 impl GroupLink {
-    pub(in crate::api::console) fn new(page: &Page<'_>, id: GroupId) -> Result<Self, Problem> {
+    pub(crate) fn new(page: &Page<'_>, id: GroupId) -> Result<Self, Problem> {
         let may_read =
             page.holds(permission::READ_GROUPS)? || page.caller.managed(page.view)?.groups.contains(&id);
         Ok(match group::find(page.view, page.account, id)?.filter(|_| may_read) {
@@ -54,7 +54,7 @@ impl GroupLink {
     }
 }
 
-pub(in crate::api::console) fn links(page: &Page<'_>, ids: Vec<GroupId>) -> Result<Vec<GroupLink>, Problem> {
+pub(crate) fn links(page: &Page<'_>, ids: Vec<GroupId>) -> Result<Vec<GroupLink>, Problem> {
     ids.into_iter().map(|id| GroupLink::new(page, id)).collect()
 }
 

@@ -7,14 +7,14 @@ use warp::http::StatusCode;
 
 use super::choices::Choices;
 use crate::api::Answer;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
 use crate::api::native::imports::{ImportQuery, Upload};
 use crate::domain::{Email, UserName};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "import_columns.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "import_columns.html", config = "pages/askama.toml")]
 struct ColumnsPage {
     frame: Frame,
     file_name: String,

@@ -6,12 +6,12 @@ use serde::Deserialize;
 
 use super::{TITLE, Tabs, tabs};
 use crate::api::Answer;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
 use crate::api::native::export::{self, ExportError, ExportQuery};
 
 #[derive(Template)]
-#[template(path = "export.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "export.html", config = "pages/askama.toml")]
 struct ExportForm {
     frame: Frame,
     tabs: Tabs,

@@ -5,12 +5,12 @@ use serde::Deserialize;
 
 use super::{TITLE, Tabs, tabs};
 use crate::api::Answer;
-use crate::api::console::calendar::Date;
-use crate::api::console::forms::{Errors, ask_first, by_api, rule};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::calendar::Date;
+use crate::forms::{Errors, ask_first, by_api, rule};
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
+use crate::time::Moment;
 use crate::app::password_source::NewSource;
 use crate::app::permit::ReadPasswordSource;
 use crate::clock::parse_rfc3339;
@@ -22,7 +22,7 @@ use crate::http::problem::Problem;
 use crate::secret::Secret;
 
 #[derive(Template)]
-#[template(path = "password_source.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "password_source.html", config = "pages/askama.toml")]
 struct SourceForm {
     frame: Frame,
     tabs: Tabs,

@@ -8,10 +8,10 @@ use super::Heading;
 use super::choices::Choices;
 use super::wording::for_console;
 use crate::api::Answer;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::{grouped, span};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::frame::{Frame, Section};
+use crate::numbers::{grouped, span};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::api::native::imports::{self, ImportView, LineView};
 use crate::api::openid::{redirect, with_query};
 use crate::app::permit::ReadImports;
@@ -21,7 +21,7 @@ use crate::http::problem::Problem;
 use crate::http::query;
 
 #[derive(Template)]
-#[template(path = "import.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "import.html", config = "pages/askama.toml")]
 struct ImportPage {
     frame: Frame,
     /// The URL of this page, without its options.

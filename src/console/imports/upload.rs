@@ -8,11 +8,11 @@ use warp::http::StatusCode;
 use super::choices::Choices;
 use super::{Heading, TITLE, Tabs, columns, source_name, tabs};
 use crate::api::Answer;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
-use crate::api::console::signed_in::SIGN_IN;
-use crate::api::console::time::Moment;
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
+use crate::signed_in::SIGN_IN;
+use crate::time::Moment;
 use crate::api::native::imports::{ImportError, ImportView, Upload, start_from};
 use crate::api::openid::redirect;
 use crate::app::permit::ReadImports;
@@ -21,7 +21,7 @@ use crate::domain::{import, mail};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "imports.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "imports.html", config = "pages/askama.toml")]
 struct ImportForm {
     frame: Frame,
     tabs: Tabs,

@@ -2,10 +2,10 @@
 
 use conclave_cluster::state::View;
 
-use crate::api::console::members::Names;
-use crate::api::console::page::Page;
-use crate::api::console::picker::Pick;
-use crate::api::console::time::Moment;
+use crate::members::Names;
+use crate::page::Page;
+use crate::picker::Pick;
+use crate::time::Moment;
 use crate::domain::authority::permission;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::invitation::{self, Invitation, profile};

@@ -6,9 +6,9 @@ use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 
 use super::labels;
-use crate::api::console::page::Page;
-use crate::api::console::settings::rule_of;
-use crate::api::console::time::Moment;
+use crate::page::Page;
+use crate::settings::rule_of;
+use crate::time::Moment;
 use crate::api::names::masked;
 use crate::app::permit::ReadUsers;
 use crate::domain::mail::ItemId;

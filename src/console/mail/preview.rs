@@ -7,14 +7,14 @@ use warp::reply::Response;
 
 use super::texts::{TextId, TextInput};
 use crate::api::Answer;
-use crate::api::console::frame;
-use crate::api::console::page::Page;
-use crate::api::console::settings::rule_of;
+use crate::frame;
+use crate::page::Page;
+use crate::settings::rule_of;
 use crate::app::Failure;
 use crate::domain::mail::text::MailText;
 
 #[derive(Template)]
-#[template(path = "mail_preview_error.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "mail_preview_error.html", config = "pages/askama.toml")]
 struct PreviewError {
     error: String,
 }

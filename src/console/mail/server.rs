@@ -7,13 +7,13 @@ use warp::http::StatusCode;
 
 use super::delivery::{self, TestResult};
 use crate::api::Answer;
-use crate::api::console::cluster::{Operator, Tabs, tabs};
-use crate::api::console::forms::{Errors, ask_first};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
-use crate::api::console::settings::rule_of;
-use crate::api::console::time::Moment;
+use crate::cluster::{Operator, Tabs, tabs};
+use crate::forms::{Errors, ask_first};
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
+use crate::settings::rule_of;
+use crate::time::Moment;
 use crate::app::mail::{MailStatus, NewMailServer, NewOAuthClient};
 use crate::app::openid::assurance::Assurance;
 use crate::app::{Failure, Request};
@@ -24,7 +24,7 @@ use crate::http::problem::Problem;
 use crate::secret::Secret;
 
 #[derive(Template)]
-#[template(path = "cluster_mail.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "cluster_mail.html", config = "pages/askama.toml")]
 struct ServerPage {
     frame: Frame,
     tabs: Tabs,

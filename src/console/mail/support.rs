@@ -4,11 +4,11 @@ use serde::Deserialize;
 
 use super::{MailPage, Tab, known_language};
 use crate::api::Answer;
-use crate::api::console::forms::{Errors, ask_first, by_api, rule};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
-use crate::api::console::settings::rule_of;
-use crate::api::console::time::Moment;
+use crate::forms::{Errors, ask_first, by_api, rule};
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::settings::rule_of;
+use crate::time::Moment;
 use crate::app::links::visible;
 use crate::app::permit::ReadSettings;
 use crate::domain::mail::link::LinkCommand;

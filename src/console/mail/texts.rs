@@ -8,10 +8,10 @@ use warp::http::StatusCode;
 use super::{labels, preview};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::forms::{Change, Errors, undo_of};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
-use crate::api::console::settings::rule_of;
+use crate::forms::{Change, Errors, undo_of};
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::settings::rule_of;
 use crate::api::openid::named_languages;
 use crate::app::mail::{built_in_text, fallback_language, languages};
 use crate::app::permit::ReadSettings;
@@ -38,7 +38,7 @@ pub(super) struct TextRow {
 }
 
 #[derive(Template)]
-#[template(path = "mail_text.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "mail_text.html", config = "pages/askama.toml")]
 struct TextPage {
     frame: Frame,
     /// The path of this page.

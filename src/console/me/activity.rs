@@ -8,7 +8,7 @@ use super::frame::Frame;
 use super::sessions::browser_of;
 use super::{Me, Tab, When};
 use crate::api::Answer;
-use crate::api::console::user::own::records;
+use crate::user::own::records;
 use crate::api::openid::texts::Texts;
 use crate::domain::audit::AuditRecord;
 use crate::domain::authority::permission;
@@ -16,7 +16,7 @@ use crate::domain::openid::client::ClientId;
 use crate::domain::{Actor, Principal, SessionId, UserId, session};
 
 #[derive(Template)]
-#[template(path = "my_activity.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "my_activity.html", config = "me/pages/askama.toml")]
 struct ActivityPage {
     frame: Frame,
     entries: Vec<Entry>,

@@ -34,7 +34,7 @@ pub(super) struct Row {
 }
 
 #[derive(Template)]
-#[template(path = "app_password.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "app_password.html", config = "me/pages/askama.toml")]
 struct Form<'f> {
     frame: Frame,
     clients: Vec<Client>,

@@ -17,7 +17,7 @@ use crate::domain::openid::consent::{self, Consent};
 use crate::domain::openid::launcher::{self, Tile};
 
 #[derive(Template)]
-#[template(path = "my_applications.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "my_applications.html", config = "me/pages/askama.toml")]
 struct ApplicationsPage {
     frame: Frame,
     /// Whether the user has any tile, whatever the search finds.

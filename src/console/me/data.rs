@@ -11,7 +11,7 @@ use super::frame::Frame;
 use super::time::date;
 use super::{Me, Tab};
 use crate::api::Answer;
-use crate::api::console::frame::html;
+use crate::frame::html;
 use crate::api::openid::texts::fill;
 use crate::api::openid::{redirect, with_query};
 use crate::domain::console::ConsoleCommand;
@@ -20,7 +20,7 @@ use crate::domain::user::deletion::{self, DeletionCommand};
 use crate::domain::{Action, Rejection};
 
 #[derive(Template)]
-#[template(path = "data.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "data.html", config = "me/pages/askama.toml")]
 struct DataPage {
     frame: Frame,
     /// When the account will be deleted, as a sentence.
@@ -31,7 +31,7 @@ struct DataPage {
 }
 
 #[derive(Template)]
-#[template(path = "delete.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "delete.html", config = "me/pages/askama.toml")]
 struct DeletePage {
     frame: Frame,
     may_delete: bool,
@@ -68,7 +68,7 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
 }
 
 pub(super) async fn export(me: &Me<'_>) -> Answer {
-    crate::api::console::export::export(me.page).await
+    crate::export::export(me.page).await
 }
 
 pub(super) async fn confirm_deletion(me: &Me<'_>) -> Answer {

@@ -9,11 +9,11 @@ use serde::Deserialize;
 use super::frame::Frame;
 use super::{Me, Tab, language};
 use crate::api::Answer;
-use crate::api::console::forms::Errors;
-use crate::api::console::frame::Undo;
-use crate::api::console::own_names::Limits;
-use crate::api::console::page::is_conflict;
-use crate::api::console::undo::offered;
+use crate::forms::Errors;
+use crate::frame::Undo;
+use crate::own_names::Limits;
+use crate::page::is_conflict;
+use crate::undo::offered;
 use crate::api::names::NamePatch;
 use crate::api::openid::language::fallback;
 use crate::api::openid::texts::{ALL, fill, known};
@@ -28,7 +28,7 @@ use crate::http::Patch;
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "edit.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "edit.html", config = "me/pages/askama.toml")]
 struct EditPage {
     frame: Frame,
     fields: Vec<Field>,

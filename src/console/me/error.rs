@@ -8,9 +8,9 @@ use warp::reply::Response;
 
 use super::{Me, frame, language};
 use crate::api::call::Call;
-use crate::api::console::assets;
-use crate::api::console::frame::{html, pair};
-use crate::api::console::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST};
+use crate::assets;
+use crate::frame::{html, pair};
+use crate::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST};
 use crate::api::openid::language::preferred;
 use crate::api::openid::redirect;
 use crate::api::openid::texts::{Texts, choose, fill};
@@ -21,7 +21,7 @@ use crate::http::problem::{Asked, OUTCOME_UNKNOWN, Problem};
 
 /// A page with one message.
 #[derive(Template)]
-#[template(path = "card.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "card.html", config = "me/pages/askama.toml")]
 pub(super) struct Card<'p> {
     pub(super) t: &'static Texts,
     pub(super) styles: Vec<String>,

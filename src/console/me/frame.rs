@@ -5,9 +5,9 @@ use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
 use super::Me;
-use crate::api::console::frame::{Notice, home, notice};
-use crate::api::console::members::called;
-use crate::api::console::{assets, navigation};
+use crate::frame::{Notice, home, notice};
+use crate::members::called;
+use crate::{assets, navigation};
 use crate::api::openid::pages::{RELEASE, SCRIPT};
 use crate::api::openid::texts::{ALL, Texts};
 use crate::api::openid::visit::host_of;
@@ -46,7 +46,7 @@ pub(super) struct Frame {
 
 /// It is a template of its own, so that it is compiled once and not into every page.
 #[derive(Template)]
-#[template(path = "top_bar.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "top_bar.html", config = "me/pages/askama.toml")]
 pub(super) struct TopBar {
     t: &'static Texts,
     site: String,

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use super::{Me, Tab};
 use crate::api::Answer;
 use crate::api::call::Call;
-use crate::api::console::page::Page;
+use crate::page::Page;
 use crate::api::openid::language::preferred;
 use crate::api::openid::redirect;
 use crate::api::openid::texts::{Texts, known};

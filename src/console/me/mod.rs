@@ -108,7 +108,7 @@ mod tests {
 
     #[test]
     fn templates_escape_all_texts_and_have_no_english_of_their_own() {
-        let entries = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src/api/console/me/pages")).unwrap();
+        let entries = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/me/pages")).unwrap();
         let paths = entries.map(|entry| entry.unwrap().path());
         let paths: Vec<_> =
             paths.filter(|path| path.extension().is_some_and(|kind| kind == "html")).collect();

@@ -6,7 +6,7 @@ use super::frame::Frame;
 use super::security::Protection;
 use super::{Me, Tab, data};
 use crate::api::Answer;
-use crate::api::console::members::called;
+use crate::members::called;
 use crate::api::openid::texts::{fill, known};
 use crate::api::openid::way_back;
 use crate::domain::mail::link::{self, Purpose};
@@ -15,7 +15,7 @@ use crate::domain::user::User;
 use crate::domain::{Label, Lifetime, directory, is_same_address, level, mail, readable};
 
 #[derive(Template)]
-#[template(path = "profile.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "profile.html", config = "me/pages/askama.toml")]
 struct ProfilePage<'p> {
     frame: Frame,
     user: &'p User,

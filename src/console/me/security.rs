@@ -15,7 +15,7 @@ use crate::domain::sign_in::{Kind, allows};
 use crate::domain::{DeviceId, FactorId, Rejection, user};
 
 #[derive(Template)]
-#[template(path = "security.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "security.html", config = "me/pages/askama.toml")]
 struct SecurityPage {
     frame: Frame,
     /// When the password was set, if the user has one.

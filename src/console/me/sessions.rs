@@ -12,13 +12,13 @@ use super::frame::Frame;
 use super::{Me, Tab, When};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::user::own::origins;
+use crate::user::own::origins;
 use crate::api::openid::suggested_name;
 use crate::domain::session::{Session, TokenProfile};
 use crate::domain::{Action, Origin, SessionId, openid};
 
 #[derive(Template)]
-#[template(path = "my_sessions.html", config = "src/api/console/me/pages/askama.toml")]
+#[template(path = "my_sessions.html", config = "me/pages/askama.toml")]
 struct SessionsPage {
     frame: Frame,
     sessions: Vec<ListedSession>,

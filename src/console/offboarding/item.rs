@@ -1,8 +1,8 @@
 //! One application of an offboarding in words: how access ends there, and what is left to do by hand.
 
-use crate::api::console::members::Names;
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::members::Names;
+use crate::page::Page;
+use crate::time::Moment;
 use crate::api::native::offboarding::describe_error;
 use crate::domain::Action;
 use crate::domain::authority::permission;
@@ -12,19 +12,19 @@ use crate::domain::offboarding::record::Report;
 use crate::domain::openid::client::ClientId;
 use crate::http::problem::Problem;
 
-pub(in crate::api::console) struct ItemRow {
-    pub(in crate::api::console) client: String,
-    pub(in crate::api::console) name: String,
-    pub(in crate::api::console) how: &'static str,
+pub(crate) struct ItemRow {
+    pub(crate) client: String,
+    pub(crate) name: String,
+    pub(crate) how: &'static str,
     /// The class and the text of the badge.
-    pub(in crate::api::console) tone: &'static str,
-    pub(in crate::api::console) label: &'static str,
-    pub(in crate::api::console) at: Option<Moment>,
-    pub(in crate::api::console) confirmed_by: Option<String>,
-    pub(in crate::api::console) error: Option<String>,
-    pub(in crate::api::console) advice: Option<&'static str>,
-    pub(in crate::api::console) is_assumed: bool,
-    pub(in crate::api::console) may_confirm: bool,
+    pub(crate) tone: &'static str,
+    pub(crate) label: &'static str,
+    pub(crate) at: Option<Moment>,
+    pub(crate) confirmed_by: Option<String>,
+    pub(crate) error: Option<String>,
+    pub(crate) advice: Option<&'static str>,
+    pub(crate) is_assumed: bool,
+    pub(crate) may_confirm: bool,
 }
 
 impl ItemRow {

@@ -3,12 +3,12 @@
 use conclave_cluster::state::View;
 
 use super::{counted, lifecycle};
-use crate::api::console::applications::needs_secret;
-use crate::api::console::calendar::Date;
-use crate::api::console::cluster::degradation;
-use crate::api::console::directories::Expiry;
-use crate::api::console::navigation::CLUSTER;
-use crate::api::console::page::Page;
+use crate::applications::needs_secret;
+use crate::calendar::Date;
+use crate::cluster::degradation;
+use crate::directories::Expiry;
+use crate::navigation::CLUSTER;
+use crate::page::Page;
 use crate::app::user_list::State;
 use crate::domain::authority::permission;
 use crate::domain::directory::ldap::sync;

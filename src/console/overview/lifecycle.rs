@@ -2,11 +2,11 @@
 
 use super::attention::Issue;
 use super::counted;
-use crate::api::console::end_field;
-use crate::api::console::groups::GroupLink;
-use crate::api::console::members::{Names, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::end_field;
+use crate::groups::GroupLink;
+use crate::members::{Names, quoted};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::domain::authority::permission;
 use crate::domain::openid::client;
 use crate::domain::provisioning::{self, OVERDUE_AFTER, State};

@@ -4,10 +4,10 @@ use serde::Deserialize;
 
 use super::counted;
 use crate::api::Answer;
-use crate::api::console::frame::Undo;
-use crate::api::console::navigation::CLUSTER;
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
+use crate::frame::Undo;
+use crate::navigation::CLUSTER;
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::api::openid::visit::{cookie, cookie_name, is_secure, set_cookie};
 use crate::domain::authority::permission;
 use crate::domain::mail::{invitation, is_configured};

@@ -8,32 +8,32 @@ use sha2::{Digest, Sha256};
 use warp::reply::Response;
 
 use super::AccessPreview;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
-use crate::api::console::signed_in::ONCE;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::signed_in::ONCE;
 use crate::domain::{Action, RoleName};
 use crate::http::problem::Problem;
 use crate::http::query;
 
 /// The texts of a confirmation.
-pub(in crate::api::console) struct Question {
-    pub(in crate::api::console) section: Section,
-    pub(in crate::api::console) title: String,
-    pub(in crate::api::console) button: &'static str,
+pub(crate) struct Question {
+    pub(crate) section: Section,
+    pub(crate) title: String,
+    pub(crate) button: &'static str,
     /// The URL of "Cancel".
-    pub(in crate::api::console) back: String,
+    pub(crate) back: String,
 }
 
 /// What the user agrees to. A form is confirmed only for the same review: its handler builds the action anew from the current
 /// state, which somebody else may have changed in between.
-pub(in crate::api::console) struct Review {
+pub(crate) struct Review {
     digest: String,
     /// Effects that are no gain or loss, in sentences. Each is a reason to ask.
     notes: Vec<String>,
 }
 
 #[derive(Template)]
-#[template(path = "access_confirmation.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "access_confirmation.html", config = "pages/askama.toml")]
 struct Confirmation {
     frame: Frame,
     /// The URL and the fields of the form that is confirmed.
@@ -50,19 +50,19 @@ const CONFIRMED: &str = "confirmed";
 
 impl Review {
     /// `basis` identifies the change, and the state that it replaces: usually the action and the revision of its resource.
-    pub(in crate::api::console) fn of(basis: &impl Serialize) -> Result<Self, Problem> {
+    pub(crate) fn of(basis: &impl Serialize) -> Result<Self, Problem> {
         let bytes = serde_json::to_vec(basis).map_err(|_| Problem::internal())?;
         Ok(Self { digest: URL_SAFE_NO_PAD.encode(Sha256::digest(bytes)), notes: Vec::new() })
     }
 
-    pub(in crate::api::console) fn with_notes(self, notes: Vec<String>) -> Self {
+    pub(crate) fn with_notes(self, notes: Vec<String>) -> Self {
         Self { notes, ..self }
     }
 }
 
 impl Question {
     /// Asks about assigning a role, or removing it. `who` is the text for the grantee.
-    pub(in crate::api::console) fn about_role(
+    pub(crate) fn about_role(
         section: Section,
         back: String,
         (role, who): (&RoleName, &str),
@@ -77,7 +77,7 @@ impl Question {
     }
 
     /// Asks about adding a member to a group, or removing it. Both are given as texts.
-    pub(in crate::api::console) fn about_member(
+    pub(crate) fn about_member(
         section: Section,
         back: String,
         (group, member): (&str, &str),
@@ -93,12 +93,12 @@ impl Question {
 }
 
 /// The field with which a form acts without a question, as "Undo" does.
-pub(in crate::api::console) fn confirmed() -> (String, String) {
+pub(crate) fn confirmed() -> (String, String) {
     (CONFIRMED.to_owned(), "true".to_owned())
 }
 
 /// The confirmation page, or `None` if the action can run: the review is confirmed, or it changes nobody's access.
-pub(in crate::api::console) async fn ask_if_access_changes(
+pub(crate) async fn ask_if_access_changes(
     page: &Page<'_>,
     action: &Action,
     review: Review,

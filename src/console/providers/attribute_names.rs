@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 
-use crate::api::console::controls::{Field, Rejected, Values};
-use crate::api::console::members::quoted;
+use crate::controls::{Field, Rejected, Values};
+use crate::members::quoted;
 use crate::http::query;
 
 /// The members of `attributes`, each with its field.

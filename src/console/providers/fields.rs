@@ -1,8 +1,8 @@
 //! The kinds of identity providers, and the form fields of each. Fields have the names of the API.
 
 use super::attribute_names::AttributeNames;
-use crate::api::console::controls::Input::{Block, Choice, Code, Lines, Secret, Text};
-use crate::api::console::controls::{FLAG, Field, Options};
+use crate::controls::Input::{Block, Choice, Code, Lines, Secret, Text};
+use crate::controls::{FLAG, Field, Options};
 use crate::domain::federation::{OAuthKind, ProviderKind};
 
 /// What the console says about a kind.

@@ -9,10 +9,10 @@ use super::sections::Sections;
 use super::{existing, mapping, page_of, saml};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::controls::{Field, ON, Rejected, Values, field_error};
-use crate::api::console::forms::Change;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::{Page, Saved};
+use crate::controls::{Field, ON, Rejected, Values, field_error};
+use crate::forms::Change;
+use crate::frame::{Frame, Section};
+use crate::page::{Page, Saved};
 use crate::api::native::providers::ProviderView;
 use crate::api::native::providers::request::{Parsed, ProviderRequest};
 use crate::api::ui::icons;
@@ -26,7 +26,7 @@ use crate::http::json;
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "provider_new.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provider_new.html", config = "pages/askama.toml")]
 struct NewForm {
     frame: Frame,
     /// The name, the icon and the label of each kind.
@@ -40,7 +40,7 @@ struct NewForm {
 }
 
 #[derive(Template)]
-#[template(path = "provider_edit.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provider_edit.html", config = "pages/askama.toml")]
 struct EditForm {
     frame: Frame,
     id: String,

@@ -5,13 +5,13 @@ use askama::Template;
 use super::attribute_names::AttributeNames;
 use super::fields::About;
 use super::{existing, page_of};
-use crate::api::console::controls::Input::{Certificates, Choice, Code, Lines, Number, Secret, Text};
-use crate::api::console::controls::{FLAG, Field, ON, Values};
-use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::{Page, page};
-use crate::api::console::time::Moment;
+use crate::controls::Input::{Certificates, Choice, Code, Lines, Number, Secret, Text};
+use crate::controls::{FLAG, Field, ON, Values};
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::{Page, page};
+use crate::time::Moment;
 use crate::api::{Answer, Route};
 use crate::domain::Action;
 use crate::domain::authority::permission;
@@ -31,7 +31,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// The running or the last sync, on the page of its provider.
 #[derive(Template)]
-#[template(path = "provider_sync.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provider_sync.html", config = "pages/askama.toml")]
 pub(super) struct SyncPanel {
     once: String,
     path: String,

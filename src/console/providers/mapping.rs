@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use conclave_cluster::state::View;
 
 use super::fields::{CLAIM, MAP, STRUCTURED};
-use crate::api::console::controls::{ON, Rejected, Values};
-use crate::api::console::forms::{self, SPARE_ROWS};
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Pick};
+use crate::controls::{ON, Rejected, Values};
+use crate::forms::{self, SPARE_ROWS};
+use crate::members::quoted;
+use crate::page::Page;
+use crate::picker::{self, Pick};
 use crate::api::native::providers::request::DEFAULT_CLAIM;
 use crate::domain::authority::permission;
 use crate::domain::federation::{GroupMapping, Provider, options};

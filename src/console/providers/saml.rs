@@ -8,10 +8,10 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 
 use crate::api::Route;
-use crate::api::console::page::{Page, page};
-use crate::api::console::saml_keys::KeysPanel;
-use crate::api::console::time::Moment;
-use crate::api::console::upload::{METADATA_LIMIT, SMALL_FILE};
+use crate::page::{Page, page};
+use crate::saml_keys::KeysPanel;
+use crate::time::Moment;
+use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 use crate::app::federation::saml::{CertificateFacts, NAME_ID, ServiceProviderUrls};
 use crate::domain::Label;
 use crate::domain::authority::permission;
@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Both sides of the connection, and the last rejection.
 #[derive(Template)]
-#[template(path = "provider_saml.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provider_saml.html", config = "pages/askama.toml")]
 #[expect(clippy::struct_excessive_bools, reason = "independent notes")]
 pub(super) struct SamlPanels {
     /// The URL of the provider's page.
@@ -55,7 +55,7 @@ pub(super) struct SamlPanels {
 
 /// What to enter at the provider, with the steps for the usual products.
 #[derive(Template)]
-#[template(path = "provider_saml_setup.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provider_saml_setup.html", config = "pages/askama.toml")]
 pub(super) struct Setup {
     ours: ServiceProviderUrls,
     /// Only then does the metadata URL respond.

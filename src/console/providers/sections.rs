@@ -5,12 +5,12 @@ use askama::filters::HtmlSafe;
 
 use super::fields::MAP;
 use super::mapping::MappingRows;
-use crate::api::console::controls::{Controls, Field, Rejected, Values};
-use crate::api::console::page::Page;
+use crate::controls::{Controls, Field, Rejected, Values};
+use crate::page::Page;
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "provider_sections.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provider_sections.html", config = "pages/askama.toml")]
 pub(super) struct Sections {
     notes: Controls,
     parts: Vec<Part>,

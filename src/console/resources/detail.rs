@@ -5,11 +5,11 @@ use serde::Deserialize;
 
 use super::{NO_INHERITANCE, PAGE, ResourceLink, Selected, is_inherited, url_of, url_with};
 use crate::api::Answer;
-use crate::api::console::attribute_rows::list_of;
-use crate::api::console::bindings::{Grantees, MAX_GRANTEES, list_on};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::attribute_rows::list_of;
+use crate::bindings::{Grantees, MAX_GRANTEES, list_on};
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::app::permit::ReadResources;
 use crate::domain::Action;
 use crate::domain::authority::permission;
@@ -20,7 +20,7 @@ use crate::http::problem::Problem;
 use crate::http::query::encode;
 
 #[derive(Template)]
-#[template(path = "resource.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "resource.html", config = "pages/askama.toml")]
 struct ResourcePage {
     frame: Frame,
     /// The list of its type, below the account.

@@ -9,13 +9,13 @@ use serde_json::json;
 
 use super::{Selected, trim_unless_known, url_of, url_with};
 use crate::api::Answer;
-use crate::api::console::attribute_rows::{AttributeRows, list_of};
-use crate::api::console::forms::{Errors, by_api, rule};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::page::{Page, Saved};
-use crate::api::console::settings::rule_of;
-use crate::api::console::undo::Irreversible;
+use crate::attribute_rows::{AttributeRows, list_of};
+use crate::forms::{Errors, by_api, rule};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::page::{Page, Saved};
+use crate::settings::rule_of;
+use crate::undo::Irreversible;
 use crate::app::Failure;
 use crate::app::permit::ReadResources;
 use crate::domain::binding::Target;
@@ -24,7 +24,7 @@ use crate::domain::{Action, Rejection, Reply, Resource, Stored};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "resource_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "resource_form.html", config = "pages/askama.toml")]
 struct ResourceForm {
     frame: Frame,
     here: String,

@@ -5,16 +5,16 @@ use serde::Deserialize;
 
 use super::{PAGE, url_of, url_with};
 use crate::api::Answer;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::app::permit::ReadResources;
 use crate::domain::authority::permission;
 use crate::domain::binding::Target;
 use crate::domain::resource;
 
 #[derive(Template)]
-#[template(path = "resources.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "resources.html", config = "pages/askama.toml")]
 struct ResourcesPage {
     frame: Frame,
     /// The type that is listed; empty if nothing is registered.

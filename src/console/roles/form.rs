@@ -8,13 +8,13 @@ use serde::Deserialize;
 
 use super::{existing, manages, page_of};
 use crate::api::Answer;
-use crate::api::console::forms::{Change, Errors, undo_of};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::page::{Page, Saved};
-use crate::api::console::preview::AccessPreview;
-use crate::api::console::time::Moment;
-use crate::api::console::undo::offered;
+use crate::forms::{Change, Errors, undo_of};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::page::{Page, Saved};
+use crate::preview::AccessPreview;
+use crate::time::Moment;
+use crate::undo::offered;
 use crate::api::permissions::{misspelt, nearest};
 use crate::api::signed::atomically;
 use crate::app::permit::ReadRoles;
@@ -26,7 +26,7 @@ use crate::domain::{AccountId, Action, Label, Permission, Rejection, Resource, R
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "role_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "role_form.html", config = "pages/askama.toml")]
 struct RoleForm {
     frame: Frame,
     /// The URL of this page.
@@ -267,7 +267,7 @@ fn permissions(text: &str, had: &BTreeSet<Permission>) -> Result<BTreeSet<Permis
 }
 
 /// The permissions in the roles, and those of Conclave itself.
-pub(in crate::api::console) fn known(permit: &Permit<ReadRoles>) -> Result<BTreeSet<String>, Rejection> {
+pub(crate) fn known(permit: &Permit<ReadRoles>) -> Result<BTreeSet<String>, Rejection> {
     let roles = role::list(permit.rows(), permit.account(), None, MAX_ROLES)?;
     let given = roles.into_iter().flat_map(|row| row.value.permissions).take(LOOKED_AT).map(String::from);
     Ok(given.chain(permission::ALL.map(str::to_owned)).collect())

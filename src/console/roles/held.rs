@@ -1,21 +1,21 @@
 //! The roles of a user or a service account, as their pages show them.
 
-use crate::api::console::bindings::{Assignments, SHOWN};
-use crate::api::console::members::FieldInput;
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Picker};
+use crate::bindings::{Assignments, SHOWN};
+use crate::members::FieldInput;
+use crate::page::Page;
+use crate::picker::{self, Picker};
 use crate::domain::{Action, Principal, effective, membership};
 use crate::http::problem::Problem;
 
-pub(in crate::api::console) struct HeldRoles {
-    pub(in crate::api::console) assignments: Assignments,
+pub(crate) struct HeldRoles {
+    pub(crate) assignments: Assignments,
     /// `None` if the signed-in user may not change the roles.
-    pub(in crate::api::console) picker: Option<Picker>,
+    pub(crate) picker: Option<Picker>,
 }
 
 impl HeldRoles {
     /// `path` is the page of the principal. The caller has checked that the signed-in user may read the roles.
-    pub(in crate::api::console) fn new(
+    pub(crate) fn new(
         page: &Page<'_>,
         principal: Principal,
         path: &str,

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::api::console::controls::words;
-use crate::api::console::forms::Errors;
-use crate::api::console::members::{find_role, quoted};
-use crate::api::console::page::Page;
+use crate::controls::words;
+use crate::forms::Errors;
+use crate::members::{find_role, quoted};
+use crate::page::Page;
 use crate::api::native::references;
 use crate::domain::authority::permission;
 use crate::domain::delegation::{self, MAX_MANAGED, Manages};

@@ -6,10 +6,10 @@ use serde::Deserialize;
 use super::existing;
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::forms::{Errors, ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::{assignable_roles, find_role, page_of, quoted};
-use crate::api::console::page::Page;
+use crate::forms::{Errors, ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::members::{assignable_roles, find_role, page_of, quoted};
+use crate::page::Page;
 use crate::api::names::given;
 use crate::app::Failure;
 use crate::app::permit::ReadServices;
@@ -21,7 +21,7 @@ use crate::domain::{Action, ApiKeyId, Label, Lifetime, Rejection, RoleName, Serv
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "service_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "service_form.html", config = "pages/askama.toml")]
 struct ServiceForm {
     frame: Frame,
     input: ServiceInput,
@@ -41,7 +41,7 @@ struct ServiceInput {
 }
 
 #[derive(Template)]
-#[template(path = "new_key.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "new_key.html", config = "pages/askama.toml")]
 struct NewKey<'k> {
     frame: Frame,
     key: &'k str,
@@ -131,7 +131,7 @@ pub(super) async fn add_key(page: &Page<'_>) -> Answer {
 }
 
 /// Creates the key that the form describes.
-pub(in crate::api::console) async fn mint_key(
+pub(crate) async fn mint_key(
     page: &Page<'_>,
     service: ServiceId,
 ) -> Result<MintedKey, Problem> {

@@ -6,10 +6,10 @@ use serde_json::{Map, Value};
 
 use super::list::{DAY_S, MINUTE_S};
 use super::parts::{Known, Part};
-use crate::api::console::controls::{Input, ON, Rejected, Values, words};
-use crate::api::console::members::{find_role, quoted};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
+use crate::controls::{Input, ON, Rejected, Values, words};
+use crate::members::{find_role, quoted};
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::api::names::domain;
 use crate::api::native::{openid_changes, openid_json};
 use crate::auth::passkey::RelyingParty;

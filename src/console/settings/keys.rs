@@ -3,10 +3,10 @@
 use conclave_cluster::state::View;
 
 use crate::api::Answer;
-use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::app::openid::keys::MAX_ACCESS_SECS;
 use crate::app::{Failure, Request};
 use crate::domain::key::{self, KeyState};

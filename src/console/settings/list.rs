@@ -1,10 +1,10 @@
 //! All settings of an account as form fields, each with the function that reads its stored value.
 
 use super::parts::Known;
-use crate::api::console::controls::Input::{
+use crate::controls::Input::{
     self, Choice, Code, Language, Lines, Number, Roles, Switch, Text,
 };
-use crate::api::console::controls::{FLAG, Field, ON};
+use crate::controls::{FLAG, Field, ON};
 use crate::domain::settings::{PasswordRule, Registration};
 use crate::domain::sign_in::Kind;
 

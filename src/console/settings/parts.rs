@@ -4,7 +4,7 @@ use conclave_cluster::state::View;
 use serde_json::Value;
 
 use super::list::{self, Setting};
-use crate::api::console::controls::{Field, Input, Values};
+use crate::controls::{Field, Input, Values};
 use crate::api::native::openid_json;
 use crate::domain::openid::settings::OpenIdSettings;
 use crate::domain::policy::PasswordPolicy;
@@ -18,7 +18,7 @@ use crate::domain::{AccountId, Rejection, Resource, delegation, openid, status_l
 /// The stored settings of an account.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
-pub(in crate::api::console) struct Known {
+pub(crate) struct Known {
     pub(super) settings: Settings,
     pub(super) policy: SignInPolicy,
     pub(super) own: SelfService,
@@ -27,12 +27,12 @@ pub(in crate::api::console) struct Known {
     pub(super) has_status_lists: bool,
     pub(super) keeps_deleted_logins: bool,
     pub(super) passkeys_enable_mfa: bool,
-    pub(in crate::api::console) openid: OpenIdSettings,
+    pub(crate) openid: OpenIdSettings,
 }
 
 /// Settings that one form saves together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::api::console) enum Part {
+pub(crate) enum Part {
     Mfa,
     SignIn,
     Sessions,
@@ -71,7 +71,7 @@ enum Content {
 }
 
 impl Known {
-    pub(in crate::api::console) fn of(rows: &View, account: AccountId) -> Result<Self, Rejection> {
+    pub(crate) fn of(rows: &View, account: AccountId) -> Result<Self, Rejection> {
         Ok(Self {
             settings: settings::of(rows, account)?,
             policy: sign_in::of(rows, account)?,
@@ -173,7 +173,7 @@ impl Part {
         }
     }
 
-    pub(in crate::api::console) fn fields(self) -> Vec<Field> {
+    pub(crate) fn fields(self) -> Vec<Field> {
         match self.described().3 {
             Content::Account(settings) => settings.iter().map(|setting| setting.field).collect(),
             Content::OpenId(fields) => fields.to_vec(),
@@ -181,7 +181,7 @@ impl Part {
     }
 
     /// The stored values.
-    pub(in crate::api::console) fn values(self, known: &Known) -> Values {
+    pub(crate) fn values(self, known: &Known) -> Values {
         match self.described().3 {
             Content::Account(settings) => {
                 settings.iter().map(|setting| (setting.field.name, (setting.text)(known))).collect()

@@ -3,11 +3,11 @@
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::api::console::numbers::grouped;
+use crate::numbers::grouped;
 
 /// A panel with a chart: bars or a line, and both axes.
 #[derive(Template)]
-#[template(path = "chart.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "chart.html", config = "pages/askama.toml")]
 pub(super) struct Chart {
     title: String,
     /// The most telling value, as text.
@@ -35,9 +35,9 @@ pub(super) struct Series {
 }
 
 /// The paths of a line and of the area below it, in a box that is 1,000 wide.
-pub(in crate::api::console) struct Line {
-    pub(in crate::api::console) path: String,
-    pub(in crate::api::console) area: String,
+pub(crate) struct Line {
+    pub(crate) path: String,
+    pub(crate) area: String,
 }
 
 struct Column {

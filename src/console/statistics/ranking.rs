@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::tile::share;
-use crate::api::console::audit::{self, capitalized, phrases};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
+use crate::audit::{self, capitalized, phrases};
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::app::statistics::Statistics;
 use crate::domain::authority::permission;
 use crate::domain::federation;

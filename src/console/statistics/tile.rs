@@ -1,29 +1,29 @@
 //! Tiles: the total of a period, and how it has changed.
 
 use super::chart::Line;
-use crate::api::console::numbers::grouped;
+use crate::numbers::grouped;
 use crate::app::statistics::{Counts, Statistics, Totals, shares};
 
-pub(in crate::api::console) struct Tile {
-    pub(in crate::api::console) label: &'static str,
-    pub(in crate::api::console) value: String,
+pub(crate) struct Tile {
+    pub(crate) label: &'static str,
+    pub(crate) value: String,
     /// Both are missing unless the log covers the period before.
-    pub(in crate::api::console) previous: Option<String>,
-    pub(in crate::api::console) change: Option<Change>,
-    pub(in crate::api::console) line: Option<Line>,
+    pub(crate) previous: Option<String>,
+    pub(crate) change: Option<Change>,
+    pub(crate) line: Option<Line>,
     /// The color of the line.
-    pub(in crate::api::console) class: &'static str,
-    pub(in crate::api::console) to: Option<String>,
+    pub(crate) class: &'static str,
+    pub(crate) to: Option<String>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(in crate::api::console) struct Change {
-    pub(in crate::api::console) text: String,
-    pub(in crate::api::console) tone: &'static str,
+pub(crate) struct Change {
+    pub(crate) text: String,
+    pub(crate) tone: &'static str,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::api::console) enum Figure {
+pub(crate) enum Figure {
     ActiveUsers,
     SignIns,
     Failed,
@@ -33,7 +33,7 @@ pub(in crate::api::console) enum Figure {
 }
 
 impl Tile {
-    pub(in crate::api::console) fn new(figure: Figure, statistics: &Statistics, to: Option<String>) -> Self {
+    pub(crate) fn new(figure: Figure, statistics: &Statistics, to: Option<String>) -> Self {
         let (now, before) =
             (figure.total(&statistics.totals), statistics.previous.and_then(|all| figure.total(&all)));
         let text = |value| if figure == Figure::Mfa { format!("{value}%") } else { grouped(value) };

@@ -1,10 +1,10 @@
 //! The roles, groups and applications of a user, each with the paths by which the user has it.
 
 use super::About;
-use crate::api::console::bindings::{Assignment, Assignments, SHOWN};
-use crate::api::console::effective_access::{Paths, name_of, open_reader, page_of};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::bindings::{Assignment, Assignments, SHOWN};
+use crate::effective_access::{Paths, name_of, open_reader, page_of};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::app::effective_access::Holding;
 use crate::domain::binding::Target;
 use crate::domain::effective::Protocol;

@@ -5,9 +5,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::About;
-use crate::api::console::audit::{self as log_page, Sentence};
-use crate::api::console::members::Names;
-use crate::api::console::time::Moment;
+use crate::audit::{self as log_page, Sentence};
+use crate::members::Names;
+use crate::time::Moment;
 use crate::app::Permit;
 use crate::app::permit::ReadAudit;
 use crate::domain::audit::search::{Found, NotHere, Order, Pattern, Records, Wanted, page};

@@ -2,10 +2,10 @@
 
 use super::{About, tab_of};
 use crate::api::Answer;
-use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::api::native::app_passwords::{Pause, revocation};
 use crate::domain::Action;
 use crate::domain::ldap::LdapCommand;

@@ -5,11 +5,11 @@ use serde::Deserialize;
 
 use super::About;
 use crate::api::Answer;
-use crate::api::console::attribute_rows::{AttributeRows, list_of};
-use crate::api::console::forms::{Change, undo_of};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::called;
-use crate::api::console::page::{Page, Saved};
+use crate::attribute_rows::{AttributeRows, list_of};
+use crate::forms::{Change, undo_of};
+use crate::frame::{Frame, Section};
+use crate::members::called;
+use crate::page::{Page, Saved};
 use crate::domain::user::UserCommand;
 use crate::domain::user::attributes::{self, Attributes};
 use crate::domain::{Action, Reply, Resource, UserId, directory};
@@ -22,7 +22,7 @@ pub(super) struct AttributeList {
 }
 
 #[derive(Template)]
-#[template(path = "user_attributes.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user_attributes.html", config = "pages/askama.toml")]
 struct AttributesForm {
     frame: Frame,
     id: UserId,

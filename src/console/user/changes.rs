@@ -3,10 +3,10 @@
 use super::{page_of, tab_of, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::frame::Undo;
-use crate::api::console::offboarding::landing_page;
-use crate::api::console::page::Page;
-use crate::api::console::undo::{Reversible, seen};
+use crate::frame::Undo;
+use crate::offboarding::landing_page;
+use crate::page::Page;
+use crate::undo::{Reversible, seen};
 use crate::domain::authority::permission;
 use crate::domain::factor::FactorCommand;
 use crate::domain::user::{UserStatus, deletion};

@@ -6,10 +6,10 @@ use serde::Deserialize;
 use super::{About, tab_of};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::forms::{Errors, rule};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::called;
-use crate::api::console::page::Page;
+use crate::forms::{Errors, rule};
+use crate::frame::{Frame, Section};
+use crate::members::called;
+use crate::page::Page;
 use crate::app::Failure;
 use crate::app::passwords::WantedPassword;
 use crate::domain::factor::{self, Factor, FactorCommand};
@@ -20,7 +20,7 @@ use crate::http::problem::Problem;
 use crate::secret::Secret;
 
 #[derive(Template)]
-#[template(path = "user_password.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user_password.html", config = "pages/askama.toml")]
 struct PasswordForm {
     frame: Frame,
     id: UserId,
@@ -29,7 +29,7 @@ struct PasswordForm {
 }
 
 #[derive(Template)]
-#[template(path = "user_factor.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user_factor.html", config = "pages/askama.toml")]
 struct LabelForm {
     frame: Frame,
     id: UserId,

@@ -9,13 +9,13 @@ use warp::http::StatusCode;
 use super::end::{self, EndChange};
 use super::{About, language};
 use crate::api::Answer;
-use crate::api::console::end_field::{self, EndField};
-use crate::api::console::forms::Errors;
-use crate::api::console::frame::{Frame, Section, Undo};
-use crate::api::console::members::{called, quoted};
-use crate::api::console::own_names::Limits;
-use crate::api::console::page::{Page, is_conflict};
-use crate::api::console::undo::offered;
+use crate::end_field::{self, EndField};
+use crate::forms::Errors;
+use crate::frame::{Frame, Section, Undo};
+use crate::members::{called, quoted};
+use crate::own_names::Limits;
+use crate::page::{Page, is_conflict};
+use crate::undo::offered;
 use crate::api::names::NamePatch;
 use crate::app::passwords::WantedPassword;
 use crate::app::users::NameChanges;
@@ -26,7 +26,7 @@ use crate::domain::{Action, Email, Expectation, Label, Rejection, Resource, User
 use crate::secret::Secret;
 
 #[derive(Template)]
-#[template(path = "user_edit.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user_edit.html", config = "pages/askama.toml")]
 struct EditPage {
     frame: Frame,
     id: UserId,

@@ -1,7 +1,7 @@
 //! The field for a user's end date, on the form that edits the user.
 
 use super::About;
-use crate::api::console::end_field::{self, End, EndField, EndTexts};
+use crate::end_field::{self, End, EndField, EndTexts};
 use crate::app::Failure;
 use crate::domain::end_date::{self, EndDateCommand};
 use crate::domain::{Action, Rejection, Timestamp, level};

@@ -2,8 +2,8 @@
 
 use super::About;
 use crate::api::Answer;
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::page::Page;
+use crate::time::Moment;
 use crate::api::native::export_failures;
 use crate::app::Failure;
 use crate::app::sign_in_failures::{SignInFailure, SignInFailures};

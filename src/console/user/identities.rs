@@ -6,11 +6,11 @@ use serde::Deserialize;
 use super::{About, tab_of};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::forms::{Errors, ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::forms::{Errors, ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::page::Page;
+use crate::time::Moment;
 use crate::api::native::identities::existing;
 use crate::api::ui::icons;
 use crate::app::Failure;
@@ -38,7 +38,7 @@ pub(super) struct IdentityRow {
 }
 
 #[derive(Template)]
-#[template(path = "user_identity.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user_identity.html", config = "pages/askama.toml")]
 struct IdentityForm {
     frame: Frame,
     id: UserId,

@@ -4,7 +4,7 @@ use warp::reply::Response;
 
 use super::About;
 use crate::api::Answer;
-use crate::api::console::page::Page;
+use crate::page::Page;
 use crate::api::openid::named_languages;
 use crate::api::openid::visit::{LANGUAGE, set_cookie};
 use crate::domain::{Label, Rejection, language, level};

@@ -7,10 +7,10 @@ use super::parts::Button;
 use super::{About, edit, page_of, tab_of, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::called;
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::frame::{Frame, Section};
+use crate::members::called;
+use crate::page::Page;
+use crate::time::Moment;
 use crate::domain::authority::permission;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::{self, ItemId, outbox};
@@ -19,7 +19,7 @@ use crate::http::problem::Problem;
 use crate::secret::Secret;
 
 #[derive(Template)]
-#[template(path = "user_link.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user_link.html", config = "pages/askama.toml")]
 struct LinkPage {
     frame: Frame,
     id: UserId,

@@ -3,14 +3,14 @@
 use super::{About, InvalidInput, page_of, show_user, user_in};
 use crate::api::Answer;
 use crate::api::call::{Call, bad_id};
-use crate::api::console::frame::{Section, Undo};
-use crate::api::console::groups::groups_of;
-use crate::api::console::groups::member::{self, Membership, StartPage};
-use crate::api::console::members::{FieldInput, Names, find_role, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Picker, find_group};
-use crate::api::console::preview::Question;
-use crate::api::console::undo::Reversible;
+use crate::frame::{Section, Undo};
+use crate::groups::groups_of;
+use crate::groups::member::{self, Membership, StartPage};
+use crate::members::{FieldInput, Names, find_role, quoted};
+use crate::page::Page;
+use crate::picker::{self, Picker, find_group};
+use crate::preview::Question;
+use crate::undo::Reversible;
 use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::{

@@ -1,7 +1,7 @@
 //! The audit records of the signed-in user, for `/me`. Users may read all records about themselves.
 
 use super::{About, activity};
-use crate::api::console::page::Page;
+use crate::page::Page;
 use crate::app::Permit;
 use crate::app::permit::ReadAudit;
 use crate::domain::Origin;
@@ -10,12 +10,12 @@ use crate::domain::session::Session;
 use crate::http::problem::Problem;
 
 /// A page of records, newest first. It starts after the record `after`.
-pub(in crate::api::console) async fn records(page: &Page<'_>, after: Option<u64>) -> Result<Found, Problem> {
+pub(crate) async fn records(page: &Page<'_>, after: Option<u64>) -> Result<Found, Problem> {
     activity::records_behind(&About::new(page)?, &permit(page)?, after, page.deadline).await
 }
 
 /// Where the first of these sessions were opened, in their order.
-pub(in crate::api::console) async fn origins(
+pub(crate) async fn origins(
     page: &Page<'_>,
     sessions: &[Session],
 ) -> Result<Vec<Origin>, Problem> {

@@ -5,8 +5,8 @@ use warp::http::header::USER_AGENT;
 use warp::http::{HeaderMap, HeaderValue};
 
 use super::{About, activity};
-use crate::api::console::end_field;
-use crate::api::console::time::Moment;
+use crate::end_field;
+use crate::time::Moment;
 use crate::api::openid::{named_languages, suggested_name};
 use crate::app::Permit;
 use crate::app::permit::{ReadAudit, ReadSessions};

@@ -5,11 +5,11 @@ use serde::Deserialize;
 
 use super::{About, activity, page_of};
 use crate::api::Answer;
-use crate::api::console::forms::{Errors, rule};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::{called, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::forms::{Errors, rule};
+use crate::frame::{Frame, Section};
+use crate::members::{called, quoted};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::api::names::given;
 use crate::app::recovery::{Credentials, NextStep, PasswordState, bare_recovery};
 use crate::domain::credential::{origin, recovery};
@@ -28,7 +28,7 @@ pub(super) struct CredentialAuthors {
 
 /// It has no field for a password: a form that waits for step-up keeps none, and would be sent again without it.
 #[derive(Template)]
-#[template(path = "user_recover.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user_recover.html", config = "pages/askama.toml")]
 struct RecoveryForm {
     frame: Frame,
     id: UserId,
@@ -49,7 +49,7 @@ struct RecoveryInput {
 }
 
 #[derive(Template)]
-#[template(path = "user_recovered.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user_recovered.html", config = "pages/askama.toml")]
 struct RecoveredPage {
     frame: Frame,
     id: UserId,

@@ -7,14 +7,14 @@ use warp::http::StatusCode;
 use super::{About, activity, credentials, page_of, tab_of, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::assets;
-use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section, Undo, html};
-use crate::api::console::members::{called, quoted};
-use crate::api::console::offboarding::landing_page;
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
-use crate::api::console::undo::{Irreversible, Reversible};
+use crate::assets;
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section, Undo, html};
+use crate::members::{called, quoted};
+use crate::offboarding::landing_page;
+use crate::page::Page;
+use crate::time::Moment;
+use crate::undo::{Irreversible, Reversible};
 use crate::app::console::bulk::{restoring, revision_for_restoring};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::factor::{self, FactorCommand};
@@ -30,7 +30,7 @@ struct OneFactor {
 }
 
 #[derive(Template)]
-#[template(path = "user_delete.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "user_delete.html", config = "pages/askama.toml")]
 struct DeletePage {
     frame: Frame,
     id: UserId,
@@ -45,7 +45,7 @@ struct DeletePage {
 
 /// The page for a root user who has closed the account, which has no other pages any more.
 #[derive(Template)]
-#[template(path = "closed.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "closed.html", config = "pages/askama.toml")]
 struct Closed {
     style: &'static str,
     account: AccountId,

@@ -2,7 +2,7 @@
 
 use super::parts::{Button, password_button};
 use super::{About, activity};
-use crate::api::console::time::Moment;
+use crate::time::Moment;
 use crate::app::console::access::Obstacle;
 use crate::domain::user::UserStatus;
 use crate::domain::{Action, Timestamp, directory};

@@ -2,9 +2,9 @@
 
 use conclave_cluster::state::View;
 
-use crate::api::console::members::{assignable_roles, find, find_role};
-use crate::api::console::page::Page;
-use crate::api::console::picker;
+use crate::members::{assignable_roles, find, find_role};
+use crate::page::Page;
+use crate::picker;
 use crate::api::openid::named_languages;
 use crate::domain::authority::permission;
 use crate::domain::{Label, Rejection, RoleName, membership};
@@ -12,27 +12,27 @@ use crate::http::problem::Problem;
 use crate::http::query;
 
 /// The part of a form that assigns roles.
-pub(in crate::api::console) struct RoleFields {
+pub(crate) struct RoleFields {
     /// Each role, and whether it is selected.
-    pub(in crate::api::console) names: Vec<(String, bool)>,
+    pub(crate) names: Vec<(String, bool)>,
     /// The notice that more roles exist. The form then has a field for their names.
-    pub(in crate::api::console) cut: Option<&'static str>,
+    pub(crate) cut: Option<&'static str>,
     /// The names in that field, and its error.
-    pub(in crate::api::console) typed: Vec<String>,
-    pub(in crate::api::console) typed_error: Option<String>,
+    pub(crate) typed: Vec<String>,
+    pub(crate) typed_error: Option<String>,
     /// The user whose roles the new user gets too.
-    pub(in crate::api::console) like: String,
-    pub(in crate::api::console) error: Option<String>,
+    pub(crate) like: String,
+    pub(crate) error: Option<String>,
 }
 
 /// The language of emails and hosted pages. Without one, the default of the account applies.
-pub(in crate::api::console) struct LanguageField {
+pub(crate) struct LanguageField {
     chosen: Option<String>,
 }
 
 impl RoleFields {
     /// The selection in a submitted form, or an empty one.
-    pub(in crate::api::console) fn new(page: &Page<'_>, view: &View, text: &str) -> Result<Self, Problem> {
+    pub(crate) fn new(page: &Page<'_>, view: &View, text: &str) -> Result<Self, Problem> {
         let (given, rest) = Self::split_off(text);
         let words = given.iter().flat_map(|value| value.split(',')).flat_map(str::split_whitespace);
         let chosen: Vec<String> = words.map(str::to_owned).collect();
@@ -65,12 +65,12 @@ impl RoleFields {
     }
 
     /// Whether [`Self::resolve`] has found all names.
-    pub(in crate::api::console) const fn is_valid(&self) -> bool {
+    pub(crate) const fn is_valid(&self) -> bool {
         self.error.is_none() && self.typed_error.is_none()
     }
 
     /// The roles to assign. If a typed role or the user in `like` is unknown, keeps the error for that field.
-    pub(in crate::api::console) fn resolve(&mut self, page: &Page<'_>) -> Result<Vec<RoleName>, Problem> {
+    pub(crate) fn resolve(&mut self, page: &Page<'_>) -> Result<Vec<RoleName>, Problem> {
         let chosen = self.names.iter().filter(|(_, is_chosen)| *is_chosen);
         let mut roles = chosen.map(|(name, _)| RoleName::parse(name)).collect::<Result<Vec<_>, _>>()?;
         for name in &self.typed {
@@ -99,16 +99,16 @@ impl RoleFields {
 
 impl LanguageField {
     /// The selection in a submitted form, or an empty one.
-    pub(in crate::api::console) fn new(text: &str) -> Self {
+    pub(crate) fn new(text: &str) -> Self {
         Self { chosen: query::split_off(text, "language").0.into_iter().next() }
     }
 
     /// The tag and the name of each language, and whether it is selected.
-    pub(in crate::api::console) fn options(&self) -> Vec<(&'static str, &'static str, bool)> {
+    pub(crate) fn options(&self) -> Vec<(&'static str, &'static str, bool)> {
         named_languages().map(|(tag, name)| (tag, name, self.chosen.as_deref() == Some(tag))).collect()
     }
 
-    pub(in crate::api::console) fn resolve(&self) -> Result<Option<Label>, Rejection> {
+    pub(crate) fn resolve(&self) -> Result<Option<Label>, Rejection> {
         let Some(chosen) = self.chosen.as_deref() else { return Ok(None) };
         if named_languages().all(|(tag, _)| tag != chosen) {
             return Err(Rejection::invalid("language", "choose a language from the list"));

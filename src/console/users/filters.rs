@@ -3,9 +3,9 @@
 use serde::Deserialize;
 
 use super::with;
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Pick};
+use crate::members::quoted;
+use crate::page::Page;
+use crate::picker::{self, Pick};
 use crate::api::native::references;
 use crate::app::user_list::{State, Wanted};
 use crate::domain::authority::permission;
@@ -15,9 +15,9 @@ use crate::http::problem::Problem;
 
 /// All filters are optional.
 #[derive(Clone, Debug, Default, Deserialize)]
-pub(in crate::api::console) struct Filters {
+pub(crate) struct Filters {
     /// A part of a name or an email address.
-    pub(in crate::api::console) q: Option<String>,
+    pub(crate) q: Option<String>,
     state: Option<String>,
     /// The ID of a group. The query of a list may have its name instead.
     group: Option<String>,
@@ -38,17 +38,17 @@ pub(super) enum Members {
 }
 
 /// A filter in the bar above the list. Its options are links that keep the other filters.
-pub(in crate::api::console) struct Chip {
-    pub(in crate::api::console) name: &'static str,
-    pub(in crate::api::console) label: &'static str,
+pub(crate) struct Chip {
+    pub(crate) name: &'static str,
+    pub(crate) label: &'static str,
     /// The label of the selected option.
-    pub(in crate::api::console) chosen: Option<String>,
+    pub(crate) chosen: Option<String>,
     /// The URL without this filter.
-    pub(in crate::api::console) cleared: String,
+    pub(crate) cleared: String,
     /// The URL and the label of each option.
-    pub(in crate::api::console) options: Vec<(String, String)>,
+    pub(crate) options: Vec<(String, String)>,
     /// The notice that more options exist. The filter then has a field for a name.
-    pub(in crate::api::console) cut: Option<&'static str>,
+    pub(crate) cut: Option<&'static str>,
 }
 
 const STATES: [(&str, &str); 5] = [
@@ -89,7 +89,7 @@ impl Chip {
     }
 
     /// The filters of the list with this path and query. Those without options are left out.
-    pub(in crate::api::console) fn all(
+    pub(crate) fn all(
         path: &str,
         query: &[(&'static str, String)],
         groups: &[Pick],
@@ -160,7 +160,7 @@ impl Members {
 
 impl Filters {
     /// The filters of a list, which finds inherited members unless its query says otherwise.
-    pub(in crate::api::console) fn of_list(page: &Page<'_>) -> Result<Self, Problem> {
+    pub(crate) fn of_list(page: &Page<'_>) -> Result<Self, Problem> {
         let mut filters: Self = page.call.query()?;
         filters.authorize(page)?;
         if let Some(name) = filters.group.as_mut().filter(|text| text.parse::<GroupId>().is_err()) {
@@ -179,11 +179,11 @@ impl Filters {
     }
 
     /// The filter by group reveals its members, so it requires the permission to read groups.
-    pub(in crate::api::console) fn authorize(&self, page: &Page<'_>) -> Result<(), Problem> {
+    pub(crate) fn authorize(&self, page: &Page<'_>) -> Result<(), Problem> {
         if self.group.is_some() { page.require(permission::READ_GROUPS) } else { Ok(()) }
     }
 
-    pub(in crate::api::console) fn filter(&self, now: Timestamp) -> Result<Wanted, Problem> {
+    pub(crate) fn filter(&self, now: Timestamp) -> Result<Wanted, Problem> {
         let state = match self.state.as_deref() {
             None => None,
             Some("active") => Some(State::Active),
@@ -212,12 +212,12 @@ impl Filters {
     }
 
     /// The same for a list of effective access, where "No MFA" also finds users with optional MFA.
-    pub(in crate::api::console) fn filter_for_access(&self, now: Timestamp) -> Result<Wanted, Problem> {
+    pub(crate) fn filter_for_access(&self, now: Timestamp) -> Result<Wanted, Problem> {
         Ok(Wanted { lacks_factor: false, lacks_mfa: self.factor.is_some(), ..self.filter(now)? })
     }
 
     /// The filters as pairs for a query or for hidden fields.
-    pub(in crate::api::console) fn pairs(&self) -> Vec<(&'static str, String)> {
+    pub(crate) fn pairs(&self) -> Vec<(&'static str, String)> {
         let all = [
             ("q", self.q.clone()),
             ("state", self.state.clone()),

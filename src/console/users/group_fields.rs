@@ -1,27 +1,27 @@
 //! The part of a form that chooses groups: for a new user, for invitations and for provisioning.
 
-use crate::api::console::groups::GroupLink;
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Pick};
+use crate::groups::GroupLink;
+use crate::members::quoted;
+use crate::page::Page;
+use crate::picker::{self, Pick};
 use crate::api::native::references;
 use crate::domain::GroupId;
 use crate::http::problem::Problem;
 use crate::http::query;
 
-pub(in crate::api::console) struct GroupFields {
-    pub(in crate::api::console) offered: Vec<Pick>,
+pub(crate) struct GroupFields {
+    pub(crate) offered: Vec<Pick>,
     /// The notice that more groups exist. The form then has a field for their names.
-    pub(in crate::api::console) cut: Option<&'static str>,
+    pub(crate) cut: Option<&'static str>,
     /// The error of that field.
-    pub(in crate::api::console) error: Option<String>,
+    pub(crate) error: Option<String>,
     /// The IDs and the typed names in the submitted form.
     chosen: Vec<String>,
 }
 
 impl GroupFields {
     /// The selection in a submitted form, or an empty one.
-    pub(in crate::api::console) fn new(page: &Page<'_>, text: &str) -> Result<Self, Problem> {
+    pub(crate) fn new(page: &Page<'_>, text: &str) -> Result<Self, Problem> {
         let (given, _) = query::split_off(text, "groups");
         let lines = given.iter().flat_map(|value| value.lines()).map(str::trim);
         Ok(Self {
@@ -34,7 +34,7 @@ impl GroupFields {
 
     /// Like [`GroupFields::new`], but managed groups are offered too. So are all of `stored`: saving must not drop one that is
     /// past the end of the list, or that the user may not read.
-    pub(in crate::api::console) fn among_all(
+    pub(crate) fn among_all(
         page: &Page<'_>,
         text: &str,
         stored: &[GroupId],
@@ -49,12 +49,12 @@ impl GroupFields {
         Ok(Self { offered, ..Self::new(page, text)? })
     }
 
-    pub(in crate::api::console) fn select(&mut self, groups: &[GroupId]) {
+    pub(crate) fn select(&mut self, groups: &[GroupId]) {
         self.chosen = groups.iter().map(ToString::to_string).collect();
     }
 
     /// The selection of [`GroupFields::among_all`]. If a typed name is unknown, keeps the error and returns `None`.
-    pub(in crate::api::console) fn resolve_among_all(
+    pub(crate) fn resolve_among_all(
         &mut self,
         page: &Page<'_>,
     ) -> Result<Option<Vec<GroupId>>, Problem> {
@@ -79,17 +79,17 @@ impl GroupFields {
     }
 
     /// The chosen groups that have no checkbox, one per line.
-    pub(in crate::api::console) fn typed(&self) -> String {
+    pub(crate) fn typed(&self) -> String {
         let others = self.chosen.iter().filter(|one| self.offered.iter().all(|pick| pick.value != **one));
         others.map(String::as_str).collect::<Vec<_>>().join("\n")
     }
 
-    pub(in crate::api::console) fn is_chosen(&self, id: &str) -> bool {
+    pub(crate) fn is_chosen(&self, id: &str) -> bool {
         self.chosen.iter().any(|chosen| chosen == id)
     }
 
     /// The groups to join. If a typed name is unknown, keeps the error for that field.
-    pub(in crate::api::console) fn resolve(&mut self, page: &Page<'_>) -> Result<Vec<GroupId>, Problem> {
+    pub(crate) fn resolve(&mut self, page: &Page<'_>) -> Result<Vec<GroupId>, Problem> {
         if self.cut.is_some() {
             for text in self.chosen.iter().take(picker::MAX_PICKS) {
                 match references::group(page.view, page.account, text, "groups") {

@@ -5,12 +5,12 @@ use serde::Deserialize;
 
 use super::{GroupFields, LanguageField, RoleFields};
 use crate::api::Answer;
-use crate::api::console::attribute_rows::AttributeRows;
-use crate::api::console::end_field::{self, EndField, EndTexts};
-use crate::api::console::forms::{Errors, rule};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::{called, quoted};
-use crate::api::console::page::Page;
+use crate::attribute_rows::AttributeRows;
+use crate::end_field::{self, EndField, EndTexts};
+use crate::forms::{Errors, rule};
+use crate::frame::{Frame, Section};
+use crate::members::{called, quoted};
+use crate::page::Page;
 use crate::api::names::given;
 use crate::api::native::new_user::{FirstPassword, Newcomer};
 use crate::app::passwords::WantedPassword;
@@ -25,7 +25,7 @@ use crate::http::{form, query};
 use crate::secret::Secret;
 
 #[derive(Template)]
-#[template(path = "new_user.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "new_user.html", config = "pages/askama.toml")]
 struct UserForm {
     frame: Frame,
     input: UserInput,

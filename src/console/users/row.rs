@@ -1,19 +1,19 @@
 //! A user in a list: name, status, groups, roles, MFA and last sign-in.
 
-use crate::api::console::members::{called, email_or_login};
-use crate::api::console::time::Moment;
+use crate::members::{called, email_or_login};
+use crate::time::Moment;
 use crate::app::user_list::locked_until;
 use crate::domain::factor::{self, Factor};
 use crate::domain::user::{User, deletion};
 use crate::domain::{AccountId, Principal, Read, Timestamp, UserId, effective, group, lockout, membership};
 use crate::http::problem::Problem;
 
-pub(in crate::api::console) struct Row {
-    pub(in crate::api::console) id: UserId,
-    pub(in crate::api::console) name: String,
+pub(crate) struct Row {
+    pub(crate) id: UserId,
+    pub(crate) name: String,
     /// The email address or the username, unless it is the display name.
-    pub(in crate::api::console) login: String,
-    pub(in crate::api::console) status: Status,
+    pub(crate) login: String,
+    pub(crate) status: Status,
     /// The user's direct groups, sorted by name.
     pub(super) groups: Vec<String>,
     /// Direct roles come first.
@@ -27,10 +27,10 @@ pub(in crate::api::console) struct Row {
 
 /// Whether a user can sign in.
 #[derive(Clone, Copy)]
-pub(in crate::api::console) struct Status {
+pub(crate) struct Status {
     /// The CSS class.
-    pub(in crate::api::console) tone: &'static str,
-    pub(in crate::api::console) label: &'static str,
+    pub(crate) tone: &'static str,
+    pub(crate) label: &'static str,
 }
 
 pub(super) struct RoleTag {
@@ -40,7 +40,7 @@ pub(super) struct RoleTag {
 }
 
 impl Row {
-    pub(in crate::api::console) fn new(
+    pub(crate) fn new(
         rows: &dyn Read,
         account: AccountId,
         user: &User,
@@ -89,7 +89,7 @@ impl Row {
 }
 
 impl Status {
-    pub(in crate::api::console) fn of(
+    pub(crate) fn of(
         rows: &dyn Read,
         account: AccountId,
         user: &User,

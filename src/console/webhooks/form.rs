@@ -6,11 +6,11 @@ use serde::Deserialize;
 
 use super::{existing, page_of, show_secret};
 use crate::api::call::Call;
-use crate::api::console::controls::{field_error, words};
-use crate::api::console::forms::Errors;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::{Page, Saved};
-use crate::api::console::settings::rule_of;
+use crate::controls::{field_error, words};
+use crate::forms::Errors;
+use crate::frame::{Frame, Section};
+use crate::page::{Page, Saved};
+use crate::settings::rule_of;
 use crate::api::{Answer, event_types};
 use crate::app::Failure;
 use crate::app::webhooks::{NewHeader, as_action};
@@ -23,7 +23,7 @@ use crate::http::query::split_off;
 use crate::secret::Secret;
 
 #[derive(Template)]
-#[template(path = "webhook_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "webhook_form.html", config = "pages/askama.toml")]
 struct WebhookForm {
     frame: Frame,
     here: String,

@@ -8,7 +8,7 @@ use crate::domain::openid::key::Algorithm;
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub(in crate::api::native) enum TypeRequest {
+pub(in crate::native) enum TypeRequest {
     Confidential,
     Public,
 }

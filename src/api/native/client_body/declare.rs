@@ -4,7 +4,7 @@
 use std::borrow::Borrow;
 use std::ops::RangeInclusive;
 
-use crate::api::native::references::Names;
+use crate::native::references::Names;
 use crate::domain::openid::client::{ClientSetting, MAX_ENTRIES};
 use crate::http::Patch;
 use crate::http::problem::Problem;
@@ -45,7 +45,7 @@ macro_rules! client_fields {
         #[derive(Deserialize, ToSchema)]
         #[schema(as = NewClient)]
         #[serde(deny_unknown_fields)]
-        pub(in crate::api::native) struct ClientRequest {
+        pub(in crate::native) struct ClientRequest {
             $($new_members)*
             $(
                 $(#[$($list_attribute)*])*
@@ -59,7 +59,7 @@ macro_rules! client_fields {
         $(#[$($patch_attribute)*])*
         #[derive(Default, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
-        pub(in crate::api::native) struct ClientPatch {
+        pub(in crate::native) struct ClientPatch {
             $($patch_members)*
             $($(#[$($list_attribute)*])* $list: Option<Vec<String>>,)*
             $(
@@ -107,7 +107,7 @@ macro_rules! client_fields {
         }
 
         /// The bounds of each member that declares some.
-        pub(in crate::api) const CLIENT_BOUNDS: &[(&str, Bounds)] = &[
+        pub(crate) const CLIENT_BOUNDS: &[(&str, Bounds)] = &[
             $((stringify!($list), $list_bounds),)*
             $($((stringify!($optional), $optional_bounds),)?)*
         ];
@@ -117,14 +117,14 @@ pub(super) use client_fields;
 
 /// What the OpenAPI specification says about the size of a member.
 #[derive(Clone, Copy)]
-pub(in crate::api) struct Bounds {
+pub(crate) struct Bounds {
     /// The rule for the value, or for each item of a list.
-    pub(in crate::api) shape: Shape,
-    pub(in crate::api) max_items: Option<usize>,
+    pub(crate) shape: Shape,
+    pub(crate) max_items: Option<usize>,
 }
 
 #[derive(Clone, Copy)]
-pub(in crate::api) enum Shape {
+pub(crate) enum Shape {
     Any,
     Label,
     Uri,

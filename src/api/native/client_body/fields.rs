@@ -12,11 +12,11 @@ use super::declare::{Bounds, Context, Member, Shape, client_fields};
 use super::values::{
     backchannel, home_page, lifetime, name, prefixes, resource, resources, scopes, service, unchanged, uris,
 };
-use crate::api::native::client_options::{
+use crate::native::client_options::{
     AccessBody, ApiAccessPatch, ClaimBody, KeycloakPatch, LauncherPatch, LdapBody, ProxyBody, SamlPatch,
     SharedGroupsBody, SubjectClaim, TokenFormat,
 };
-use crate::api::native::federated_credentials::body::CredentialBody;
+use crate::native::federated_credentials::body::CredentialBody;
 use crate::app::openid::keys::MAX_ACCESS_SECS;
 use crate::domain::openid::client::{ClientSetting, ClientType};
 use crate::domain::openid::options::ClientOption;
@@ -31,7 +31,7 @@ client_fields! {
     /// A new OIDC client.
     struct ClientRequest {
         /// The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one.
-        pub(in crate::api::native) id: Option<String>,
+        pub(in crate::native) id: Option<String>,
         /// The name that users see when they sign in: 1 to 200 characters.
         name: String,
         /// `confidential` (the default) has a secret or another credential. `public` has none: for browser, mobile and
@@ -40,10 +40,10 @@ client_fields! {
         /// A secret of your choice, such as the one from a previous provider: 32 to 256 printable ASCII characters. Default: a
         /// generated one. A public client accepts requests with this secret or without any.
         #[schema(value_type = Option<String>, format = Password)]
-        pub(in crate::api::native) client_secret: Option<Secret<String>>,
+        pub(in crate::native) client_secret: Option<Secret<String>>,
         /// The tokens of platforms, such as GitHub Actions or Kubernetes, that the client sends in place of a secret: at most
         /// 20. With this field, the client gets no secret.
-        pub(in crate::api::native) federated_credentials: Option<Vec<CredentialBody>>,
+        pub(in crate::native) federated_credentials: Option<Vec<CredentialBody>>,
         /// The grant types that the client may use. Default: `authorization_code` and `refresh_token`.
         /// `client_credentials` requires `service_account`.
         grant_types: Option<Vec<GrantRequest>>,
@@ -184,7 +184,7 @@ client_fields! {
 }
 
 impl ClientRequest {
-    pub(in crate::api::native) fn client_type(&self) -> ClientType {
+    pub(in crate::native) fn client_type(&self) -> ClientType {
         self.r#type.map_or(ClientType::Confidential, Into::into)
     }
 }

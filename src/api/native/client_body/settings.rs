@@ -7,15 +7,15 @@ use super::ClientPatch;
 use super::choices::GrantRequest;
 use super::declare::Context;
 use super::values::https;
-use crate::api::native::client_options::{CompatibilityPatch, OptionsPatch};
-use crate::api::native::references::Names;
+use crate::native::client_options::{CompatibilityPatch, OptionsPatch};
+use crate::native::references::Names;
 use crate::auth::jwks;
 use crate::domain::Rejection;
 use crate::domain::openid::client::{ClientKeys, ClientSetting, parse_name};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 
-pub(in crate::api::native) fn parse_settings(
+pub(in crate::native) fn parse_settings(
     mut patch: ClientPatch,
     allows_http: bool,
     names: Names<'_>,

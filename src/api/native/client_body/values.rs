@@ -1,8 +1,8 @@
 //! The parsers that `fields.rs` names: for the lifetimes, scopes and URIs of a client.
 
 use super::declare::Member;
-use crate::api::native::client_options::{each, label};
-use crate::api::permissions::must_exist;
+use crate::native::client_options::{each, label};
+use crate::permissions::must_exist;
 use crate::domain::openid::prefix;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::{Label, Lifetime, Permission, Rejection, ServiceId};
@@ -60,7 +60,7 @@ pub(super) fn home_page(text: &str, member: &Member<'_>) -> Result<Label, Proble
     Ok(web_page(text, member.name)?)
 }
 
-pub(in crate::api::native) fn permissions(texts: &[String], field: &str) -> Result<Vec<Permission>, Problem> {
+pub(in crate::native) fn permissions(texts: &[String], field: &str) -> Result<Vec<Permission>, Problem> {
     let given = texts.iter().map(|text| Permission::parse(text)).collect::<Result<Vec<_>, _>>()?;
     must_exist(&given, field)?;
     Ok(given)
@@ -86,7 +86,7 @@ pub(super) fn https(text: &str, field: &str) -> Result<RedirectUri, Rejection> {
 }
 
 /// A page that users are linked to: never a script.
-pub(in crate::api::native) fn web_page(text: &str, field: &str) -> Result<Label, Rejection> {
+pub(in crate::native) fn web_page(text: &str, field: &str) -> Result<Label, Rejection> {
     let is_web = text.starts_with("https://") || text.starts_with("http://");
     let page = Label::parse(text).ok().filter(|_| is_web && !text.contains(char::is_whitespace));
     page.ok_or_else(|| {

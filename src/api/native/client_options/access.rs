@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{each, invalid, texts};
-use crate::api::native::references::{self, Names};
+use crate::native::references::{self, Names};
 use crate::domain::openid::access::{Access, AccessChanges};
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::options::SharedGroups;
@@ -14,7 +14,7 @@ use crate::http::problem::Problem;
 #[derive(Default, PartialEq, Eq, Deserialize, Serialize, ToSchema)]
 #[schema(as = ClientAccess)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api::native) struct AccessBody {
+pub(in crate::native) struct AccessBody {
     /// Whether every user is admitted. A request that has one of the lists sets it to `false` by default.
     everyone: Option<bool>,
     /// The groups whose members are admitted, also through other groups: at most 50 IDs. Requests may use names.
@@ -38,7 +38,7 @@ impl AccessBody {
         }
     }
 
-    pub(in crate::api::native) fn changes(self, names: Names<'_>) -> Result<AccessChanges, Problem> {
+    pub(in crate::native) fn changes(self, names: Names<'_>) -> Result<AccessChanges, Problem> {
         if self == Self::default() {
             return Err(invalid("access", "must have `everyone`, `groups`, `roles`, `users` or `assurance`"));
         }
@@ -63,7 +63,7 @@ impl AccessBody {
 #[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = SharedGroups)]
 #[serde(untagged, expecting = "\"all\" or a list of groups")]
-pub(in crate::api::native) enum SharedGroupsBody {
+pub(in crate::native) enum SharedGroupsBody {
     Keyword(String),
     Only(Vec<String>),
 }

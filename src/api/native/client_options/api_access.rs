@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{changed, texts};
-use crate::api::native::client_body::permissions;
+use crate::native::client_body::permissions;
 use crate::domain::openid::api_access::ApiAccess;
 use crate::domain::openid::options::ClientOption;
 use crate::http::Patch;
@@ -13,7 +13,7 @@ use crate::http::problem::Problem;
 /// Which of a client's tokens this API accepts, if they were requested with the scope `conclave`.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api::native) struct ApiAccessPatch {
+pub(in crate::native) struct ApiAccessPatch {
     /// Whether tokens from client credentials may do all that an API key of the service account may. Default: `false`.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]

@@ -5,7 +5,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::{invalid, label};
-use crate::api::native::references::{self, Names};
+use crate::native::references::{self, Names};
 use crate::domain::openid::mapping::{Destination, Mapping, Source};
 use crate::http::problem::Problem;
 
@@ -13,7 +13,7 @@ use crate::http::problem::Problem;
 #[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = ClaimMapping)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api::native) struct ClaimBody {
+pub(in crate::native) struct ClaimBody {
     /// The name of the claim. The first entry of a name that has a value wins.
     name: String,
     /// `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`.
@@ -108,14 +108,14 @@ pub(super) fn destination_names(chosen: &[Destination]) -> Vec<String> {
 }
 
 /// The value of `from`; `None` for a constant.
-pub(in crate::api::native) fn source_name(source: &Source) -> Option<String> {
+pub(in crate::native) fn source_name(source: &Source) -> Option<String> {
     if let Source::Attribute(key) = source {
         return Some(format!("attributes.{key}"));
     }
     SOURCES.iter().find(|(_, known)| known == source).map(|(name, _)| (*name).to_owned())
 }
 
-pub(in crate::api::native) fn source(from: &str, field: &str) -> Result<Source, Problem> {
+pub(in crate::native) fn source(from: &str, field: &str) -> Result<Source, Problem> {
     if let Some(key) = from.strip_prefix("attributes.") {
         return label(key, field).map(Source::Attribute);
     }

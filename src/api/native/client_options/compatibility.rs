@@ -14,7 +14,7 @@ use crate::http::problem::Problem;
 /// What `sub` is: the user's ID, or the ID at a previous provider for users who have one.
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub(in crate::api::native) enum SubjectClaim {
+pub(in crate::native) enum SubjectClaim {
     Id,
     LegacyId,
 }
@@ -22,7 +22,7 @@ pub(in crate::api::native) enum SubjectClaim {
 /// The claims of a client's tokens: the standard ones, or those of Keycloak.
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub(in crate::api::native) enum TokenFormat {
+pub(in crate::native) enum TokenFormat {
     Standard,
     Keycloak,
 }
@@ -30,7 +30,7 @@ pub(in crate::api::native) enum TokenFormat {
 /// The settings of `token_format: "keycloak"`. `null` restores the default of a member.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api::native) struct KeycloakPatch {
+pub(in crate::native) struct KeycloakPatch {
     /// Scopes that are always granted, without a permission: at most 50. Default: `profile`, `email` and `roles`.
     #[serde(default)]
     #[schema(value_type = Option<Vec<String>>)]
@@ -86,9 +86,9 @@ impl KeycloakPatch {
 }
 
 /// These members of a request.
-pub(in crate::api::native) struct CompatibilityPatch {
-    pub(in crate::api::native) token_format: Patch<TokenFormat>,
-    pub(in crate::api::native) keycloak: Patch<KeycloakPatch>,
+pub(in crate::native) struct CompatibilityPatch {
+    pub(in crate::native) token_format: Patch<TokenFormat>,
+    pub(in crate::native) keycloak: Patch<KeycloakPatch>,
 }
 
 impl CompatibilityPatch {

@@ -15,7 +15,7 @@ use crate::http::problem::Problem;
 /// How an application appears in My apps.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api::native) struct LauncherPatch {
+pub(in crate::native) struct LauncherPatch {
     /// Whether it has no tile. This does not restrict access. Default: `false`.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]

@@ -9,7 +9,7 @@ use crate::domain::ldap::{Ldap, LdapChanges};
 #[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = ClientLdap)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api::native) struct LdapBody {
+pub(in crate::native) struct LdapBody {
     /// Whether users and groups have the attributes of `posixAccount` and `posixGroup`. Default: `false`.
     posix: Option<bool>,
     /// The base DN of the tree. It cannot be chosen: a request may send it back, and it is ignored.

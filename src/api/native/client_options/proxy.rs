@@ -14,7 +14,7 @@ use crate::http::problem::Problem;
 #[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = ClientProxy)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api::native) struct ProxyBody {
+pub(in crate::native) struct ProxyBody {
     /// The origins of the application, such as `https://wiki.example.com`: 1 to 50. `http` is only for loopback hosts.
     origins: Option<Vec<String>>,
     /// Paths that need no sign-in, each with all paths below it: at most 50.

@@ -7,7 +7,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::{changed, each, invalid, texts};
-use crate::api::native::references::Names;
+use crate::native::references::Names;
 use crate::app::App;
 use crate::app::saml::pem;
 use crate::domain::saml::application::{Saml, SamlSetting};
@@ -24,7 +24,7 @@ use values::{
 #[derive(Deserialize, ToSchema)]
 #[schema(as = ClientSamlSettings)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api::native) struct SamlPatch {
+pub(in crate::native) struct SamlPatch {
     /// The application's metadata: XML of one entity, at most 256 KiB. It replaces the entity ID, the ACS and logout URLs
     /// and the certificates, unless the request has these members too. It is not stored.
     metadata: Option<String>,
@@ -169,7 +169,7 @@ impl SamlView {
 
 impl SamlPatch {
     /// Sets `metadata` to the document at `metadata_url`, unless the request says itself who the application is.
-    pub(in crate::api::native) async fn fetch_metadata(
+    pub(in crate::native) async fn fetch_metadata(
         &mut self,
         app: &App,
         account: AccountId,
@@ -227,7 +227,7 @@ impl SamlPatch {
 }
 
 /// [`SamlPatch::fetch_metadata`] for the JSON of a client, as the console builds it.
-pub(in crate::api) async fn fetch_saml_metadata(
+pub async fn fetch_saml_metadata(
     app: &App,
     account: AccountId,
     client: &mut Value,

@@ -5,10 +5,10 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
-use crate::api::Api;
-use crate::api::access::{Access, Authorized, Need};
-use crate::api::call::Call;
-use crate::api::signed::Signed;
+use crate::Api;
+use crate::access::{Access, Authorized, Need};
+use crate::call::Call;
+use crate::signed::Signed;
 use crate::http::json;
 use crate::http::problem::Problem;
 

@@ -29,13 +29,13 @@ pub(super) struct Listed<'c> {
 }
 
 /// An object that a configuration has applied.
-pub(in crate::api) struct OwnedObject {
-    pub(in crate::api) name: String,
-    pub(in crate::api) object: Object,
+pub struct OwnedObject {
+    pub name: String,
+    pub object: Object,
 }
 
 /// The configuration in `rows`. The permissions are those in `now`.
-pub(in crate::api) fn export(
+pub fn export(
     app: &App,
     caller: &Caller,
     (now, rows): (&View, &View),
@@ -77,7 +77,7 @@ pub(in crate::api) fn export(
 }
 
 /// The objects of each configuration, as far as the caller may read them.
-pub(in crate::api) fn list_owned(
+pub fn list_owned(
     app: &App,
     caller: &Caller,
     rows: &View,

@@ -9,7 +9,7 @@ use super::change::Change;
 use super::entry::{Entries, Entry, Item};
 use super::guesses::ListedSecret;
 use super::schema::Schema;
-use crate::api::native::references::Names;
+use crate::native::references::Names;
 use crate::app::{App, Failure};
 use crate::auth::mint::Mint;
 use crate::domain::configuration::{self, Object};
@@ -138,7 +138,7 @@ impl<'s> Scope<'s> {
 
     /// An existing role. The domain lets the root user assign others, but in a file that is a typing error.
     pub(super) fn role(self, name: &str, field: &str) -> Result<RoleName, Problem> {
-        let name = crate::api::native::references::role(name, field)?;
+        let name = crate::native::references::role(name, field)?;
         role::must_exist(self.rows, self.account, &name, field)?;
         Ok(name)
     }

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::api::reply::time;
+use crate::reply::time;
 use crate::app::effective_access::{GrantedBy, Holding, ListedUser, Path, Profile, Step, UserAccess};
 use crate::domain::effective::Protocol;
 

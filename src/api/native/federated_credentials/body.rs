@@ -16,41 +16,41 @@ use crate::http::json::or_default;
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = NewFederatedCredential)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api) struct CredentialBody {
+pub(crate) struct CredentialBody {
     /// A name for people, unique in the client: 1 to 200 characters.
-    pub(in crate::api) label: String,
+    pub label: String,
     /// The exact `iss` of the tokens: an `https` URL that is not this cluster's.
-    pub(in crate::api) issuer: String,
+    pub issuer: String,
     /// 1 to 10 claims, all of which must match. A name that begins with `/` is a JSON pointer. One claim that identifies the
     /// workload must be without a wildcard; for GitHub and GitLab.com, the ID of the repository or of its owner.
-    pub(in crate::api) claims: BTreeMap<String, ClaimValues>,
+    pub claims: BTreeMap<String, ClaimValues>,
     /// What `aud` must contain: at most 200 characters. Default: the account's issuer.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(in crate::api) audience: Option<String>,
+    pub audience: Option<String>,
     /// The `https` URL of the issuer's keys. Default: the one that OIDC discovery names.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(in crate::api) jwks_uri: Option<String>,
+    pub(crate) jwks_uri: Option<String>,
     /// The issuer's public keys as a JWKS, instead of `jwks_uri`: at most 16384 bytes. Private members are dropped.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
-    pub(in crate::api) jwks: Option<Value>,
+    pub jwks: Option<Value>,
     /// Whether each token is accepted only once. Default: `false`, because a pod reuses its token.
     #[serde(default, deserialize_with = "or_default", skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
-    pub(in crate::api) single_use: bool,
+    pub(crate) single_use: bool,
 }
 
 /// The value of a claim, or a list of up to 20 alternatives. A final `*` is a wildcard. Numbers and booleans in a token are
 /// compared by their text.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(untagged, expecting = "expected a string, or a list of strings; put numbers and booleans in quotes")]
-pub(in crate::api) enum ClaimValues {
+pub(crate) enum ClaimValues {
     One(String),
     Several(Vec<String>),
 }
 
 impl CredentialBody {
-    pub(in crate::api) fn new(trust: &Trust) -> Self {
+    pub fn new(trust: &Trust) -> Self {
         let (jwks_uri, jwks) = match &trust.keys {
             IssuerKeys::Discovery => (None, None),
             IssuerKeys::At(url) => (Some(url.as_str().to_owned()), None),
@@ -72,7 +72,7 @@ impl CredentialBody {
     }
 
     /// Checks all rules that do not depend on the rows.
-    pub(in crate::api) fn parse(self) -> Result<Trust, Rejection> {
+    pub fn parse(self) -> Result<Trust, Rejection> {
         let trust = Trust {
             label: parse_label(self.label.trim(), "label")?,
             issuer: ProviderUrl::parse("issuer", &self.issuer)?,
@@ -103,7 +103,7 @@ impl ClaimValues {
 }
 
 /// Parses the field `federated_credentials` of a client. An error names the item: `federated_credentials.1.claims`.
-pub(in crate::api) fn parse_all(bodies: Vec<CredentialBody>) -> Result<Vec<Trust>, Rejection> {
+pub(crate) fn parse_all(bodies: Vec<CredentialBody>) -> Result<Vec<Trust>, Rejection> {
     let mut trusts: Vec<Trust> = Vec::new();
     for (index, body) in bodies.into_iter().enumerate() {
         let path = format!("federated_credentials.{index}");

@@ -11,38 +11,38 @@ use crate::domain::{Label, Rejection};
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api) struct ImportQuery {
+pub struct ImportQuery {
     /// Only reports what the import would do.
-    pub(in crate::api) dry_run: Option<bool>,
+    pub dry_run: Option<bool>,
     /// The name of the file in the body, for the report.
-    pub(in crate::api) file_name: Option<String>,
+    pub file_name: Option<String>,
     /// `conclave`, `keycloak`, `auth0`, `firebase`, `cognito`, `okta`, `supabase`, `django`, `laravel`, `devise`, `ldif`,
     /// `htpasswd`, `shadow`, `csv` or `xlsx`. By default it is detected.
-    pub(in crate::api) format: Option<String>,
+    pub format: Option<String>,
     /// A name for the system that the files come from. Required only to import from two systems with the same format.
-    pub(in crate::api) source: Option<String>,
+    pub source: Option<String>,
     /// `email`: an existing user with the same email address gets the groups and roles, instead of being skipped.
     #[serde(rename = "match")]
-    pub(in crate::api) matching: Option<String>,
+    pub matching: Option<String>,
     /// Applies what has changed at the source since the last import.
-    pub(in crate::api) update: Option<bool>,
+    pub update: Option<bool>,
     /// `users` or `clients`. By default both.
-    pub(in crate::api) only: Option<String>,
+    pub only: Option<String>,
     /// For Auth0: only the users of this connection.
-    pub(in crate::api) only_connection: Option<String>,
+    pub only_connection: Option<String>,
     /// Accepts passwords in plain text.
-    pub(in crate::api) plain_passwords: Option<bool>,
+    pub plain_passwords: Option<bool>,
     /// Treats unverified email addresses as entered by an administrator. Requires the permission `*`.
-    pub(in crate::api) trust_emails: Option<bool>,
+    pub trust_emails: Option<bool>,
     /// Users without a password hash are verified at the password source when they first sign in.
-    pub(in crate::api) lazy: Option<bool>,
+    pub lazy: Option<bool>,
     /// Emails users without a password a link to choose one: 1,000 per day.
-    pub(in crate::api) invite: Option<bool>,
+    pub invite: Option<bool>,
 }
 
 impl ImportQuery {
     /// `now` is in seconds since 1970.
-    pub(in crate::api) fn options(&self, upload: &Upload, now: u64) -> Result<Options, Rejection> {
+    pub fn options(&self, upload: &Upload, now: u64) -> Result<Options, Rejection> {
         let unknown = || {
             Rejection::invalid(
                 "format",

@@ -13,17 +13,17 @@ use tokio::time::timeout;
 use warp::http::StatusCode;
 use warp::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 
-use crate::api::Api;
-use crate::api::call::Call;
+use crate::Api;
+use crate::call::Call;
 use crate::app::imports::Slot;
 use crate::domain::AccountId;
 use crate::http::problem::Problem;
 
 /// The body of a request that starts an import. It has no `Debug`, because it holds hashes and peppers.
-pub(in crate::api) struct Upload {
+pub struct Upload {
     pub(super) slot: Slot,
     /// Each with its name.
-    pub(in crate::api) files: Vec<(String, Bytes)>,
+    pub files: Vec<(String, Bytes)>,
     /// The other parts of a form.
     fields: BTreeMap<String, String>,
 }
@@ -44,7 +44,7 @@ const MAX_FIELD_BYTES: u64 = 16 * 1024;
 
 impl Upload {
     /// `file_name` names a body that is not a form. Authorize the caller first.
-    pub(in crate::api) async fn read(
+    pub async fn read(
         api: &Api,
         call: &Call,
         account: AccountId,
@@ -96,7 +96,7 @@ impl Upload {
     }
 
     /// A part of a form that is not named `file`; `None` if it is empty.
-    pub(in crate::api) fn field(&self, name: &str) -> Option<&str> {
+    pub fn field(&self, name: &str) -> Option<&str> {
         self.fields.get(name).map(String::as_str).filter(|text| !text.trim().is_empty())
     }
 

@@ -24,7 +24,7 @@ use crate::secret::Secret;
 #[derive(Deserialize, ToSchema)]
 #[schema(as = IdentityProviderSettings)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api) struct ProviderRequest {
+pub struct ProviderRequest {
     /// The ID, which is part of the redirect URI: 1 to 128 ASCII letters, digits and `_ . -`. It cannot change.
     id: Option<String>,
     /// `oidc` for any OpenID Provider, `google`, `entra`, `github`, `apple`, `saml` or `ldap`. It cannot change.
@@ -164,16 +164,16 @@ pub(super) struct GroupClaim {
 }
 
 /// A request whose fields are valid one by one. The domain checks them together.
-pub(in crate::api) struct Parsed {
+pub struct Parsed {
     id: Option<ProviderId>,
     uid: ProviderUid,
     kind: ProviderKind,
-    pub(in crate::api) settings: ProviderChanges,
+    pub settings: ProviderChanges,
     sso_binding: Option<Binding>,
-    pub(in crate::api) has_structured_groups: Option<bool>,
+    pub has_structured_groups: Option<bool>,
 }
 
-pub(in crate::api) const DEFAULT_CLAIM: &str = "groups";
+pub const DEFAULT_CLAIM: &str = "groups";
 
 impl PartialSchema for NewProviderRequest {
     fn schema() -> RefOr<Schema> {
@@ -198,7 +198,7 @@ impl ToSchema for NewProviderRequest {
 
 impl ProviderRequest {
     /// The kind of a new provider.
-    pub(in crate::api::native) fn kind(&self) -> Result<ProviderKind, Rejection> {
+    pub(in crate::native) fn kind(&self) -> Result<ProviderKind, Rejection> {
         let kind = self.kind.as_deref().and_then(ProviderKind::named);
         kind.ok_or_else(|| {
             let names: Vec<&str> = ProviderKind::ALL.iter().map(|kind| kind.name()).collect();
@@ -207,7 +207,7 @@ impl ProviderRequest {
     }
 
     /// Parses the fields for this provider, and seals its secret.
-    pub(in crate::api) fn parse(
+    pub fn parse(
         mut self,
         app: &App,
         account: AccountId,
@@ -306,7 +306,7 @@ impl GroupClaim {
 
 impl Parsed {
     /// The provider's options after this request; `None` if they stay.
-    pub(in crate::api) fn changed_options(
+    pub fn changed_options(
         &self,
         rows: &dyn Read,
         account: AccountId,
@@ -315,7 +315,7 @@ impl Parsed {
     }
 
     /// The options of a new provider; `None` for the defaults.
-    pub(in crate::api) fn new_options(&self) -> Option<ProviderOptions> {
+    pub fn new_options(&self) -> Option<ProviderOptions> {
         self.options_after(ProviderOptions::default())
     }
 
@@ -327,14 +327,14 @@ impl Parsed {
         (after != before).then_some(after)
     }
 
-    pub(in crate::api) fn into_new(self) -> Result<NewProvider, Rejection> {
+    pub fn into_new(self) -> Result<NewProvider, Rejection> {
         let Self { id, uid, kind, settings, .. } = self;
         let id = id.ok_or_else(|| Rejection::invalid("id", "a value is required"))?;
         Ok(NewProvider { id, uid, kind, settings })
     }
 
     /// Fields that never change may be sent back.
-    pub(in crate::api::native) fn into_changes(
+    pub(in crate::native) fn into_changes(
         self,
         before: &Provider,
     ) -> Result<ProviderChanges, Rejection> {

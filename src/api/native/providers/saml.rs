@@ -54,7 +54,7 @@ impl ProviderRequest {
 }
 
 /// The document at this URL, if it is the metadata of an identity provider.
-pub(in crate::api) async fn fetch_metadata(
+pub async fn fetch_metadata(
     app: &App,
     account: AccountId,
     url: &str,

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::api::native::client_options::claims::{source, source_name};
-use crate::api::native::references::Names;
+use crate::native::client_options::claims::{source, source_name};
+use crate::native::references::Names;
 use crate::app::provisioning::settings::{NewToken, SettingsUpdate};
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::mapping::Source;
@@ -22,7 +22,7 @@ use crate::secret::Secret;
 #[derive(Deserialize, ToSchema)]
 #[schema(as = NewProvisioning)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api) struct ProvisioningRequest {
+pub(crate) struct ProvisioningRequest {
     /// The `https` base URL of the application's SCIM API, without `/Users`. A new URL forgets all links.
     url: String,
     /// The application's bearer token. It is stored encrypted and never shown. Required with a new `url`; otherwise the stored
@@ -42,7 +42,7 @@ pub(in crate::api) struct ProvisioningRequest {
 /// The changes.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api) struct ProvisioningPatch {
+pub(crate) struct ProvisioningPatch {
     /// The `https` base URL of the application's SCIM API. A new URL forgets all links, requires `token`, and pauses unless
     /// you send `state`.
     #[serde(default)]
@@ -74,7 +74,7 @@ pub(in crate::api) struct ProvisioningPatch {
 #[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = ProvisioningAttribute)]
 #[serde(deny_unknown_fields)]
-pub(in crate::api) struct AttributeBody {
+pub(crate) struct AttributeBody {
     /// An attribute of SCIM's user schema or its enterprise extension, such as `userName`, `title` or `department`.
     name: String,
     /// `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles` or `attributes.KEY`.
@@ -101,7 +101,7 @@ impl From<ProvisioningRequest> for ProvisioningPatch {
 
 impl ProvisioningPatch {
     /// The input of `App::set_provisioning`.
-    pub(in crate::api) fn parse(
+    pub fn parse(
         self,
         rows: &dyn Read,
         account: AccountId,
@@ -125,7 +125,7 @@ impl ProvisioningPatch {
 }
 
 impl AttributeBody {
-    pub(in crate::api) fn new(mapping: &AttributeMapping) -> Self {
+    pub fn new(mapping: &AttributeMapping) -> Self {
         let constant = if let Source::Value(json) = &mapping.source { Some(json) } else { None };
         Self {
             name: mapping.name.to_string(),

@@ -5,10 +5,10 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::readable_rows;
-use crate::api::native::clients::client_id;
-use crate::api::native::{Answer, Api, Call, Operation, find_user, route};
-use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{Reader, WriteClients, Writer, signed_command};
+use crate::native::clients::client_id;
+use crate::native::{Answer, Api, Call, Operation, find_user, route};
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Reader, WriteClients, Writer, signed_command};
 use crate::app::permit::ReadClients;
 use crate::app::provisioning::listing::{
     LinkState, ProvisionedGroup, ProvisionedUser, list_provisioned_groups,

@@ -4,10 +4,10 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use warp::http::StatusCode;
 
-use crate::api::native::clients::client_id;
-use crate::api::native::{Answer, Api, Call, Operation, route};
-use crate::api::reply;
-use crate::api::signed::{WriteClients, Writer};
+use crate::native::clients::client_id;
+use crate::native::{Answer, Api, Call, Operation, route};
+use crate::reply;
+use crate::signed::{WriteClients, Writer};
 use crate::app::provisioning::preview::{ProvisioningPreview, Tally};
 
 pub(super) fn operations() -> Vec<Operation> {

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::api::native::references;
+use crate::native::references;
 use crate::domain::delegation::{Manages, Template};
 use crate::domain::{GroupId, Rejection};
 use crate::http::json::or_default;

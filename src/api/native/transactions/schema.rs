@@ -5,10 +5,10 @@ use utoipa::PartialSchema;
 use utoipa::openapi::schema::{AdditionalProperties, OneOfBuilder, Type};
 use utoipa::openapi::{Object, Ref, RefOr, Schema};
 
-use crate::api::native::bindings::NewBinding;
-use crate::api::native::new_user::NewUser;
-use crate::api::native::resources::SetResource;
-use crate::api::native::roles::NewRole;
+use crate::native::bindings::NewBinding;
+use crate::native::new_user::NewUser;
+use crate::native::resources::SetResource;
+use crate::native::roles::NewRole;
 
 /// A required member of an action.
 type Field = (&'static str, RefOr<Schema>);
@@ -30,7 +30,7 @@ pub(super) fn of_transaction() -> RefOr<Schema> {
 }
 
 /// The actions that a preview shares with a transaction.
-pub(in crate::api::native) fn about_access() -> impl Iterator<Item = Object> {
+pub(in crate::native) fn about_access() -> impl Iterator<Item = Object> {
     about_roles().into_iter().chain(about_grantees())
 }
 
@@ -59,12 +59,12 @@ fn about_resources() -> [Object; 2] {
     [with_body("set_resource", SetResource::schema()), with_fields("delete_resource", &resource)]
 }
 
-pub(in crate::api::native) fn one_of(actions: impl Iterator<Item = Object>) -> RefOr<Schema> {
+pub(in crate::native) fn one_of(actions: impl Iterator<Item = Object>) -> RefOr<Schema> {
     let about = "One action. `principal` is `users/{user}` or `service-accounts/{service}`.";
     actions.fold(OneOfBuilder::new().description(Some(about)), OneOfBuilder::item).into()
 }
 
-pub(in crate::api::native) fn with_fields(name: &str, fields: &[Field]) -> Object {
+pub(in crate::native) fn with_fields(name: &str, fields: &[Field]) -> Object {
     let action = Object::builder().property("action", constant(name)).required("action");
     let action = fields
         .iter()
@@ -80,17 +80,17 @@ fn with_body(name: &str, body: RefOr<Schema>) -> Object {
     object
 }
 
-pub(in crate::api::native) fn text(name: &'static str, about: &str) -> Field {
+pub(in crate::native) fn text(name: &'static str, about: &str) -> Field {
     (name, Object::builder().schema_type(Type::String).description(Some(about)).into())
 }
 
-pub(in crate::api::native) fn changes(schema: &str) -> Field {
+pub(in crate::native) fn changes(schema: &str) -> Field {
     let mut changes = Ref::from_schema_name(schema);
     "The changes, as in a `PATCH` request.".clone_into(&mut changes.description);
     ("changes", RefOr::Ref(changes))
 }
 
-pub(in crate::api::native) fn group() -> Field {
+pub(in crate::native) fn group() -> Field {
     text("group", "The group's ID or name.")
 }
 

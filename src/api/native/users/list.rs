@@ -5,9 +5,9 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::UserView;
-use crate::api::native::{Answer, Api, Call, references};
-use crate::api::reply::{self, Page, PageQuery};
-use crate::api::signed::Reader;
+use crate::native::{Answer, Api, Call, references};
+use crate::reply::{self, Page, PageQuery};
+use crate::signed::Reader;
 use crate::app::permit::{ReadGroups, ReadUsers};
 use crate::app::user_list::{Part, State, Wanted};
 use crate::app::{App, Permit};
@@ -44,13 +44,13 @@ pub(super) struct UserQuery {
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub(in crate::api::native) enum FactorFilter {
+pub(in crate::native) enum FactorFilter {
     None,
 }
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub(in crate::api::native) enum StatusFilter {
+pub(in crate::native) enum StatusFilter {
     Active,
     Locked,
     Disabled,
@@ -63,7 +63,7 @@ const MAX_SEARCH: usize = 200;
 const LOOKED_AT: usize = 1_000;
 
 /// The filters that all lists of users have.
-pub(in crate::api::native) fn parse_filter(
+pub(in crate::native) fn parse_filter(
     search: Option<&str>,
     second_factor: Option<FactorFilter>,
     status: Option<StatusFilter>,

@@ -9,11 +9,11 @@ use base64::engine::general_purpose::STANDARD;
 use http_body_util::BodyExt;
 
 use super::*;
-use crate::api::openid::admission::Denied;
-use crate::api::openid::brand::style_of;
-use crate::api::openid::providers::identities::{Connection, Identities};
-use crate::api::openid::saml::logout::Frames;
-use crate::api::ui::encoding::gzip;
+use crate::openid::admission::Denied;
+use crate::openid::brand::style_of;
+use crate::openid::providers::identities::{Connection, Identities};
+use crate::openid::saml::logout::Frames;
+use crate::ui::encoding::gzip;
 
 #[test]
 fn the_only_script_is_the_one_that_the_policy_allows() {
@@ -75,7 +75,7 @@ fn a_page_offers_all_other_languages() {
 
 /// The names and the texts of all templates.
 fn templates() -> BTreeMap<String, String> {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/api/openid/pages");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/openid/pages");
     let paths = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let paths = paths.filter(|path| path.extension().is_some_and(|extension| extension == "html"));
     let name = |path: &Path| path.file_stem().unwrap().to_str().unwrap().to_owned();

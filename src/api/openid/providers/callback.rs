@@ -7,17 +7,17 @@ use super::cookies::{self, BROWSER};
 use super::notice::Setback;
 use super::start::{Errand, begin, is_step_up};
 use super::{identities, pending_link, saml};
-use crate::api::call::Call;
-use crate::api::openid::authorize::{InvalidRequest, invalid_request_page};
-use crate::api::openid::factor::{PendingSignIn, ask_factor};
-use crate::api::openid::pending::{PendingRequest, Purpose, pending_request};
-use crate::api::openid::remembered::or_on_device;
-use crate::api::openid::sign_in::{
+use crate::call::Call;
+use crate::openid::authorize::{InvalidRequest, invalid_request_page};
+use crate::openid::factor::{PendingSignIn, ask_factor};
+use crate::openid::pending::{PendingRequest, Purpose, pending_request};
+use crate::openid::remembered::or_on_device;
+use crate::openid::sign_in::{
     SignInInput, browser_terms, complete_sign_in, in_time, refusal, sign_in_page,
 };
-use crate::api::openid::visit::Visit;
-use crate::api::openid::{issuer_urls, redirect, with_query};
-use crate::api::{Answer, Api};
+use crate::openid::visit::Visit;
+use crate::openid::{issuer_urls, redirect, with_query};
+use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::federation::{Attempt, AuthorizationResponse, Callback, ProviderResponse, find_entra_code};
 use crate::app::openid::assurance::Assurance;
@@ -48,7 +48,7 @@ pub(super) struct Return {
 }
 
 /// The redirect URI, for `GET` and `POST`.
-pub(in crate::api::openid) async fn receive(api: &Api, call: &Call, account: &str, id: &str) -> Answer {
+pub(in crate::openid) async fn receive(api: &Api, call: &Call, account: &str, id: &str) -> Answer {
     let (_, account, urls) = issuer_urls(api, call, account, Consistency::Linearizable).await?;
     let text = if call.route.starts_with("POST ") { call.form_text()? } else { call.query_text() };
     let Parameters { state, error_description } = query::parse(Some(text))?;
@@ -62,7 +62,7 @@ pub(in crate::api::openid) async fn receive(api: &Api, call: &Call, account: &st
 }
 
 /// Handles the response that [`receive`] or the ACS URL has sealed.
-pub(in crate::api::openid) async fn finish(api: &Api, call: &Call, account: &str) -> Answer {
+pub(in crate::openid) async fn finish(api: &Api, call: &Call, account: &str) -> Answer {
     let visit = Visit::new(api, call, account).await?;
     let Sealed { response, saml } = call.query()?;
     if let Some(sealed) = saml {

@@ -2,7 +2,7 @@
 
 use warp::reply::Response;
 
-use crate::api::openid::visit::{Visit, all_cookies, cookie, cookie_name, is_secure, set_cookie};
+use crate::openid::visit::{Visit, all_cookies, cookie, cookie_name, is_secure, set_cookie};
 use crate::app::federation::{Attempt, CarriedRequest};
 use crate::auth::token;
 use crate::domain::federation::provider;
@@ -107,7 +107,7 @@ pub(super) fn forget_request(
 }
 
 /// Deletes what was meant for the sign-in that has just happened.
-pub(in crate::api::openid) fn note_sign_in(
+pub(in crate::openid) fn note_sign_in(
     visit: &Visit<'_>,
     response: &mut Response,
 ) -> Result<(), Problem> {
@@ -115,7 +115,7 @@ pub(in crate::api::openid) fn note_sign_in(
 }
 
 /// Prepares the next sign-in, if the account has providers.
-pub(in crate::api::openid) fn note_sign_out(
+pub(in crate::openid) fn note_sign_out(
     visit: &Visit<'_>,
     response: &mut Response,
 ) -> Result<(), Problem> {

@@ -8,16 +8,16 @@ use super::callback::{Return, setback_of};
 use super::notice::{Notice, Setback};
 use super::start::{Errand, go_to_provider};
 use super::{ask_for_provider_mfa, enabled, required_for_step_up};
-use crate::api::call::Call;
-use crate::api::openid::authorize::signed_in_as;
-use crate::api::openid::factors::day;
-use crate::api::openid::pages::{Frame, Question};
-use crate::api::openid::pending::PendingRequest;
-use crate::api::openid::texts::fill;
-use crate::api::openid::visit::Visit;
-use crate::api::openid::{redirect, way_back};
-use crate::api::ui::icons;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::openid::authorize::signed_in_as;
+use crate::openid::factors::day;
+use crate::openid::pages::{Frame, Question};
+use crate::openid::pending::PendingRequest;
+use crate::openid::texts::fill;
+use crate::openid::visit::Visit;
+use crate::openid::{redirect, way_back};
+use crate::ui::icons;
+use crate::{Answer, Api};
 use crate::app::federation::{Callback, Prompt};
 use crate::app::{Caller, Failure};
 use crate::domain::federation::{FederationCommand, check_connect, exclusive, identity, provider};
@@ -25,23 +25,23 @@ use crate::domain::{AccountId, Action, Principal, Read, Rejection, UserId, user}
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "identities.html", config = "src/api/openid/pages/askama.toml")]
-pub(in crate::api::openid) struct Identities {
-    pub(in crate::api::openid) frame: Frame,
-    pub(in crate::api::openid) notice: Option<Notice>,
-    pub(in crate::api::openid) list: Vec<Connection>,
-    pub(in crate::api::openid) signed_in_as: String,
+#[template(path = "identities.html", config = "openid/pages/askama.toml")]
+pub(in crate::openid) struct Identities {
+    pub(in crate::openid) frame: Frame,
+    pub(in crate::openid) notice: Option<Notice>,
+    pub(in crate::openid) list: Vec<Connection>,
+    pub(in crate::openid) signed_in_as: String,
     /// The URL of the user's own pages.
-    pub(in crate::api::openid) home: String,
+    pub(in crate::openid) home: String,
 }
 
 /// A provider that a user has connected, or can connect.
-pub(in crate::api) struct Connection {
-    pub(in crate::api) provider: String,
-    pub(in crate::api) name: String,
-    pub(in crate::api) icon: &'static str,
+pub struct Connection {
+    pub provider: String,
+    pub name: String,
+    pub icon: &'static str,
     /// The ID of the identity, and the day on which it was connected.
-    pub(in crate::api) identity: Option<(String, String)>,
+    pub identity: Option<(String, String)>,
 }
 
 #[derive(Deserialize)]
@@ -52,7 +52,7 @@ struct Form {
 }
 
 /// The user's identities, then the providers that the user can connect.
-pub(in crate::api) fn connections(
+pub fn connections(
     rows: &dyn Read,
     account: AccountId,
     id: UserId,
@@ -77,7 +77,7 @@ pub(in crate::api) fn connections(
     Ok(all.collect())
 }
 
-pub(in crate::api::openid) async fn show(api: &Api, call: &Call, account: &str) -> Answer {
+pub(in crate::openid) async fn show(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let Form { ui_locales, .. } = call.query()?;
     visit.speak(ui_locales.as_deref());
@@ -100,7 +100,7 @@ fn page(visit: &Visit<'_>) -> Answer {
 }
 
 /// Sends a signed-in user to the provider to connect.
-pub(in crate::api::openid) async fn connect(api: &Api, call: &Call, account: &str, id: &str) -> Answer {
+pub(in crate::openid) async fn connect(api: &Api, call: &Call, account: &str, id: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let (Form { ui_locales, .. }, _) = call.form_with_resources()?;
     visit.speak(ui_locales.as_deref());
@@ -130,7 +130,7 @@ pub(in crate::api::openid) async fn connect(api: &Api, call: &Call, account: &st
 }
 
 /// Leads from the page of factors back here, once the session may connect a provider.
-pub(in crate::api::openid) fn after_step_up(visit: &Visit<'_>, caller: &Caller) -> Result<String, Failure> {
+pub(in crate::openid) fn after_step_up(visit: &Visit<'_>, caller: &Caller) -> Result<String, Failure> {
     if let Principal::User(user) = caller.principal() {
         check_connect(&visit.view, visit.account, user, caller.session(), visit.api.app.now(&visit.view))?;
     }
@@ -156,7 +156,7 @@ pub(super) async fn finish_connecting(visit: &Visit<'_>, back: &Return) -> Answe
 }
 
 /// Removes an identity, after a question.
-pub(in crate::api::openid) async fn remove(api: &Api, call: &Call, account: &str) -> Answer {
+pub(in crate::openid) async fn remove(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let (Form { ui_locales, identity: wanted, confirmed }, _) = call.form_with_resources()?;
     visit.speak(ui_locales.as_deref());

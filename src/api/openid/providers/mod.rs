@@ -8,7 +8,7 @@
 
 pub(super) mod callback;
 mod cookies;
-pub(in crate::api) mod identities;
+pub mod identities;
 pub(super) mod notice;
 pub(super) mod pending_link;
 mod saml;
@@ -23,7 +23,7 @@ use super::pending::PendingRequest;
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
 use super::with_query;
-use crate::api::ui::icons;
+use crate::ui::icons;
 use crate::app::openid::request::AuthorizationRequest;
 use crate::domain::federation::{Provider, ProviderId, exclusive, provider, sessions};
 use crate::domain::{Principal, Rejection, factor};

@@ -2,22 +2,22 @@
 
 use serde::Deserialize;
 
-use crate::api::Answer;
-use crate::api::openid::pending::PendingRequest;
-use crate::api::openid::texts::fill;
-use crate::api::openid::visit::Visit;
-use crate::api::openid::{redirect, with_query};
+use crate::Answer;
+use crate::openid::pending::PendingRequest;
+use crate::openid::texts::fill;
+use crate::openid::visit::Visit;
+use crate::openid::{redirect, with_query};
 use crate::domain::federation::{ProviderId, provider};
 use crate::http::problem::Problem;
 use crate::http::query;
 
 /// A box above the form.
-pub(in crate::api::openid) struct Notice {
+pub(in crate::openid) struct Notice {
     /// Only errors have one.
-    pub(in crate::api::openid) title: Option<String>,
-    pub(in crate::api::openid) text: String,
+    pub(in crate::openid) title: Option<String>,
+    pub(in crate::openid) text: String,
     /// The URL of a link "Cancel".
-    pub(in crate::api::openid) cancel: Option<String>,
+    pub(in crate::openid) cancel: Option<String>,
 }
 
 /// The parameter `problem`. Anybody can put it into a link, so it only selects one of our texts.
@@ -69,12 +69,12 @@ impl Setback {
 }
 
 impl Notice {
-    pub(in crate::api::openid) fn sign_in_again(visit: &Visit<'_>) -> Self {
+    pub(in crate::openid) fn sign_in_again(visit: &Visit<'_>) -> Self {
         Self { title: None, text: visit.texts.sign_in_anew.to_owned(), cancel: None }
     }
 
     /// The notice that the URL of the page asks for.
-    pub(in crate::api::openid) fn of_url(visit: &Visit<'_>) -> Result<Option<Self>, Problem> {
+    pub(in crate::openid) fn of_url(visit: &Visit<'_>) -> Result<Option<Self>, Problem> {
         let Parameters { problem, provider } =
             query::parse(Some(visit.call.query_text())).unwrap_or_default();
         let (Some(setback), Some(Ok(id))) = (problem, provider.as_deref().map(ProviderId::parse)) else {

@@ -13,11 +13,11 @@ use warp::reply::Response;
 
 use super::cookies::{self, LINK};
 use super::notice::Notice;
-use crate::api::Answer;
-use crate::api::openid::pending::PendingRequest;
-use crate::api::openid::texts::fill;
-use crate::api::openid::visit::{MessagePage, Visit};
-use crate::api::openid::{redirect, with_query};
+use crate::Answer;
+use crate::openid::pending::PendingRequest;
+use crate::openid::texts::fill;
+use crate::openid::visit::{MessagePage, Visit};
+use crate::openid::{redirect, with_query};
 use crate::app::Failure;
 use crate::app::federation::{Attempt, PendingLink};
 use crate::domain::federation::{Assertion, Denial, provider};
@@ -26,7 +26,7 @@ use crate::http::problem::Problem;
 use crate::http::query;
 
 /// An announced link that the sign-in has not made.
-pub(in crate::api::openid) struct FailedLink {
+pub(in crate::openid) struct FailedLink {
     provider: Label,
     hint: &'static str,
 }
@@ -56,7 +56,7 @@ pub(super) fn begin(
 }
 
 /// The notice for the sign-in form, and the email address to sign in with.
-pub(in crate::api::openid) fn notice(
+pub(in crate::openid) fn notice(
     visit: &Visit<'_>,
     pending: &PendingRequest,
 ) -> Result<Option<(Notice, String)>, Problem> {
@@ -74,17 +74,17 @@ pub(in crate::api::openid) fn notice(
 }
 
 /// The field for a form that shows the [`notice`].
-pub(in crate::api::openid) fn announce(visit: &Visit<'_>) -> Option<(&'static str, String)> {
+pub(in crate::openid) fn announce(visit: &Visit<'_>) -> Option<(&'static str, String)> {
     waiting(visit).map(|link| (ANNOUNCED, link.attempt.to_string()))
 }
 
 /// The same field for the later steps of a sign-in that began on such a form.
-pub(in crate::api::openid) fn announced(visit: &Visit<'_>) -> Option<(&'static str, String)> {
+pub(in crate::openid) fn announced(visit: &Visit<'_>) -> Option<(&'static str, String)> {
     visit.announced_link.clone().map(|id| (ANNOUNCED, id))
 }
 
 /// Forgets the identity if the user has followed the link "Cancel".
-pub(in crate::api::openid) fn cancel_if_asked(
+pub(in crate::openid) fn cancel_if_asked(
     visit: &Visit<'_>,
     response: &mut Response,
 ) -> Result<(), Problem> {
@@ -92,13 +92,13 @@ pub(in crate::api::openid) fn cancel_if_asked(
 }
 
 /// Whether this sign-in confirms a link. Like connecting a provider, that requires the user's factor.
-pub(in crate::api::openid) fn is_confirming(visit: &Visit<'_>) -> bool {
+pub(in crate::openid) fn is_confirming(visit: &Visit<'_>) -> bool {
     waiting_and_announced(visit).is_some()
 }
 
 /// Links the identity after a sign-in. If it was not announced or is not this user's, the user is signed in without it. Returns
 /// what the user must be told, who expects a link.
-pub(in crate::api::openid) async fn confirm(visit: &Visit<'_>) -> Result<Option<FailedLink>, Problem> {
+pub(in crate::openid) async fn confirm(visit: &Visit<'_>) -> Result<Option<FailedLink>, Problem> {
     let (Some(link), Some(browser)) = (waiting_and_announced(visit), &visit.browser) else { return Ok(None) };
     let app = &visit.api.app;
     let caller = app.browser_caller(&visit.view, visit.account, browser.session.id)?;
@@ -123,7 +123,7 @@ pub(in crate::api::openid) async fn confirm(visit: &Visit<'_>) -> Result<Option<
 
 impl FailedLink {
     /// The page that precedes the pending request.
-    pub(in crate::api::openid) fn explain(&self, visit: &Visit<'_>, pending: PendingRequest) -> Answer {
+    pub(in crate::openid) fn explain(&self, visit: &Visit<'_>, pending: PendingRequest) -> Answer {
         let title = fill(visit.texts.not_connected, &[("app", self.provider.as_str())]);
         let next = pending.address(visit)?;
         let page = MessagePage { title: &title, text: self.hint, on: Some((&next, visit.texts.proceed)) };

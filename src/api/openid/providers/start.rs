@@ -5,11 +5,11 @@ use warp::reply::Response;
 use super::cookies::{self, BROWSER, OTHER_ACCOUNT};
 use super::notice::Setback;
 use super::{enabled, pending_link, saml};
-use crate::api::call::Call;
-use crate::api::openid::pending::{OwnPage, PendingRequest, pending_request};
-use crate::api::openid::redirect;
-use crate::api::openid::visit::Visit;
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::openid::pending::{OwnPage, PendingRequest, pending_request};
+use crate::openid::redirect;
+use crate::openid::visit::Visit;
+use crate::{Answer, Api};
 use crate::app::federation::{Attempt, Prompt};
 use crate::app::openid::request::{AuthorizationRequest, Parameters};
 use crate::domain::SessionId;
@@ -34,7 +34,7 @@ const CONSOLE_MAX_AGE_S: u64 = 11 * 3_600;
 /// A step-up counts for 10 minutes, most of which must be left for the change itself.
 const STEP_UP_MAX_AGE_S: u64 = 120;
 
-pub(in crate::api::openid) async fn start(api: &Api, call: &Call, account: &str, id: &str) -> Answer {
+pub(in crate::openid) async fn start(api: &Api, call: &Call, account: &str, id: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let pending = pending_request(&mut visit, call.query()?)?;
     let (Ok(pending), Some(provider)) = (pending, enabled(&visit, Some(id))?) else {

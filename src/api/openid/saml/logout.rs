@@ -8,11 +8,11 @@ use warp::http::header::{CONTENT_SECURITY_POLICY, HeaderValue, X_FRAME_OPTIONS};
 use warp::reply::Response;
 
 use super::{arrive, incoming, is_post, post, rejection_page, unknown_page};
-use crate::api::call::Call;
-use crate::api::openid::pages::Frame;
-use crate::api::openid::redirect;
-use crate::api::openid::visit::{MessagePage, Visit, host_of};
-use crate::api::{Answer, Api};
+use crate::call::Call;
+use crate::openid::pages::Frame;
+use crate::openid::redirect;
+use crate::openid::visit::{MessagePage, Visit, host_of};
+use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::saml::logout::{Logout, Received, Then};
 use crate::domain::SessionId;
@@ -20,11 +20,11 @@ use crate::http::problem::Problem;
 
 /// Calls the applications in frames, and goes on when all have responded, or after 3 seconds.
 #[derive(Template)]
-#[template(path = "saml_logout.html", config = "src/api/openid/pages/askama.toml")]
-pub(in crate::api::openid) struct Frames<'p> {
-    pub(in crate::api::openid) frame: Frame,
-    pub(in crate::api::openid) requests: &'p [Outgoing],
-    pub(in crate::api::openid) next: String,
+#[template(path = "saml_logout.html", config = "openid/pages/askama.toml")]
+pub(in crate::openid) struct Frames<'p> {
+    pub(in crate::openid) frame: Frame,
+    pub(in crate::openid) requests: &'p [Outgoing],
+    pub(in crate::openid) next: String,
 }
 
 #[derive(Deserialize)]
@@ -41,7 +41,7 @@ const FRAMED_POLICY: &str =
     "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; frame-ancestors 'self'";
 
 /// Receives a logout request or response, by either binding.
-pub(in crate::api) async fn receive(api: &Api, call: &Call, account: &str, client: &str) -> Answer {
+pub(crate) async fn receive(api: &Api, call: &Call, account: &str, client: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let Some(application) = arrive(&mut visit, client).await? else { return unknown_page(&visit) };
     // Some applications only redirect here.
@@ -70,7 +70,7 @@ pub(in crate::api) async fn receive(api: &Api, call: &Call, account: &str, clien
 
 /// The redirect after a sign-out that has ended these browser sessions, if a SAML application must be told. `request` is the sealed
 /// request of such an application, and `back` the URL for an OpenID client.
-pub(in crate::api::openid) fn after_sign_out(
+pub(in crate::openid) fn after_sign_out(
     visit: &Visit<'_>,
     browsers: Vec<SessionId>,
     request: Option<&str>,
@@ -90,7 +90,7 @@ pub(in crate::api::openid) fn after_sign_out(
 }
 
 /// Calls the other applications, and then sends the browser on.
-pub(in crate::api::openid) async fn resume(api: &Api, call: &Call, account: &str) -> Answer {
+pub(in crate::openid) async fn resume(api: &Api, call: &Call, account: &str) -> Answer {
     let visit = Visit::new(api, call, account).await?;
     let Step { l, called } = call.query()?;
     let sealed = l.unwrap_or_default();

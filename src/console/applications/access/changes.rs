@@ -9,14 +9,14 @@ use super::entries::{self, Assignee, Entry};
 use super::side_effects;
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::applications::edit::done;
-use crate::api::console::applications::tab::Tab;
-use crate::api::console::applications::{existing, page_of, shared_groups};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::{FieldInput, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::picker::Picker;
-use crate::api::console::preview::{Question, Review, ask_if_access_changes};
+use crate::applications::edit::done;
+use crate::applications::tab::Tab;
+use crate::applications::{existing, page_of, shared_groups};
+use crate::frame::{Frame, Section};
+use crate::members::{FieldInput, quoted};
+use crate::page::Page;
+use crate::picker::Picker;
+use crate::preview::{Question, Review, ask_if_access_changes};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::access::{self, Access, AccessChanges};
 use crate::domain::openid::assurance::Assurance;
@@ -27,7 +27,7 @@ use crate::http::problem::Problem;
 
 /// The picker on a page of its own: after an error, and as the source of the picks for a typed text.
 #[derive(Template)]
-#[template(path = "application_assign.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_assign.html", config = "pages/askama.toml")]
 struct AssignPage {
     frame: Frame,
     back: String,

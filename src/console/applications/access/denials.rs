@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::api::console::members::{Names, Somebody};
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::members::{Names, Somebody};
+use crate::page::Page;
+use crate::time::Moment;
 use crate::app::openid::admission::DENIAL_EVENT;
 use crate::app::permit::ReadAudit;
 use crate::app::sign_in_failures::describe_denial;
@@ -62,7 +62,7 @@ impl Denials {
 }
 
 /// The newest records of an event in the trail of checks. `None` if the signed-in user may not read the audit log.
-pub(in crate::api::console::applications) async fn recent_checks(
+pub(in crate::applications) async fn recent_checks(
     page: &Page<'_>,
     event: &str,
     target: String,

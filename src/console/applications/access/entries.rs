@@ -1,11 +1,11 @@
 //! The groups, roles and users of an access rule: as rows, as picks, and from what was typed into the picker.
 
-use crate::api::console::effective_access::Count;
-use crate::api::console::groups::GroupLink;
-use crate::api::console::members::{FieldInput, Names, Somebody, quoted};
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Pick, Picker, Texts};
-use crate::api::console::search::users_named;
+use crate::effective_access::Count;
+use crate::groups::GroupLink;
+use crate::members::{FieldInput, Names, Somebody, quoted};
+use crate::page::Page;
+use crate::picker::{self, Pick, Picker, Texts};
+use crate::search::users_named;
 use crate::domain::authority::permission;
 use crate::domain::effective::Entitlement;
 use crate::domain::named::{self, NotNamed};

@@ -1,8 +1,8 @@
 //! What a change of an access rule does besides allowing and denying users, in sentences.
 
-use crate::api::console::groups::GroupLink;
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
+use crate::groups::GroupLink;
+use crate::members::quoted;
+use crate::page::Page;
 use crate::domain::GroupId;
 use crate::domain::openid::access::Access;
 use crate::domain::openid::assurance::Assurance;

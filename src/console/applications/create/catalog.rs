@@ -3,15 +3,15 @@
 use askama::Template;
 
 use crate::api::Answer;
-use crate::api::console::applications::kind::Kind;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
+use crate::applications::kind::Kind;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
 use crate::api::recipes::{Category, Recipe};
 use crate::domain::level;
 use crate::domain::search::Search;
 
 #[derive(Template)]
-#[template(path = "application_catalog.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_catalog.html", config = "pages/askama.toml")]
 struct Catalog {
     frame: Frame,
     /// Whether all nodes can store the settings of recipes.

@@ -3,22 +3,22 @@
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::api::console::applications::fields::{ALLOW_HTTP, AUTHENTICATION, CLIENT_SECRET, ID};
-use crate::api::console::applications::{first_rule, proxy};
-use crate::api::console::controls::{Controls, Field, Rejected, Values};
-use crate::api::console::members::all_assignable_roles;
-use crate::api::console::page::Page;
-use crate::api::console::picker;
+use crate::applications::fields::{ALLOW_HTTP, AUTHENTICATION, CLIENT_SECRET, ID};
+use crate::applications::{first_rule, proxy};
+use crate::controls::{Controls, Field, Rejected, Values};
+use crate::members::all_assignable_roles;
+use crate::page::Page;
+use crate::picker;
 use crate::domain::level;
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "application_new_controls.html", config = "src/api/console/pages/askama.toml")]
-pub(in crate::api::console::applications) struct NewControls {
+#[template(path = "application_new_controls.html", config = "pages/askama.toml")]
+pub(in crate::applications) struct NewControls {
     notes: Controls,
     main: Controls,
     /// The groups that the recipe's configuration names.
-    pub(in crate::api::console::applications) recipe_groups: &'static [String],
+    pub(in crate::applications) recipe_groups: &'static [String],
     more: Option<Controls>,
     /// After an error, the fold is open, because it may hold the cause or the remedy.
     is_open: bool,
@@ -27,11 +27,11 @@ pub(in crate::api::console::applications) struct NewControls {
 impl HtmlSafe for NewControls {}
 
 /// The fields that most forms fold away.
-pub(in crate::api::console::applications) const RARE: [Field; 5] =
+pub(in crate::applications) const RARE: [Field; 5] =
     [ID, CLIENT_SECRET, ALLOW_HTTP, proxy::PUBLIC_PATHS, proxy::SESSION_SECONDS];
 
 impl NewControls {
-    pub(in crate::api::console::applications) fn new(
+    pub(in crate::applications) fn new(
         page: &Page<'_>,
         fields: &[Field],
         folded: &[Field],

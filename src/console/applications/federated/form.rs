@@ -6,18 +6,18 @@ use serde::Deserialize;
 use super::platform::{About, LABEL, Platform};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::applications::create::controls::NewControls;
-use crate::api::console::applications::{existing, page_of};
-use crate::api::console::controls::{Rejected, Values};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
+use crate::applications::create::controls::NewControls;
+use crate::applications::{existing, page_of};
+use crate::controls::{Rejected, Values};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::page::Page;
 use crate::app::Failure;
 use crate::domain::Rejection;
 use crate::domain::openid::client::Client;
 
 #[derive(Template)]
-#[template(path = "federated_credential_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "federated_credential_form.html", config = "pages/askama.toml")]
 struct CredentialForm<'c> {
     frame: Frame,
     client: &'c Client,

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::api::console::controls::Input::{Block, Code, Json, Lines, Text};
-use crate::api::console::controls::{FLAG, Field, ON, Rejected, Values, entries, field_error};
-use crate::api::console::members::quoted;
+use crate::controls::Input::{Block, Code, Json, Lines, Text};
+use crate::controls::{FLAG, Field, ON, Rejected, Values, entries, field_error};
+use crate::members::quoted;
 use crate::app::openid::workload::parse_issuer_keys;
 use crate::domain::federation::ProviderUrl;
 use crate::domain::openid::federated::{Trust, is_numeric_id};

@@ -4,17 +4,17 @@ use askama::Template;
 use serde::Deserialize;
 
 use crate::api::Answer;
-use crate::api::console::applications::existing;
-use crate::api::console::forms::Errors;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
+use crate::applications::existing;
+use crate::forms::Errors;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
 use crate::app::openid::workload::{Rule, Verdict};
 use crate::domain::openid::client::Client;
 use crate::http::problem::Problem;
 use crate::secret::Secret;
 
 #[derive(Template)]
-#[template(path = "token_test.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "token_test.html", config = "pages/askama.toml")]
 struct TokenTest {
     frame: Frame,
     client: Client,

@@ -4,16 +4,16 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
-use crate::api::console::applications::detail::Context;
-use crate::api::console::applications::user_picker::UserPicker;
-use crate::api::console::controls::field_error;
-use crate::api::console::users::with;
+use crate::applications::detail::Context;
+use crate::applications::user_picker::UserPicker;
+use crate::controls::field_error;
+use crate::users::with;
 use crate::app::saml::Preview;
 use crate::domain::UserId;
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "application_saml_preview.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_saml_preview.html", config = "pages/askama.toml")]
 pub(super) struct AssertionPreview {
     picker: UserPicker,
     /// The URL of the preview for this user.

@@ -7,13 +7,13 @@ use serde::Deserialize;
 use super::entry::{self, MappingInput};
 use super::{Outcome, Protocol, STALE, name_group};
 use crate::api::Answer;
-use crate::api::console::applications::{existing, page_of};
-use crate::api::console::controls::{Options, field_error};
-use crate::api::console::forms::{Change, Errors};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
-use crate::api::console::picker::{self, Pick};
+use crate::applications::{existing, page_of};
+use crate::controls::{Options, field_error};
+use crate::forms::{Change, Errors};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::page::Page;
+use crate::picker::{self, Pick};
 use crate::api::native::references;
 use crate::domain::openid::client::Client;
 use crate::domain::{RoleName, Stored, role};
@@ -21,7 +21,7 @@ use crate::http::problem::Problem;
 use crate::http::{form, query};
 
 #[derive(Template)]
-#[template(path = "application_mapping.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_mapping.html", config = "pages/askama.toml")]
 struct MappingForm {
     frame: Frame,
     protocol: Protocol,
@@ -77,23 +77,23 @@ impl MappingForm {
     }
 }
 
-pub(in crate::api::console::applications) async fn open_claim(page: &Page<'_>) -> Answer {
+pub(in crate::applications) async fn open_claim(page: &Page<'_>) -> Answer {
     open(page, Protocol::Oidc)
 }
 
-pub(in crate::api::console::applications) async fn open_attribute(page: &Page<'_>) -> Answer {
+pub(in crate::applications) async fn open_attribute(page: &Page<'_>) -> Answer {
     open(page, Protocol::Saml)
 }
 
-pub(in crate::api::console::applications) async fn save_claim(page: &Page<'_>) -> Answer {
+pub(in crate::applications) async fn save_claim(page: &Page<'_>) -> Answer {
     save(page, Protocol::Oidc).await
 }
 
-pub(in crate::api::console::applications) async fn save_attribute(page: &Page<'_>) -> Answer {
+pub(in crate::applications) async fn save_attribute(page: &Page<'_>) -> Answer {
     save(page, Protocol::Saml).await
 }
 
-pub(in crate::api::console::applications) fn open(page: &Page<'_>, protocol: Protocol) -> Answer {
+pub(in crate::applications) fn open(page: &Page<'_>, protocol: Protocol) -> Answer {
     let Position { edit } = page.call.query()?;
     let client = existing(&page.permit()?, page.call)?;
     let mut entries = protocol.list_entries(page, page.view, &client.value)?;

@@ -3,8 +3,8 @@
 use serde_json::{Map, Number, Value, json};
 
 use super::Protocol;
-use crate::api::console::controls::{ON, Options, entries};
-use crate::api::console::forms::Errors;
+use crate::controls::{ON, Options, entries};
+use crate::forms::Errors;
 use crate::http::query::all_pairs;
 
 /// A mapping in the list.

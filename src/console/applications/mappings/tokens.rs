@@ -5,17 +5,17 @@ use askama::filters::HtmlSafe;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::api::console::applications::detail::Context;
-use crate::api::console::applications::user_picker::UserPicker;
-use crate::api::console::controls::field_error;
-use crate::api::console::users::with;
+use crate::applications::detail::Context;
+use crate::applications::user_picker::UserPicker;
+use crate::controls::field_error;
+use crate::users::with;
 use crate::app::openid::preview::{Preview, PreviewRequest};
 use crate::domain::UserId;
 use crate::domain::openid::mapping::{self, Destination, Mapping};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "application_tokens.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "application_tokens.html", config = "pages/askama.toml")]
 pub(super) struct TokenPreview {
     here: String,
     picker: UserPicker,

@@ -7,12 +7,12 @@ use serde::Deserialize;
 use super::mappings::MappingRows;
 use super::{Target, label_of};
 use crate::api::Answer;
-use crate::api::console::controls::field_error;
-use crate::api::console::forms::Errors;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::{Page, Saved};
-use crate::api::console::settings::rule_of;
-use crate::api::console::users::GroupFields;
+use crate::controls::field_error;
+use crate::forms::Errors;
+use crate::frame::{Frame, Section};
+use crate::page::{Page, Saved};
+use crate::settings::rule_of;
+use crate::users::GroupFields;
 use crate::app::Failure;
 use crate::app::provisioning::settings::{NewToken, SettingsUpdate};
 use crate::domain::openid::client::ClientId;
@@ -24,7 +24,7 @@ use crate::http::query::split_off;
 use crate::secret::Secret;
 
 #[derive(Template)]
-#[template(path = "provisioning_form.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provisioning_form.html", config = "pages/askama.toml")]
 struct ProvisioningForm {
     frame: Frame,
     client: ClientId,

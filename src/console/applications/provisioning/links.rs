@@ -7,14 +7,14 @@ use serde::Deserialize;
 use super::Target;
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::applications::detail::Context;
-use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::groups::GroupLink;
-use crate::api::console::members::{Names, Somebody, quoted};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
+use crate::applications::detail::Context;
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::groups::GroupLink;
+use crate::members::{Names, Somebody, quoted};
+use crate::numbers::grouped;
+use crate::page::Page;
+use crate::time::Moment;
 use crate::app::provisioning::listing::{
     LinkState, ProvisionedGroup, ProvisionedUser, UserCounts, list_provisioned_groups,
 };
@@ -23,7 +23,7 @@ use crate::domain::{Action, Principal, UserId};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "provisioning_links.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provisioning_links.html", config = "pages/askama.toml")]
 pub(super) struct Links {
     /// The URL of the application's page.
     here: String,

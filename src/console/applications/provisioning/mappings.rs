@@ -5,14 +5,14 @@ use askama::filters::HtmlSafe;
 use conclave_scim::outbound::attribute_name;
 use serde_json::Value;
 
-use crate::api::console::forms::{self, SPARE_ROWS, rule};
-use crate::api::console::members::quoted;
+use crate::forms::{self, SPARE_ROWS, rule};
+use crate::members::quoted;
 use crate::domain::Label;
 use crate::domain::openid::mapping::Source;
 use crate::domain::provisioning::AttributeMapping;
 
 #[derive(Template)]
-#[template(path = "provisioning_mappings.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provisioning_mappings.html", config = "pages/askama.toml")]
 pub(super) struct MappingRows {
     rows: Vec<Row>,
     pub(super) error: Option<String>,

@@ -4,16 +4,16 @@ use askama::Template;
 
 use super::{Target, users};
 use crate::api::Answer;
-use crate::api::console::applications::page_of;
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::numbers::grouped;
-use crate::api::console::page::Page;
+use crate::applications::page_of;
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::app::provisioning::preview::{ProvisioningPreview, Tally};
 use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::State;
 
 #[derive(Template)]
-#[template(path = "provisioning_preview.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provisioning_preview.html", config = "pages/askama.toml")]
 struct PreviewPage {
     frame: Frame,
     client: ClientId,

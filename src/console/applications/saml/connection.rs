@@ -6,19 +6,19 @@ use serde_json::{Map, Value, json};
 use super::settings::{ACS_URLS, ENTITY_ID, METADATA_URL};
 use super::{Submitted, json_of};
 use crate::api::Answer;
-use crate::api::console::applications::detail::show;
-use crate::api::console::applications::fields::{HOME_PAGE, ID, NAME};
-use crate::api::console::applications::first_rule::{ALLOW, ALLOWED_GROUPS, Rule};
-use crate::api::console::applications::kind::Kind;
-use crate::api::console::applications::tab::Tab;
-use crate::api::console::applications::{create, existing, page_of};
-use crate::api::console::controls::Input::{Block, Choice, File};
-use crate::api::console::controls::{Field, Rejected, Values};
-use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
-use crate::api::console::upload::METADATA_FILE;
+use crate::applications::detail::show;
+use crate::applications::fields::{HOME_PAGE, ID, NAME};
+use crate::applications::first_rule::{ALLOW, ALLOWED_GROUPS, Rule};
+use crate::applications::kind::Kind;
+use crate::applications::tab::Tab;
+use crate::applications::{create, existing, page_of};
+use crate::controls::Input::{Block, Choice, File};
+use crate::controls::{Field, Rejected, Values};
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::members::quoted;
+use crate::page::Page;
+use crate::upload::METADATA_FILE;
 use crate::api::native::client_settings;
 use crate::app::Failure;
 use crate::domain::openid::client::{ClientId, ClientSetting, NewClient};
@@ -60,11 +60,11 @@ pub(super) const FIELDS: [Field; 6] = [
 pub(super) const IMPORT: [Field; 2] = [FILE, METADATA];
 
 /// The form of a new application.
-pub(in crate::api::console::applications) fn new_fields() -> Vec<Field> {
+pub(in crate::applications) fn new_fields() -> Vec<Field> {
     [[NAME, HOME_PAGE].as_slice(), &FIELDS, &[ALLOW, ALLOWED_GROUPS, ID]].concat()
 }
 
-pub(in crate::api::console::applications) fn blank() -> Values {
+pub(in crate::applications) fn blank() -> Values {
     Values::from_iter([(SOURCE.name, "xml".to_owned())])
 }
 

@@ -1,15 +1,15 @@
 //! The routes for the SAML keys of an application.
 
 use crate::api::Answer;
-use crate::api::console::applications::tab::Tab;
-use crate::api::console::applications::{existing, page_of};
-use crate::api::console::page::Page;
-use crate::api::console::saml_keys::Keys;
+use crate::applications::tab::Tab;
+use crate::applications::{existing, page_of};
+use crate::page::Page;
+use crate::saml_keys::Keys;
 use crate::domain::openid::client::ClientId;
 use crate::domain::saml::key::Owner;
 use crate::http::problem::Problem;
 
-pub(in crate::api::console::applications) fn of(page: &Page<'_>, client: &ClientId) -> Keys {
+pub(in crate::applications) fn of(page: &Page<'_>, client: &ClientId) -> Keys {
     let here = page_of(page.account, client);
     Keys { owner: Owner::Client(client.clone()), back: format!("{here}?tab={}", Tab::SamlKeys.name()), here }
 }

@@ -8,12 +8,12 @@ use serde_json::{Map, Value, json};
 
 use super::{Submitted, json_of};
 use crate::api::Answer;
-use crate::api::console::applications::detail::{Context, show};
-use crate::api::console::applications::existing;
-use crate::api::console::applications::tab::Tab;
-use crate::api::console::controls::Input::{Certificate, Certificates, Choice, Code, Duration, Lines};
-use crate::api::console::controls::{Controls, FLAG, Field, Values};
-use crate::api::console::page::Page;
+use crate::applications::detail::{Context, show};
+use crate::applications::existing;
+use crate::applications::tab::Tab;
+use crate::controls::Input::{Certificate, Certificates, Choice, Code, Duration, Lines};
+use crate::controls::{Controls, FLAG, Field, Values};
+use crate::page::Page;
 use crate::api::native::client_settings;
 use crate::domain::openid::client::Client;
 use crate::http::problem::Problem;
@@ -122,8 +122,8 @@ const LOGOUT: [Field; 4] = [
 
 /// The SAML settings of one tab.
 #[derive(Template)]
-#[template(path = "application_saml_form.html", config = "src/api/console/pages/askama.toml")]
-pub(in crate::api::console::applications) struct SamlForm {
+#[template(path = "application_saml_form.html", config = "pages/askama.toml")]
+pub(in crate::applications) struct SamlForm {
     here: String,
     /// The idempotency key.
     once: String,
@@ -143,7 +143,7 @@ struct Hidden {
 }
 
 impl SamlForm {
-    pub(in crate::api::console::applications) fn new(context: &Context<'_>) -> Result<Self, Problem> {
+    pub(in crate::applications) fn new(context: &Context<'_>) -> Result<Self, Problem> {
         let Context { page, rows, client, revision, tab, may_edit, .. } = *context;
         let fields = fields_of(Some(tab));
         let rejected = context.rejected.filter(|rejected| fields.iter().any(|field| rejected.has(field)));

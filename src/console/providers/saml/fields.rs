@@ -2,15 +2,15 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::api::console::controls::Input::{Block, Certificates, Choice, Code, File, Lines};
-use crate::api::console::controls::{FLAG, Field};
-use crate::api::console::providers::attribute_names::AttributeNames;
-use crate::api::console::providers::fields::{
+use crate::controls::Input::{Block, Certificates, Choice, Code, File, Lines};
+use crate::controls::{FLAG, Field};
+use crate::providers::attribute_names::AttributeNames;
+use crate::providers::fields::{
     About, CREATE, EXCLUSIVE, LINK, MAP, NAME, TRUST_MFA, UPDATE_PROFILE,
 };
-use crate::api::console::upload::METADATA_FILE;
+use crate::upload::METADATA_FILE;
 
-pub(in crate::api::console::providers) const ABOUT: About = About {
+pub(in crate::providers) const ABOUT: About = About {
     label: "SAML 2.0",
     id: "saml",
     name: "",
@@ -24,7 +24,7 @@ pub(in crate::api::console::providers) const ABOUT: About = About {
 const ID: Field =
     Field::new("id", "ID", Code(""), "It is part of our entity ID and ACS URL, and cannot change.")
         .required();
-pub(in crate::api::console::providers) const SOURCE: Field = Field::new(
+pub(in crate::providers) const SOURCE: Field = Field::new(
     "source",
     "The provider’s SAML settings",
     Choice(&[("url", "Metadata URL"), ("xml", "Metadata XML"), ("manual", "Enter manually")]),
@@ -49,7 +49,7 @@ const ENTITY_ID: Field =
     Field::new("entity_id", "Entity ID", Code(""), "Also called issuer or identifier. It cannot change.");
 const SSO_URL: Field =
     Field::new("sso_url", "SSO URL", Code("https://idp.example.com/sso"), "Where sign-in requests go.");
-pub(in crate::api::console::providers) const SSO_BINDING: Field = Field::new(
+pub(in crate::providers) const SSO_BINDING: Field = Field::new(
     "sso_binding",
     "SSO binding",
     Choice(&[("redirect", "HTTP-Redirect"), ("post", "HTTP-POST")]),
@@ -74,7 +74,7 @@ const DOMAINS: Field = Field::new(
     "Addresses in these domains count as verified, and no others get a new user or a link. Empty: any address, but none is verified.",
 );
 const USUAL: &str = "Empty: the names that Entra ID, AD FS, Okta and Shibboleth use.";
-pub(in crate::api::console::providers) const ATTRIBUTES: AttributeNames = AttributeNames(&[
+pub(in crate::providers) const ATTRIBUTES: AttributeNames = AttributeNames(&[
     ("email", Field::new("email_attribute", "Email attribute", Code("email"), USUAL)),
     ("given_name", Field::new("given_name_attribute", "First name attribute", Code("given_name"), USUAL)),
     ("family_name", Field::new("family_name_attribute", "Last name attribute", Code("family_name"), USUAL)),
@@ -97,7 +97,7 @@ const SOURCES: [Field; 4] = [SOURCE, METADATA_URL.only("url"), FILE.only("xml"),
 pub(super) const MANUAL: [Field; 3] =
     [ENTITY_ID.only("manual"), SSO_URL.only("manual"), CERTIFICATES.only("manual")];
 
-pub(in crate::api::console::providers) fn of(is_new: bool) -> Vec<Field> {
+pub(in crate::providers) fn of(is_new: bool) -> Vec<Field> {
     let mut fields = vec![NAME];
     if is_new {
         fields.extend([ID].into_iter().chain(SOURCES).chain(MANUAL).chain([
@@ -122,7 +122,7 @@ pub(in crate::api::console::providers) fn of(is_new: bool) -> Vec<Field> {
 }
 
 /// Gives the changed fields the form that they have in the API.
-pub(in crate::api::console::providers) fn reshape(patch: &mut Map<String, Value>) {
+pub(in crate::providers) fn reshape(patch: &mut Map<String, Value>) {
     for field in [SOURCE, FILE] {
         patch.remove(field.name);
     }

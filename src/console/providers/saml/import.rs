@@ -5,19 +5,19 @@ use askama::Template;
 use super::fields::{FILE, MANUAL, METADATA, METADATA_URL, SOURCE, SSO_BINDING};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::controls::Input::Choice;
-use crate::api::console::controls::{Controls, Field, Rejected, Values, field_error};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::page::Page;
-use crate::api::console::providers::form::{parse, rejected_by};
-use crate::api::console::providers::{existing, page_of};
+use crate::controls::Input::Choice;
+use crate::controls::{Controls, Field, Rejected, Values, field_error};
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::providers::form::{parse, rejected_by};
+use crate::providers::{existing, page_of};
 use crate::api::native::providers::fetch_metadata;
 use crate::domain::Action;
 use crate::domain::federation::{FederationCommand, Provider, ProviderUrl};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
-#[template(path = "provider_saml_import.html", config = "src/api/console/pages/askama.toml")]
+#[template(path = "provider_saml_import.html", config = "pages/askama.toml")]
 struct ImportForm {
     frame: Frame,
     id: String,
@@ -39,7 +39,7 @@ const FIELDS: [Field; 4] = [
 ];
 
 /// The typed values with the XML of the chosen source in `metadata`. The fields of the other sources are hidden, and become empty.
-pub(in crate::api::console::providers) async fn with_metadata(
+pub(in crate::providers) async fn with_metadata(
     page: &Page<'_>,
     typed: &Values,
 ) -> Result<Values, Rejected> {

@@ -1,9 +1,9 @@
 //! The routes for our keys for a SAML provider.
 
 use crate::api::Answer;
-use crate::api::console::page::Page;
-use crate::api::console::providers::{existing, page_of};
-use crate::api::console::saml_keys::Keys;
+use crate::page::Page;
+use crate::providers::{existing, page_of};
+use crate::saml_keys::Keys;
 use crate::domain::federation::Provider;
 use crate::domain::saml::key::Owner;
 use crate::http::problem::Problem;

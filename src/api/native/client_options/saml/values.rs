@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::api::native::client_options::claims::{source, source_name};
-use crate::api::native::client_options::{each, invalid, label};
-use crate::api::native::references::Names;
+use crate::native::client_options::claims::{source, source_name};
+use crate::native::client_options::{each, invalid, label};
+use crate::native::references::Names;
 use crate::app::saml::split_certificates;
 use crate::domain::openid::mapping::Source;
 use crate::domain::openid::redirect::RedirectUri;

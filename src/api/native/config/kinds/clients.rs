@@ -8,17 +8,17 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
-use crate::api::native::client_body::{ClientPatch, TypeRequest, parse_settings};
-use crate::api::native::client_view::ClientView;
-use crate::api::native::config::change::{Change, Verb};
-use crate::api::native::config::entry::{
+use crate::native::client_body::{ClientPatch, TypeRequest, parse_settings};
+use crate::native::client_view::ClientView;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{
     Entry, Fields, Item, into_fields, member, parse, patch, remove_defaults, without,
 };
-use crate::api::native::config::guesses::ListedSecret;
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed};
-use crate::api::native::config::schema::Schema;
-use crate::api::native::federated_credentials::body::CredentialBody;
-use crate::api::native::references::unknown;
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed};
+use crate::native::config::schema::Schema;
+use crate::native::federated_credentials::body::CredentialBody;
+use crate::native::references::unknown;
 use crate::app::saml::check_encryption;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;

@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use crate::api::native::config::change::{Change, Verb};
-use crate::api::native::config::entry::{Entry, Item, parse};
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps, new_id};
-use crate::api::native::config::schema::Schema;
-use crate::api::native::directories::NewDirectory;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item, parse};
+use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
+use crate::native::config::schema::Schema;
+use crate::native::directories::NewDirectory;
 use crate::app::directories::{DirectorySettings, provider_id};
 use crate::app::users::unused_api_key;
 use crate::auth::mint::Mint;

@@ -2,10 +2,10 @@
 
 use serde_json::{Value, json};
 
-use crate::api::native::config::entry::{Entry, Item};
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps};
-use crate::api::native::config::schema::Schema;
-use crate::api::native::mail_texts::{NewMailText, named};
+use crate::native::config::entry::{Entry, Item};
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+use crate::native::mail_texts::{NewMailText, named};
 use crate::app::mail::languages;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;

@@ -10,9 +10,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
-use crate::api::native::config::entry::Entry;
-use crate::api::native::config::kind::{Scope, Steps};
-use crate::api::native::references;
+use crate::native::config::entry::Entry;
+use crate::native::config::kind::{Scope, Steps};
+use crate::native::references;
 use crate::domain::Rejection;
 use crate::domain::binding::{self, BindingKey, Filter, Grantee, Target};
 use crate::domain::configuration::Object;

@@ -7,11 +7,11 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::grants::{COUNTED, Grants, counted};
-use crate::api::names::given;
-use crate::api::native::config::change::{Change, Verb};
-use crate::api::native::config::entry::{Entry, Item};
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed, new_id};
-use crate::api::native::config::schema::Schema;
+use crate::names::given;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item};
+use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed, new_id};
+use crate::native::config::schema::Schema;
 use crate::domain::authority::permission;
 use crate::domain::binding::Grantee;
 use crate::domain::configuration::Object;

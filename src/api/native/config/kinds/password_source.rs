@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use crate::api::native::config::entry::{Entry, Item, is_same_secret};
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps};
-use crate::api::native::config::schema::Schema;
-use crate::api::native::password_source::NewPasswordSource;
-use crate::api::reply::time;
+use crate::native::config::entry::{Entry, Item, is_same_secret};
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+use crate::native::password_source::NewPasswordSource;
+use crate::reply::time;
 use crate::domain::authority::permission;
 use crate::domain::credential::CredentialCommand;
 use crate::domain::password_source::{self, DEFAULT_LIFETIME};

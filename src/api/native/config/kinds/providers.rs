@@ -2,13 +2,13 @@
 
 use serde_json::{Value, json};
 
-use crate::api::native::config::change::{Change, Verb};
-use crate::api::native::config::entry::{Entry, Item, into_fields, is_same, parse, remove_defaults, without};
-use crate::api::native::config::guesses::ListedSecret;
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps, new_id};
-use crate::api::native::config::schema::Schema;
-use crate::api::native::providers::ProviderView;
-use crate::api::native::providers::request::{DEFAULT_CLAIM, ProviderRequest};
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item, into_fields, is_same, parse, remove_defaults, without};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
+use crate::native::config::schema::Schema;
+use crate::native::providers::ProviderView;
+use crate::native::providers::request::{DEFAULT_CLAIM, ProviderRequest};
 use crate::app::federation::saml::ProviderMetadata;
 use crate::auth::token;
 use crate::domain::authority::permission;

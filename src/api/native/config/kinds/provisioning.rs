@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::api::native::config::change::{Change, Verb};
-use crate::api::native::config::entry::{Entry, Item, parse};
-use crate::api::native::config::guesses::ListedSecret;
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps, new_id};
-use crate::api::native::config::schema::Schema;
-use crate::api::native::provisioning::body::{AttributeBody, ProvisioningPatch, ProvisioningRequest};
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item, parse};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
+use crate::native::config::schema::Schema;
+use crate::native::provisioning::body::{AttributeBody, ProvisioningPatch, ProvisioningRequest};
 use crate::app::provisioning::settings::{NewToken, SettingsUpdate};
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;

@@ -3,11 +3,11 @@
 use serde_json::{Value, json};
 
 use super::grants::{COUNTED, counted};
-use crate::api::native::config::change::{Change, Verb};
-use crate::api::native::config::entry::{Entry, Fields, Item, into_fields, parse, remove_defaults, without};
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps};
-use crate::api::native::config::schema::Schema;
-use crate::api::native::roles::NewRole;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Fields, Item, into_fields, parse, remove_defaults, without};
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+use crate::native::roles::NewRole;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
 use crate::domain::delegation::{self, DelegationCommand, Manages};

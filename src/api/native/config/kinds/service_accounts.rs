@@ -5,10 +5,10 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::grants::Grants;
-use crate::api::native::config::change::{Change, Verb};
-use crate::api::native::config::entry::{Entry, Item};
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed, new_id};
-use crate::api::native::config::schema::Schema;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item};
+use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed, new_id};
+use crate::native::config::schema::Schema;
 use crate::app::users::unused_api_key;
 use crate::auth::mint::Mint;
 use crate::domain::authority::permission;

@@ -2,12 +2,12 @@
 
 use serde_json::{Value, json};
 
-use crate::api::native::config::entry::{
+use crate::native::config::entry::{
     Entry, Fields, Item, as_set, into_fields, member, parse, patch, remove_defaults, without,
 };
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps};
-use crate::api::native::config::schema::Schema;
-use crate::api::native::{openid, openid_changes, openid_json, passwords, settings};
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+use crate::native::{openid, openid_changes, openid_json, passwords, settings};
 use crate::domain::authority::{Caller, permission};
 use crate::domain::configuration::Draft;
 use crate::domain::delegation::DelegationCommand;

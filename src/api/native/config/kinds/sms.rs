@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 
-use crate::api::native::config::entry::{Entry, Item, is_same_secret};
-use crate::api::native::config::guesses::ListedSecret;
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps};
-use crate::api::native::config::schema::Schema;
-use crate::api::native::sms::{GatewayRequest, GatewayView, action_of, view_of};
+use crate::native::config::entry::{Entry, Item, is_same_secret};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+use crate::native::sms::{GatewayRequest, GatewayView, action_of, view_of};
 use crate::app::sms::TWILIO_URL;
 use crate::auth::token;
 use crate::domain::authority::permission;

@@ -6,12 +6,12 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
-use crate::api::event_types;
-use crate::api::native::config::entry::{Entry, Item};
-use crate::api::native::config::guesses::ListedSecret;
-use crate::api::native::config::kind::{Kind, Scope, Section, Steps, new_id};
-use crate::api::native::config::schema::Schema;
-use crate::api::native::webhooks::{WantedState, action, labels};
+use crate::event_types;
+use crate::native::config::entry::{Entry, Item};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
+use crate::native::config::schema::Schema;
+use crate::native::webhooks::{WantedState, action, labels};
 use crate::app::webhooks::NewHeader;
 use crate::auth::mint::Mint;
 use crate::domain::authority::permission;

@@ -6,8 +6,8 @@
 use serde_json::{Value, json};
 
 use super::secrets::private_key_warning;
-use crate::api::native::config::kind::{Scope, new_id};
-use crate::api::native::federated_credentials::body::{CredentialBody, parse_all};
+use crate::native::config::kind::{Scope, new_id};
+use crate::native::federated_credentials::body::{CredentialBody, parse_all};
 use crate::domain::Rejection;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::ClientId;

@@ -5,8 +5,8 @@
 
 use serde_json::{Value, json};
 
-use crate::api::native::config::entry::{Fields, member};
-use crate::api::native::config::kind::{Scope, Steps};
+use crate::native::config::entry::{Fields, member};
+use crate::native::config::kind::{Scope, Steps};
 use crate::app::saml::pem;
 use crate::domain::Rejection;
 use crate::domain::openid::client::ClientId;

@@ -4,8 +4,8 @@ use serde::Deserialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::api::native::config::guesses::ListedSecret;
-use crate::api::native::config::kind::{Scope, new_id};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Scope, new_id};
 use crate::app::Failure;
 use crate::app::openid::clients::check_chosen;
 use crate::auth::{jwks, token};
