@@ -21,7 +21,7 @@ use super::system::by_system;
 use super::terms::{Terms, grant};
 use super::tokens::{Tokens, opened};
 use super::{App, Failure, Request, refresh};
-use crate::auth::hasher::Checked;
+use crate::auth::hasher::{Checked, Hasher};
 use crate::auth::password::Password;
 use crate::auth::token;
 use crate::domain::directory::ldap::{self, LdapProof};
@@ -181,7 +181,6 @@ impl App {
         purpose: Purpose,
         request: &Request,
     ) -> Result<G::Reached, Failure> {
-        let hasher = self.hasher.for_account(who.account().unwrap_or(AccountId::CLUSTER));
         let mut who = Cow::Borrowed(who);
         for attempt in 0..ATTEMPTS {
             let view = match purpose {
@@ -192,63 +191,20 @@ impl App {
                 // A retry contains the password that its first try has replaced.
                 Purpose::Change => self.rows_for(request).await?,
             };
+
             let Some(found) = find(&view, &who)? else {
-                let refused = match self.ask_password_source(&view, &who, &password, request).await? {
-                    Migration::Accepted => continue,
-                    Migration::Denied(user) => {
-                        RefusedSignIn::new(Some(user), who.login(), Why::WrongPassword)
+                match self.ask_other_sources(&view, &who, &password, request).await? {
+                    OtherSource::Migrated => {}
+                    OtherSource::LocalLogin(local) => who = Cow::Owned(local),
+                    OtherSource::Ldap(proof) => {
+                        return self.reach_by_ldap(&who, proof, goal, purpose, request).await;
                     }
-                    Migration::NotAsked => {
-                        let (user, why) = match self.ask_ldap(&view, &who, &password, request).await? {
-                            Verdict::Unknown => (None, Why::Unknown),
-                            Verdict::Wrong(user) => (user, Why::WrongPassword),
-                            Verdict::Disabled(user) => (Some(user), Why::Disabled),
-                            Verdict::Expired(user) => (user, Why::PasswordExpired),
-                            Verdict::Right(proof) => {
-                                return self.reach_by_ldap(&who, proof, goal, purpose, request).await;
-                            }
-                            Verdict::Local(login) => {
-                                who = Cow::Owned(Who::NotRoot(
-                                    who.account().ok_or(Rejection::BadCredentials)?,
-                                    login,
-                                ));
-                                continue;
-                            }
-                        };
-                        hasher.verify_unknown(password).await?;
-                        RefusedSignIn::new(user, who.login(), why)
-                    }
-                };
-                if let (Some(account), Why::Unknown) = (who.account(), refused.why) {
-                    self.record_unusable_password(&view, account, who.login(), request)?;
                 }
-                let failure = self.refuse(&view, who.account(), refused, request).await;
-                let is_expired = matches!(failure, Failure::PasswordExpired { .. });
-                return Err(if is_expired { Failure::DirectoryPasswordExpired } else { failure });
+                continue;
             };
-            let LoginMatch { account, user, stored, is_active } = found;
-            let checked =
-                self.verify_password_with(&hasher, &view, account, &password, &stored.value.hash).await?;
-            let Checked::Right { needs_rehash } = checked else {
-                let refused = RefusedSignIn::new(Some(user), who.login(), Why::WrongPassword);
-                return Err(self.refuse(&view, Some(account), refused, request).await);
-            };
-            if !is_active {
-                let refused = RefusedSignIn::new(Some(user), who.login(), Why::Disabled);
-                return Err(self.refuse(&view, Some(account), refused, request).await);
-            }
-            let passwords = settings::of(&view, account)?.passwords;
-            if purpose != Purpose::Change && passwords.has_expired(stored.value.set_at, self.now(&view)) {
-                let refused = RefusedSignIn::new(Some(user), who.login(), Why::PasswordExpired);
-                return Err(self.refuse(&view, Some(account), refused, request).await);
-            }
-            let revision = stored.revision;
-            let proof = if goal.wants_more() {
-                Proof::PasswordAndMore { user, revision }
-            } else {
-                Proof::Password { user, revision }
-            };
-            let opened = goal.reach(self, &view, (account, user), proof, &request.attempt(attempt)).await;
+            let needs_rehash = self.verify_login(&view, &who, &found, &password, purpose, request).await?;
+
+            let opened = self.reach_by_password(&view, &found, goal, &request.attempt(attempt)).await;
             match &opened {
                 // The password row has changed in the meantime: by a rehash of another sign-in, or by a new password.
                 Err(Failure::Rejected(Rejection::BadCredentials)) if attempt + 1 < ATTEMPTS => continue,
@@ -256,7 +212,7 @@ impl App {
                     // Nodes of the previous release do not know the current form of hashed passwords.
                     let all_know_it = self.level().is_ok_and(|level| level >= ORDINARY_LIFE);
                     if needs_rehash && all_know_it && purpose != Purpose::Change {
-                        self.rehash(account, user, stored.revision, password, request);
+                        self.rehash(found.account, found.user, found.stored.revision, password, request);
                     }
                 }
                 Ok(None) | Err(_) => {}
@@ -264,6 +220,97 @@ impl App {
             return opened?.ok_or_else(|| Rejection::BadCredentials.into());
         }
         Err(Rejection::BadCredentials.into())
+    }
+
+    /// Asks the password source and then LDAP about a login that has no password here. Records a failed sign-in.
+    async fn ask_other_sources(
+        &self,
+        view: &View,
+        who: &Who,
+        password: &Password,
+        request: &Request,
+    ) -> Result<OtherSource, Failure> {
+        let (user, why) = match self.ask_password_source(view, who, password, request).await? {
+            Migration::Accepted => return Ok(OtherSource::Migrated),
+            Migration::Denied(user) => (Some(user), Why::WrongPassword),
+            Migration::NotAsked => {
+                let denied = match self.ask_ldap(view, who, password, request).await? {
+                    Verdict::Unknown => (None, Why::Unknown),
+                    Verdict::Wrong(user) => (user, Why::WrongPassword),
+                    Verdict::Disabled(user) => (Some(user), Why::Disabled),
+                    Verdict::Expired(user) => (user, Why::PasswordExpired),
+                    Verdict::Right(proof) => return Ok(OtherSource::Ldap(proof)),
+                    Verdict::Local(login) => {
+                        let account = who.account().ok_or(Rejection::BadCredentials)?;
+                        return Ok(OtherSource::LocalLogin(Who::NotRoot(account, login)));
+                    }
+                };
+                self.hasher_for(who).verify_unknown(password.clone()).await?;
+                denied
+            }
+        };
+
+        let refused = RefusedSignIn::new(user, who.login(), why);
+        if let (Some(account), Why::Unknown) = (who.account(), refused.why) {
+            self.record_unusable_password(view, account, who.login(), request)?;
+        }
+        let failure = self.refuse(view, who.account(), refused, request).await;
+        let is_expired = matches!(failure, Failure::PasswordExpired { .. });
+        Err(if is_expired { Failure::DirectoryPasswordExpired } else { failure })
+    }
+
+    /// Verifies the password, and that the user may sign in with it. Returns whether its hash is outdated, or records a failed
+    /// sign-in.
+    async fn verify_login(
+        &self,
+        view: &View,
+        who: &Who,
+        found: &LoginMatch,
+        password: &Password,
+        purpose: Purpose,
+        request: &Request,
+    ) -> Result<bool, Failure> {
+        let stored = &found.stored.value;
+        let hasher = self.hasher_for(who);
+
+        let why =
+            match self.verify_password_with(&hasher, view, found.account, password, &stored.hash).await? {
+                Checked::Wrong => Why::WrongPassword,
+                Checked::Right { .. } if !found.is_active => Why::Disabled,
+                Checked::Right { needs_rehash } => {
+                    let policy = settings::of(view, found.account)?.passwords;
+                    if purpose == Purpose::Change || !policy.has_expired(stored.set_at, self.now(view)) {
+                        return Ok(needs_rehash);
+                    }
+                    Why::PasswordExpired
+                }
+            };
+
+        let refused = RefusedSignIn::new(Some(found.user), who.login(), why);
+        Err(self.refuse(view, Some(found.account), refused, request).await)
+    }
+
+    fn hasher_for(&self, who: &Who) -> Hasher {
+        self.hasher.for_account(who.account().unwrap_or(AccountId::CLUSTER))
+    }
+
+    /// Opens the session, or reaches another goal, with a verified password.
+    async fn reach_by_password<G: Goal>(
+        &self,
+        view: &View,
+        found: &LoginMatch,
+        goal: &G,
+        request: &Request,
+    ) -> Result<Option<G::Reached>, Failure> {
+        let user = found.user;
+        let revision = found.stored.revision;
+        let proof = if goal.wants_more() {
+            Proof::PasswordAndMore { user, revision }
+        } else {
+            Proof::Password { user, revision }
+        };
+
+        goal.reach(self, view, (found.account, user), proof, request).await
     }
 
     /// Goes on with a password that an LDAP server has accepted. It can be changed only there.
@@ -538,6 +585,15 @@ enum Purpose {
     StayAfterRead,
     /// To change this password.
     Change,
+}
+
+/// How a sign-in continues whose login has no password here.
+enum OtherSource {
+    /// The password source has accepted the password, which is stored now.
+    Migrated,
+    /// The login is the LDAP name of this user, who has a password here.
+    LocalLogin(Who),
+    Ldap(LdapProof),
 }
 
 /// The user of a login, with the password.
