@@ -1,12 +1,10 @@
 //! JSON bodies, read strictly, and JSON replies.
 
-use bytes::Bytes;
 use serde::de::{DeserializeOwned, DeserializeSeed};
 use serde::{Deserialize, Deserializer, Serialize};
 use warp::http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE, HeaderValue};
 use warp::http::{HeaderMap, StatusCode};
 use warp::reply::Response;
-use warp::{Filter, Rejection};
 
 use super::problem::Problem;
 use super::tree::{Depth, Fault, Tree};
@@ -147,16 +145,6 @@ fn is_json(value: &HeaderValue) -> bool {
 /// A media type without its parameters, in lower case.
 fn essence(value: &HeaderValue) -> Option<String> {
     Some(value.to_str().ok()?.split(';').next()?.trim().to_ascii_lowercase())
-}
-
-/// The body as a `T`. The filter never rejects: the handler gets the problem and replies with it, because after a
-/// rejection warp would try the next route.
-pub fn body<T: DeserializeOwned + Send + 'static>()
--> impl Filter<Extract = (Result<T, Problem>,), Error = Rejection> + Clone {
-    warp::header::headers_cloned().and(warp::body::bytes()).map(|headers: HeaderMap, body: Bytes| {
-        check_content_type(&headers)?;
-        parse(&body)
-    })
 }
 
 /// Creates a JSON reply.

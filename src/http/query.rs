@@ -2,11 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::convert::Infallible;
-use std::fmt::Write as _;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::{DeserializeOwned, IgnoredAny};
-use warp::Filter;
 
 use super::json;
 use super::problem::Problem;
@@ -92,16 +90,6 @@ pub(super) fn pairs(
     Ok(Tree::Map(map))
 }
 
-/// The query as a `T`. The filter never rejects, for the same reason as [`json::body`].
-pub fn query<T: DeserializeOwned + Send + 'static>()
--> impl Filter<Extract = (Result<T, Problem>,), Error = Infallible> + Clone {
-    warp::filters::query::raw()
-        .map(Some)
-        .or(warp::any().map(|| None))
-        .unify()
-        .map(|raw: Option<String>| parse(raw.as_deref()))
-}
-
 /// Decodes percent-encoding once. `None` if an escape is broken or the result is not UTF-8. `form` reads `+` as a
 /// space, as in queries but not in paths.
 pub fn decode(text: &str, form: bool) -> Option<String> {
@@ -130,7 +118,8 @@ pub fn all_pairs(text: &str) -> Vec<(String, String)> {
 
 /// Encodes parameters for a query or form.
 pub fn encode(parameters: &[(&str, &str)]) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~');
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+
     let mut text =
         String::with_capacity(parameters.iter().map(|(name, value)| name.len() + value.len() + 2).sum());
     for (name, value) in parameters {
@@ -139,18 +128,7 @@ pub fn encode(parameters: &[(&str, &str)]) -> String {
         }
         text.push_str(name);
         text.push('=');
-        if value.bytes().all(is_plain) {
-            text.push_str(value);
-            continue;
-        }
-        for byte in value.bytes() {
-            if is_plain(byte) {
-                text.push(char::from(byte));
-            } else {
-                // Writing into a `String` does not fail.
-                let _ = write!(text, "%{byte:02X}");
-            }
-        }
+        text.extend(utf8_percent_encode(value, RESERVED));
     }
     text
 }

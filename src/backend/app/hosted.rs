@@ -1,6 +1,7 @@
 //! Passes the language and the application of a hosted page on to its commands, and reads them for the page behind a link.
 
 use conclave_cluster::state::View;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::app::{App, Failure, Request};
 use crate::auth::mail_link::LinkName;
@@ -45,9 +46,6 @@ pub(super) fn query(way_back: Option<&WayBack>) -> String {
 
 /// A value of a query or a form, percent-encoded.
 pub(super) fn escaped(value: &str) -> String {
-    let escaped = |byte: u8| match byte {
-        b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'-' | b'.' | b'_' => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
-    value.bytes().map(escaped).collect()
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
+    utf8_percent_encode(value, RESERVED).to_string()
 }

@@ -3,10 +3,9 @@
 //! SHA-1, six digits and 30 seconds are the only parameters that all apps support. The weaknesses of SHA-1 do not
 //! affect an HMAC.
 
-use std::fmt::Write;
-
 use aws_lc_rs::hmac;
 use conclave_cluster::LogTime;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::base32;
 use crate::domain::ascii_digit;
@@ -63,16 +62,9 @@ pub fn uri(secret: &TotpSecret, issuer: &str, login: &str) -> Secret<String> {
 
 /// Escapes all characters with a special meaning in a URI.
 fn escaped(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~@".contains(&byte) {
-            escaped.push(char::from(byte));
-        } else {
-            // Writing into a `String` never fails.
-            let _ = write!(escaped, "%{byte:02X}");
-        }
-    }
-    escaped
+    const RESERVED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~').remove(b'@');
+    utf8_percent_encode(text, RESERVED).to_string()
 }
 
 #[cfg(test)]

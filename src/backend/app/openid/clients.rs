@@ -102,21 +102,8 @@ pub(super) struct Validity {
 }
 
 impl App {
-    /// Creates a client, with a first secret if it is confidential.
-    ///
-    /// # Errors
-    /// [`Failure::Rejected`] if a rule refuses the client.
-    pub async fn create_openid_client(
-        &self,
-        caller: &Caller,
-        new: NewClient,
-        request: &Request,
-    ) -> Result<(Option<MintedSecret>, Done), Failure> {
-        self.create_client_with_secret(caller, new, None, request).await
-    }
-
-    /// The same, with the secret that the administrator has chosen, if any. A public client may have one too, for software that
-    /// sends a built-in secret. It proves nothing there.
+    /// Creates a client, with a first secret if it is confidential: the one that the administrator has chosen, if any. A public
+    /// client may have one too, for software that sends a built-in secret. It proves nothing there.
     ///
     /// # Errors
     /// [`Failure::Rejected`] if a rule rejects the client or its secret.
