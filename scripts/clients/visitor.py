@@ -12,7 +12,7 @@ from playwright.sync_api import Browser, ConsoleMessage, Locator, Request
 
 from cluster import Cluster, Failed, expect
 
-# Budgets of a page with a full list. Those of its files are in src/api/console/assets.rs.
+# Budgets of a page with a full list. Those of its files are in src/console/assets.rs.
 MAX_GZIPPED_HTML = 15_000
 MAX_REQUESTS = 3
 

@@ -1,6 +1,6 @@
 //! Access control: decides which callers may call a route.
 //!
-//! The route table names an [`Authorized`] type for each route that is not open. Its value is built from the headers
+//! The handler or the route table names an [`Authorized`] type for each route. Its value is built from the headers
 //! and the path before the handler runs, and is passed to the handler. So all routes check in one order: method and
 //! size, caller, permission, query and body. An unauthorized caller learns neither what is wrong with a request nor
 //! which resources exist.
@@ -46,6 +46,18 @@ pub enum Need {
     PermissionForOthers(&'static str),
     /// A scope of the token.
     Scope(&'static str),
+}
+
+/// Every caller. Credentials, if the request needs any, are in its body.
+#[derive(Debug)]
+pub struct Anonymous;
+
+impl Authorized for Anonymous {
+    const ACCESS: Access = Access::Open;
+
+    async fn authorize(_: &Api, _: &Call) -> Result<Self, Problem> {
+        Ok(Self)
+    }
 }
 
 /// An operator of this machine, authenticated by the token that is derived from the node's key file.

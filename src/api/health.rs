@@ -10,8 +10,9 @@ use warp::http::header::{CONTENT_TYPE, HeaderValue};
 use warp::reply::Response;
 
 use super::call::Call;
-use super::docs::{Section, routes_of};
+use super::docs::{ResponseHeaders, Section, routes_of};
 use super::{Answer, Api, LimitClass, Route, in_class, route};
+use crate::handler::{Shown, Unstamped};
 use crate::http::json as body;
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
@@ -27,30 +28,29 @@ pub(super) fn operations() -> Section {
         route!(GET "/ping", open => ping)
             .local("getPing", "Liveness probe")
             .about("Succeeds while the process runs, also without a leader.")
-            .gives::<Pong>(),
+            .returns::<Unstamped<Pong>>(),
         route!(GET "/health", open => is_healthy)
             .local("getHealth", "Liveness probe: the process is running")
             .about("Succeeds without a leader too. Also shows the release.")
-            .gives::<Health>(),
+            .returns::<Unstamped<Health>>(),
         route!(GET "/ready", open => is_ready)
             .local("getReady", "Readiness probe: this node can serve a linearizable read now")
             .about(
                 "Use it for load balancers: it fails with 503 while the node starts, stops, has no quorum, has a stalled \
                  disk or cannot write its log output, and while writes cannot be committed.",
             )
-            .stamped()
-            .gives::<Ready>()
+            .returns::<Shown<Ready>>()
             .refuses(&[503]),
         route!(GET "/readyz", open => is_ready_with_pool)
             .local("getReadyz", "Readiness probe, with queue statistics")
             .about("`pool` describes the password hashing threads, where requests queue first.")
-            .stamped()
-            .gives::<ReadyWithPool>()
+            .returns::<Shown<ReadyWithPool>>()
             .refuses(&[503]),
         route!(GET "/metrics", open => metrics)
             .local("getMetrics", "Prometheus metrics")
             .about("The metrics of this node, in a text format that Prometheus scrapes.")
-            .gives_text(Metrics::CONTENT_TYPE),
+            .gives_text(Metrics::CONTENT_TYPE)
+.documents_headers(ResponseHeaders::None),
     ];
     Section {
         tag: "Probes",

@@ -15,7 +15,7 @@ use super::call::{Call, bad_id, no_token};
 use super::docs::{Operation, Section, routes_of};
 use super::names::{NamePatch, given};
 use super::reply::{self, time};
-use super::signed::{Signed, Varied, Writer, expected, signed_command};
+use super::signed::{AnyWriter, Signed, Varied, Writer, expected, signed_command};
 use super::{Answer, Api, Route, route};
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
@@ -26,6 +26,7 @@ use crate::auth::password::Password;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::{User, UserStatus};
 use crate::domain::{AccountId, Action, Email, Label, Principal, Resource, Stored, UserId, user};
+use crate::handler::{Added, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::failures::without_factors;
 use crate::http::problem::Problem;
@@ -84,13 +85,13 @@ pub(super) fn operations() -> Section {
         route!(GET "/iam/v1/users/{user}", Signed => get_user, user)
             .read("iamGetUser", "Shows a user, by UUID or KRN")
             .about("Users can read themselves; the root user can read every user of the account.")
-            .gives_tagged::<UserRecord>(),
+            .returns::<Tagged<UserRecord>>(),
         route!(PUT "/iam/v1/users/{user}", Writer<Varied> => put_user, user)
             .write("iamUpdateUser", "Changes a user, by UUID or KRN")
             .about("Users change their own `password` here only with a token from a sign-in at `/iam/v1`.")
             .guarded()
             .takes::<Changes>(json!({"firstName": "Alice"}))
-            .gives_tagged::<UserRecord>()
+            .returns::<Tagged<UserRecord>>()
             .refuses(&[409]),
         route!(DELETE "/iam/v1/users/{user}", Writer<Varied> => delete_user, user)
             .write("iamDeleteUser", "Deletes a user, by UUID or KRN")
@@ -100,7 +101,7 @@ pub(super) fn operations() -> Section {
                  its data (`conclave account reopen`).",
             )
             .guarded()
-            .gives::<Message>(),
+            .returns::<Shown<Message>>(),
     ]);
     let about = "Root and IAM users under `/iam/v1`. The first letter of the paths can be lower case.";
     Section { tag: "IAM v1", about, operations }
@@ -112,7 +113,7 @@ fn sign_up_root_operation(route: Route, id: &'static str) -> Operation {
         .write(id, "Creates an account with its root user")
         .about("The root user has all permissions in the account. No other root user can have the same email address.")
         .takes::<NewRoot>(example)
-        .gives_new::<UserRecord>()
+        .returns::<Added<UserRecord>>()
         .refuses(&[403, 409])
 }
 
@@ -122,7 +123,7 @@ fn sign_in_root_operation(route: Route, id: &'static str) -> Operation {
         .write(id, "Signs a root user in")
         .about("The email address identifies the account. This API does not support MFA.")
         .takes::<RootCredentials>(example)
-        .gives::<SignedIn<'_>>()
+        .returns::<Shown<SignedIn<'_>>>()
         .refuses(&[401, 403])
 }
 
@@ -132,7 +133,7 @@ fn sign_up_iam_operation(route: Route, id: &'static str) -> Operation {
         .write(id, "Creates an IAM user")
         .about("This needs the root user's token, as a header or as `rootToken`. If both are there, the header counts.")
         .takes::<NewIamUser>(example)
-        .gives_new::<UserRecord>()
+        .returns::<Added<UserRecord>>()
         .refuses(&[409])
 }
 
@@ -142,7 +143,7 @@ fn sign_in_iam_operation(route: Route, id: &'static str) -> Operation {
         .write(id, "Signs an IAM user in")
         .about("Requires the account ID. This API does not support MFA.")
         .takes::<IamCredentials>(example)
-        .gives::<SignedIn<'_>>()
+        .returns::<Shown<SignedIn<'_>>>()
         .refuses(&[401, 403])
 }
 
@@ -311,7 +312,7 @@ struct Changes {
 }
 
 async fn put_user(api: &Api, call: &Call, by: &Writer<Varied>, id: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let AnyWriter { caller, request, .. } = &**by;
     let id = reachable(caller, id)?;
     let body: Changes = call.json_changes(&[])?;
     let names = NamePatch {
@@ -336,7 +337,7 @@ async fn put_user(api: &Api, call: &Call, by: &Writer<Varied>, id: &str) -> Answ
 }
 
 async fn delete_user(api: &Api, call: &Call, by: &Writer<Varied>, id: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let AnyWriter { caller, request, .. } = &**by;
     let id = reachable(caller, id)?;
     if !caller.is_root() {
         return Err(Problem::forbidden("not_root", "Only the account's root user deletes users."));

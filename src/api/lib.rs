@@ -14,6 +14,7 @@ pub mod docs;
 pub mod event_types;
 pub mod events;
 pub mod forward_auth;
+mod handler;
 pub mod health;
 pub mod iam;
 pub mod keystone;

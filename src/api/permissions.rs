@@ -5,10 +5,7 @@ use crate::domain::authority::permission::ALL;
 use crate::http::problem::Problem;
 
 /// Refuses permissions of this API that do not exist.
-pub fn must_exist<'p>(
-    given: impl IntoIterator<Item = &'p Permission>,
-    field: &str,
-) -> Result<(), Problem> {
+pub fn must_exist<'p>(given: impl IntoIterator<Item = &'p Permission>, field: &str) -> Result<(), Problem> {
     let Some((unknown, nearest)) = misspelt(given) else { return Ok(()) };
     let rule = format!(
         "`{unknown}` is not a built-in permission, although it begins with `iam:`. Did you mean `{nearest}`?"
@@ -18,9 +15,7 @@ pub fn must_exist<'p>(
 
 /// The first permission of this API that does not exist, and the nearest one that does. Permissions of this API begin with
 /// `iam:`, so a misspelt one can be recognized.
-pub fn misspelt<'p>(
-    given: impl IntoIterator<Item = &'p Permission>,
-) -> Option<(&'p Permission, String)> {
+pub fn misspelt<'p>(given: impl IntoIterator<Item = &'p Permission>) -> Option<(&'p Permission, String)> {
     let mut own = given.into_iter().filter(|permission| permission.as_str().starts_with("iam:"));
     let unknown = own.find(|permission| !ALL.iter().any(|known| permission.covers(known)))?;
     let text = unknown.as_str();
@@ -30,11 +25,7 @@ pub fn misspelt<'p>(
 }
 
 /// The known name that the user probably meant, at most `slips` typing errors away.
-pub fn nearest<'n>(
-    text: &str,
-    slips: usize,
-    known: impl IntoIterator<Item = &'n str>,
-) -> Option<&'n str> {
+pub fn nearest<'n>(text: &str, slips: usize, known: impl IntoIterator<Item = &'n str>) -> Option<&'n str> {
     let text = text.to_lowercase();
     let length = text.chars().count();
     // More errors than half of a short name would match an unrelated name.

@@ -22,6 +22,7 @@ use warp::reply::{Reply, Response};
 use super::access::{Access, Authorized};
 use super::body::{BodyLimit, UploadMode};
 use super::call::Call;
+use super::docs::Contract;
 use super::limits::LimitClass;
 use super::seen::DenialRecorder;
 use super::typed::Trimming;
@@ -67,6 +68,8 @@ pub struct Route {
     /// Whether the access token may come as a WebSocket subprotocol.
     pub is_websocket: bool,
     pub(super) resolve_account: Option<ResolveAccount>,
+    /// Writes the contract of a typed handler.
+    pub(super) describe: Option<fn(&mut Contract)>,
 }
 
 impl Route {
@@ -85,6 +88,7 @@ impl Route {
             trimming: Trimming::None,
             is_websocket: false,
             resolve_account: None,
+            describe: None,
         }
     }
 
@@ -126,13 +130,19 @@ pub fn with_trimming(trimming: Trimming, routes: Vec<Route>) -> Vec<Route> {
     routes.into_iter().map(|route| route.trimming(trimming)).collect()
 }
 
-/// Declares a route: method, pattern, access rule, handler, and the additional arguments of the handler: parameters of
-/// the pattern by name, or fixed texts.
+/// Declares a route: method, pattern, handler, and the handler's `&str` arguments: parameters of the pattern by name, or
+/// fixed texts.
 ///
-/// The access rule is `open` for every caller, `operator`, or a type that implements [`Authorized`]; the handler gets
-/// the value of that type.
+/// A typed handler, as all of `/v1` are, names its caller in its signature. For a handler that returns an [`Answer`], the
+/// access rule follows the pattern: `open` for every caller, or a type that implements [`Authorized`], whose value the
+/// handler gets.
 #[macro_export]
 macro_rules! route {
+    ($method:ident $pattern:literal => $handler:path $(, $argument:tt)*) => {
+        $crate::routes::Route::typed(concat!(stringify!($method), " ", $pattern), $handler, |api, call| {
+            $crate::handler::TypedHandler::handle($handler, api, call, [$($crate::route!(@argument call, $argument)),*])
+        })
+    };
     ($method:ident $pattern:literal, open => $handler:path $(, $argument:tt)*) => {
         $crate::route!(@route $method $pattern, $crate::access::Access::Open, |api, call| {
             Box::pin(async move {
@@ -348,8 +358,8 @@ fn name_in(pattern: &'static str, name: &str) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{docs, health, iam, native, rodmena};
     use crate::domain::UserName;
+    use crate::{docs, health, iam, native, rodmena};
 
     #[test]
     fn every_route_is_found_by_its_own_pattern() {

@@ -60,13 +60,13 @@ pub(super) struct DenialRecorder {
 }
 
 impl DenialRecorder {
-    pub fn of(call: &Call) -> Self {
+    pub(super) fn of(call: &Call) -> Self {
         let agent = call.headers().get(USER_AGENT).cloned();
         Self { asker: Arc::clone(call.asker()), source: call.context.source, agent, route: call.route }
     }
 
     /// Records a 403 to a known caller. A 403 to an unknown caller belongs to no account.
-    pub fn record(self, app: &App, response: &Response) {
+    pub(super) fn record(self, app: &App, response: &Response) {
         if response.status() != StatusCode::FORBIDDEN {
             return;
         }

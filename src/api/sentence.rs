@@ -11,11 +11,11 @@ use std::collections::BTreeSet;
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::events;
 use crate::domain::Rejection;
 use crate::domain::audit::AuditRecord;
 use crate::domain::audit::changes::{BY_INVITATION, Changes};
 use crate::domain::audit::search::things;
+use crate::events;
 use names::{Kind, Name, Named, Names, capitalized};
 
 /// The detail of `access.export` if the report is that of a user's failed sign-ins.

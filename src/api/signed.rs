@@ -5,6 +5,8 @@
 //! when the log is applied.
 
 use std::marker::PhantomData;
+use std::ops::Deref;
+use std::sync::Arc;
 
 use conclave_cluster::state::View;
 
@@ -13,7 +15,7 @@ use super::access::{Access, Authorized, Need};
 use super::call::{Call, bad_id};
 use crate::app::caller::BadToken;
 use crate::app::permit::{Listing, Reading};
-use crate::app::{Caller, Failure, Permit, Request};
+use crate::app::{App, Caller, Done, Failure, Permit, Request};
 use crate::domain::authority::permission;
 use crate::domain::session::TokenProfile;
 use crate::domain::{AccountId, Action, Command, Expectation, Principal, Rejection, Resource};
@@ -59,13 +61,60 @@ pub struct Asker<R> {
     reading: PhantomData<R>,
 }
 
-/// A caller that writes.
+/// A caller that may make one kind of write.
 #[derive(Debug)]
 pub struct Writer<W> {
+    writer: AnyWriter,
+    writing: PhantomData<W>,
+}
+
+/// A [`Writer`] of any kind. Not generic, so that its methods are compiled once.
+#[derive(Debug)]
+pub struct AnyWriter {
+    pub app: Arc<App>,
     pub caller: Caller,
     /// The request as the log records it.
     pub request: Request,
-    writing: PhantomData<W>,
+    /// A malformed header is reported only with the command, after the faults of the body.
+    if_match: Result<Option<u64>, Problem>,
+}
+
+impl<W> Deref for Writer<W> {
+    type Target = AnyWriter;
+
+    fn deref(&self) -> &AnyWriter {
+        &self.writer
+    }
+}
+
+impl AnyWriter {
+    pub(crate) fn account(&self) -> AccountId {
+        self.caller.account()
+    }
+
+    /// Runs a command that supports no `If-Match`, and waits until this node has applied it.
+    pub(crate) async fn execute(&self, action: Action) -> Result<Done, Problem> {
+        Ok(self.app.execute(&self.build_command(None, action)?, &self.request).await?)
+    }
+
+    /// The same for a command that is rejected if the resource no longer has the revision in `If-Match`.
+    pub(crate) async fn execute_on(&self, resource: Resource, action: Action) -> Result<Done, Problem> {
+        Ok(self.app.execute(&self.build_command(Some(resource), action)?, &self.request).await?)
+    }
+
+    pub(crate) fn build_command(&self, about: Option<Resource>, action: Action) -> Result<Command, Problem> {
+        Ok(self.caller.command(&self.request, self.expect_revision(about)?, action))
+    }
+
+    /// The revision of `about` that `If-Match` demands.
+    pub(crate) fn expect_revision(&self, about: Option<Resource>) -> Result<Vec<Expectation>, Problem> {
+        expect_revision(self.if_match.clone()?, about)
+    }
+
+    /// The newest rows, or for a retry those that its first attempt has seen.
+    pub(crate) async fn read_rows(&self) -> Result<View, Problem> {
+        Ok(self.app.rows_for(&self.request).await?)
+    }
 }
 
 /// A kind of write.
@@ -196,23 +245,29 @@ impl<R: Reading + Send + Sync> Authorized for Asker<R> {
 impl<W: Writing> Authorized for Writer<W> {
     const ACCESS: Access = Access::Bearer(W::NEED);
 
+    async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+        Ok(Self { writer: AnyWriter::authorize(api, call, W::NEED).await?, writing: PhantomData })
+    }
+}
+
+impl AnyWriter {
     /// The state of this node is enough to allow a request, because the permission is checked again in log order. A
     /// denial needs a linearizable read.
-    async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+    async fn authorize(api: &Api, call: &Call, need: Need) -> Result<Self, Problem> {
         let caller = api.known(call, call.bearer()?).await?;
         must_be_of_path(&caller, call)?;
         let request = call.request(caller.account().as_str(), &caller.principal().to_string())?;
-        if let Need::Permission(permission) | Need::PermissionForOthers(permission) = W::NEED
-            && !may(&api.app.cluster.view(), call, &caller, W::NEED, permission)?
+        if let Need::Permission(permission) | Need::PermissionForOthers(permission) = need
+            && !may(&api.app.cluster.view(), call, &caller, need, permission)?
         {
             let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
             // A retry gets its first reply, even if the first request removed the permission.
             let is_retry = api.app.was_decided(&view, &request);
-            if !is_retry && !may(&view, call, &caller, W::NEED, permission)? {
+            if !is_retry && !may(&view, call, &caller, need, permission)? {
                 return Err(Rejection::Forbidden(permission.to_owned()).into());
             }
         }
-        Ok(Self { caller, request, writing: PhantomData })
+        Ok(Self { app: Arc::clone(&api.app), caller, request, if_match: call.if_match() })
     }
 }
 
@@ -360,7 +415,11 @@ pub fn signed_command(
 /// # Errors
 /// When the header is malformed, or the resource has no entity tag.
 pub fn expected(call: &Call, about: Option<Resource>) -> Result<Vec<Expectation>, Problem> {
-    match (call.if_match()?, about) {
+    expect_revision(call.if_match()?, about)
+}
+
+fn expect_revision(if_match: Option<u64>, about: Option<Resource>) -> Result<Vec<Expectation>, Problem> {
+    match (if_match, about) {
         (None, _) => Ok(Vec::new()),
         (Some(revision), Some(resource)) => Ok(vec![Expectation { resource, revision }]),
         (Some(_), None) => Err(Problem::bad_request(

@@ -33,7 +33,6 @@ use super::page::{Page, page};
 use super::preview::{AccessPreview, Question};
 use super::undo::{Irreversible, Reversible};
 use crate::api::call::{Call, bad_id};
-use crate::upload::SMALL_FILE;
 use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadClients;
@@ -42,6 +41,7 @@ use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting};
 use crate::domain::{AccountId, Action, Resource, Stored, level};
 use crate::http::problem::Problem;
+use crate::upload::SMALL_FILE;
 pub(super) use secrets::needs_secret;
 
 pub(super) fn routes() -> Vec<Route> {

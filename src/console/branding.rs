@@ -11,7 +11,6 @@ use super::frame::{Frame, Section};
 use super::numbers::grouped;
 use super::page::{Page, page};
 use super::settings::{self, Known, Part};
-use crate::upload::SMALL_FILE;
 use crate::api::openid::brand::style_of;
 use crate::api::{Answer, Route};
 use crate::domain::authority::permission;
@@ -21,6 +20,7 @@ use crate::domain::openid::client::parse_name;
 use crate::domain::openid::settings::OpenIdSetting;
 use crate::domain::{Action, Reply, Resource};
 use crate::http::query::split_off;
+use crate::upload::SMALL_FILE;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

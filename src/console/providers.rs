@@ -17,7 +17,6 @@ use super::page::{Page, page};
 use super::roles::{COUNTED, counted};
 use super::time::Moment;
 use crate::api::call::bad_id;
-use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 use crate::api::ui::icons;
 use crate::api::{Answer, Route};
 use crate::app::Permit;
@@ -30,6 +29,7 @@ use crate::domain::federation::{
 };
 use crate::domain::{Action, Label, Lifetime, Stored};
 use crate::http::problem::Problem;
+use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

@@ -6,6 +6,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use conclave::http::host::AllowedHosts;
 use conclave::http::metrics::HttpMetrics;
 use conclave::http::{Problem, Router, Segment, Server, Settings, Surface, context, cors, json, problem};
@@ -15,7 +16,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
-use warp::http::StatusCode;
+use warp::http::{HeaderMap, StatusCode};
 use warp::reply::{Reply, Response};
 use warp::{Filter, Rejection};
 
@@ -27,7 +28,12 @@ struct Gate {
 }
 
 fn router(gate: &Gate) -> Router {
-    let echo = warp::path!("v1" / "echo").and(warp::post()).and(json::body::<Value>()).map(echo);
+    let body =
+        warp::header::headers_cloned().and(warp::body::bytes()).map(|headers: HeaderMap, body: Bytes| {
+            json::check_content_type(&headers)?;
+            json::parse::<Value>(&body)
+        });
+    let echo = warp::path!("v1" / "echo").and(warp::post()).and(body).map(echo);
     let show = warp::path!("v1" / "show").and(warp::get()).and(context::context()).map(
         |c: conclave::http::Context| {
             json::reply(StatusCode::OK, &json!({"id": &*c.request_id, "peer": c.peer.ip().to_string()}))

@@ -170,12 +170,9 @@ fn forms_at<'f>(forms: &'f [Form], pattern: &str) -> Vec<&'f Form> {
 /// The names of the controls in the forms or the template of a line.
 fn controls(line: &Line, forms: &[Form]) -> BTreeSet<String> {
     if line.kind == "template" {
-        let text = fs::read_to_string(format!(
-            "{}/src/api/console/pages/{}",
-            env!("CARGO_MANIFEST_DIR"),
-            line.rest[0]
-        ))
-        .unwrap();
+        let text =
+            fs::read_to_string(format!("{}/src/console/pages/{}", env!("CARGO_MANIFEST_DIR"), line.rest[0]))
+                .unwrap();
         let text = text.replace("type=\"hidden\" name=", "").replace("::text(", " name=");
         return text
             .split(" name=\"")

@@ -190,7 +190,7 @@ async fn a_user_without_permissions_gets_nothing_by_any_address() {
     let account = world.account().await;
     account.user(&world, "bob", &[]).await;
     let mut bob = Visitor::sign_in(&world, &account, "bob").await;
-    for route in conclave::api::console::routes() {
+    for route in conclave::console::routes() {
         let of_account = route.pattern.strip_prefix("/console/{account}").unwrap_or_default();
         if !route.pattern.starts_with("/console/") || (route.method == "GET" && OPEN.contains(&of_account)) {
             continue;

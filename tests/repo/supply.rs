@@ -40,13 +40,15 @@ const BANNED: [(&str, Option<&str>, &str); 7] = [
 const PINNED: [&str; 4] = ["openraft", "openraft-rt", "openraft-rt-tokio", "sled"];
 
 /// The crates of this workspace. The last replaces one of the registry: see cluster/histogram.
-const OURS: [&str; 16] = [
+const OURS: [&str; 18] = [
     "conclave",
+    "conclave-api",
     "conclave-backend",
     "conclave-base",
     "conclave-cli",
     "conclave-client",
     "conclave-cluster",
+    "conclave-console",
     "conclave-domain",
     "conclave-http",
     "conclave-import",

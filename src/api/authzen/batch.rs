@@ -11,9 +11,9 @@ use super::caller::Evaluator;
 use super::evaluation::decide;
 use super::question::{Action, Ignored, Names, Resource, Subject};
 use crate::call::Call;
+use crate::http::problem::Problem;
 use crate::signed::Signed;
 use crate::{Answer, Api, reply};
-use crate::http::problem::Problem;
 
 const MAX_EVALUATIONS: usize = 200;
 

@@ -4,16 +4,16 @@ use conclave_cluster::state::View;
 
 use crate::Api;
 use crate::access::{Access, Authorized, Need};
-use crate::call::Call;
-use crate::signed::{Signed, view_for_response};
 use crate::app::caller::BadToken;
 use crate::app::permit::Check;
 use crate::app::{Caller, Failure, Permit};
+use crate::call::Call;
 use crate::domain::authority::permission;
 use crate::domain::session::TokenProfile;
 use crate::domain::{AccountId, Rejection};
 use crate::http::problem::Problem;
 use crate::leader::Gate;
+use crate::signed::{Signed, view_for_response};
 
 /// A caller that asks for decisions. About others it needs `iam:checks:read`.
 #[derive(Debug)]

@@ -6,13 +6,13 @@ use warp::http::StatusCode;
 
 use super::caller::Evaluator;
 use super::question::{Evaluation, Names, find_subject, parse_access};
+use crate::app::permit::Check;
 use crate::call::Call;
 use crate::checked::Checked;
-use crate::signed::Signed;
-use crate::{Answer, Api, reply};
-use crate::app::permit::Check;
 use crate::domain::decision::Question;
 use crate::http::problem::Problem;
+use crate::signed::Signed;
+use crate::{Answer, Api, reply};
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = EvaluationDecision)]

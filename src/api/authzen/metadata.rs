@@ -4,14 +4,14 @@ use serde_json::json;
 use warp::http::StatusCode;
 
 use crate::call::Call;
-use crate::limits::LimitClass;
-use crate::routes::{Route, RouteConflict, Routes, route};
-use crate::{Answer, Api};
 use crate::http::json;
 use crate::http::problem::Problem;
 use crate::http::router::Surface;
+use crate::limits::LimitClass;
+use crate::routes::{Route, RouteConflict, Routes, route};
+use crate::{Answer, Api};
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     vec![route!(GET "/.well-known/authzen-configuration", open => show).class(LimitClass::Exempt)]
 }
 

@@ -21,6 +21,7 @@ use super::Api;
 use super::call::Call;
 use super::docs::{Section, routes_of};
 use super::routes::{Route, RouteConflict, Routes, route};
+use crate::handler::Shown;
 use crate::http::json::{check_content_type, parse};
 use crate::http::problem::{Asked, Problem};
 use crate::http::router::Surface;
@@ -43,31 +44,31 @@ pub(super) fn operations() -> Section {
             .takes::<question::Evaluation>(
                 json!({"subject": subject, "action": action, "resource": resource}),
             )
-            .gives::<evaluation::Decision>(),
+            .returns::<Shown<evaluation::Decision>>(),
         route!(POST "/access/v1/evaluations", Evaluator => batch::evaluate)
             .read("evaluateMany", "Makes up to 200 decisions at once")
             .about("All decisions see one revision.")
             .takes::<batch::Batch>(json!({"subject": subject, "resource": resource, "evaluations": items}))
-            .gives::<batch::Decisions>(),
+            .returns::<Shown<batch::Decisions>>(),
         route!(POST "/access/v1/search/subject", Searcher => search::list_subjects)
             .read("searchSubjects", "Lists the subjects that may perform an action on a resource")
             .about("The root user is listed too.")
             .takes::<search::SubjectSearch>(
                 json!({"subject": {"type": "user"}, "action": action, "resource": resource}),
             )
-            .gives::<search::Entities>(),
+            .returns::<Shown<search::Entities>>(),
         route!(POST "/access/v1/search/resource", Searcher => search::list_resources)
             .read("searchResources", "Lists the resources on which a subject may perform an action")
             .about("It finds resources that are registered, are a parent, or have a binding.")
             .takes::<search::ResourceSearch>(
                 json!({"subject": subject, "action": action, "resource": {"type": "record"}}),
             )
-            .gives::<search::Entities>(),
+            .returns::<Shown<search::Entities>>(),
         route!(POST "/access/v1/search/action", Searcher => search::list_actions)
             .read("searchActions", "Lists the actions that a subject may perform on a resource")
             .about("It finds the permissions `TYPE:ACTION` that some role names.")
             .takes::<search::ActionSearch>(json!({"subject": subject, "resource": resource}))
-            .gives::<search::Actions>(),
+            .returns::<Shown<search::Actions>>(),
     ];
     let about = "The AuthZEN Authorization API 1.0. The bearer token names the account: it is an access token, or a service \
         account's API key as `ACCOUNT.KEY`. Unknown fields are ignored, and errors are plain text.";

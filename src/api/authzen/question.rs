@@ -30,7 +30,7 @@ pub(crate) struct Evaluation {
 /// A user or a service account.
 #[derive(Debug, Deserialize, ToSchema)]
 #[schema(as = AuthzenSubject)]
-pub struct Subject {
+pub(crate) struct Subject {
     /// `user`, its alias `identity`, or `service_account`.
     #[serde(rename = "type")]
     kind: String,
@@ -103,11 +103,7 @@ impl Subject {
 
     /// The principal; `None` if the type is unknown, or the ID identifies none or several. A principal that is named by
     /// its ID need not exist. Only a caller with `iam:checks:read` may learn the result, unless it is the caller itself.
-    pub fn find(
-        &self,
-        rows: &View,
-        account: AccountId,
-    ) -> Result<Option<Principal>, Rejection> {
+    pub(crate) fn find(&self, rows: &View, account: AccountId) -> Result<Option<Principal>, Rejection> {
         find_subject(rows, account, (&self.kind, &self.id))
     }
 }
@@ -122,10 +118,7 @@ impl Resource {
     ///
     /// # Errors
     /// For a name that `check` rejects.
-    pub(crate) fn parse_access(
-        &self,
-        action: &Action,
-    ) -> Result<(Permission, Option<Target>), Rejection> {
+    pub(crate) fn parse_access(&self, action: &Action) -> Result<(Permission, Option<Target>), Rejection> {
         parse_access(&action.name, (&self.kind, &self.id))
     }
 }

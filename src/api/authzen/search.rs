@@ -16,12 +16,12 @@ use super::question::{
 };
 use crate::call::Call;
 use crate::checked::Checked;
-use crate::{Answer, Api, reply};
 use crate::domain::binding::Target;
 use crate::domain::decision::search::Found;
 use crate::domain::{AccountId, Permission, Principal, Rejection, service, user};
 use crate::http::json;
 use crate::http::problem::Problem;
+use crate::{Answer, Api, reply};
 
 /// Who may perform an action on a resource.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -3,11 +3,11 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::native::{Bounds, CLIENT_BOUNDS, Shape};
-use crate::openid::languages;
 use crate::app::provisioning::settings::MAX_TOKEN_BYTES;
 use crate::domain::mail::text::{MAX_SUBJECT, MAX_TEXT};
 use crate::domain::{provisioning, resource};
+use crate::native::{Bounds, CLIENT_BOUNDS, Shape};
+use crate::openid::languages;
 
 /// Excludes names that read as an id or as a reserved word: see `UserName::check_new`.
 macro_rules! no_other_meaning {

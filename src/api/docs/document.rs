@@ -23,9 +23,10 @@ pub(super) fn document(sections: &[Section]) -> Value {
     for section in sections {
         for operation in &section.operations {
             let (method, path) = operation.method_and_path();
-            let told = operation.to_value(section.tag, |status| problems::reference(path, status));
+            let contract = operation.build_contract();
+            let told = operation.to_value(&contract, section.tag, |status| problems::reference(path, status));
             paths.entry(path).or_default().insert(method.to_lowercase(), told);
-            for (name, schema) in operation.schemas() {
+            for (name, schema) in &contract.schemas {
                 schemas.entry(name.clone()).or_insert_with(|| {
                     let mut schema = schema.clone();
                     bounds::apply(name, &mut schema);

@@ -8,12 +8,15 @@
 //!   project, in `page/`: it fits a phone, and opens no group by default, because showing all operations takes seconds.
 
 mod bounds;
+mod contract;
 mod document;
+mod old;
 mod operation;
 mod parameters;
 mod problems;
 #[cfg(test)]
 mod tests;
+mod untyped;
 
 use std::borrow::Cow;
 use std::sync::{Arc, LazyLock};
@@ -24,9 +27,10 @@ use warp::http::StatusCode;
 use warp::http::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderValue, LOCATION};
 use warp::reply::Response;
 
-pub(super) use operation::{Operation, Section, routes_of};
+pub(crate) use contract::{BodySchema, Contract, ResponseHeaders};
 #[cfg(any(test, feature = "fuzzing"))]
-pub use operation::{ReadsBody, ReadsQuery};
+pub use contract::{ReadsBody, ReadsQuery};
+pub(super) use operation::{Operation, Section, routes_of};
 
 use super::call::Call;
 use super::{
@@ -77,7 +81,8 @@ pub fn document() -> &'static [u8] {
 #[cfg(any(test, feature = "fuzzing"))]
 pub fn readers() -> (Vec<ReadsBody>, Vec<ReadsQuery>) {
     let sections = operations();
-    let reads = sections.iter().flat_map(|section| &section.operations).map(Operation::reads);
+    let contracts = sections.iter().flat_map(|section| &section.operations).map(Operation::build_contract);
+    let reads = contracts.map(|contract| (contract.reads_body, contract.reads_query));
     let (bodies, queries): (Vec<_>, Vec<_>) = reads.unzip();
     (bodies.into_iter().flatten().collect(), queries.into_iter().flatten().collect())
 }

@@ -1,19 +1,17 @@
 //! One operation of the OpenAPI specification.
 //!
-//! A module lists its routes, each with the types that its handler reads and writes. This module adds what follows from
-//! the kind of the operation (headers, error responses) and from its access rule.
+//! The [`Contract`] has what the handler reads and returns. This module adds the texts, and what follows from the kind of
+//! the operation (headers, error responses) and from its access rule.
 
 use std::collections::BTreeSet;
 
-use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
-use utoipa::{IntoParams, PartialSchema, ToSchema};
+use warp::http::StatusCode;
 
+use super::contract::{Contract, ResponseHeaders, SuccessResponse};
 use crate::access::{Access, Need};
-use crate::reply::Page;
+use crate::body::UploadMode;
 use crate::routes::Route;
-#[cfg(any(test, feature = "fuzzing"))]
-use crate::http::{Problem, json, query};
 
 /// What an operation does to the state. The headers that it takes depend on this.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,81 +24,46 @@ enum Kind {
     Local,
 }
 
-/// The body of a request.
-#[derive(Clone, Debug)]
-struct Body {
-    schema: Value,
-    is_required: bool,
-    example: Value,
-}
-
-/// The response to a successful request.
-#[derive(Clone, Debug)]
-struct Success {
-    status: u16,
-    content: Option<(&'static str, Value)>,
-    headers: &'static [&'static str],
-    /// With `format=csv`, the body is a table instead of `content`.
-    has_csv: bool,
-}
-
-/// Parses a body as the type that the handler reads, with the same parser.
-#[cfg(any(test, feature = "fuzzing"))]
-pub type ReadsBody = fn(&[u8]) -> Result<(), Problem>;
-
-/// The same for a query.
-#[cfg(any(test, feature = "fuzzing"))]
-pub type ReadsQuery = fn(Option<&str>) -> Result<(), Problem>;
-
 /// A route with its description in the document.
 #[derive(Clone, Debug)]
 pub(crate) struct Operation {
-    pub route: Route,
+    pub(crate) route: Route,
     id: &'static str,
     summary: &'static str,
     about: &'static str,
     kind: Kind,
     is_guarded: bool,
-    is_stamped: bool,
-    query: Vec<Value>,
-    body: Option<Body>,
-    takes_bytes: bool,
-    success: Success,
+    /// The part of the contract that the handler's signature does not state.
+    pub(super) declared: Contract,
+    pub(super) example: Value,
+    about_existing: &'static str,
+    documented_headers: Option<ResponseHeaders>,
     refusals: BTreeSet<u16>,
     /// Error responses with a body of their own: status, description, schema.
-    own_refusals: Vec<(u16, &'static str, Value)>,
-    schemas: Vec<(String, Value)>,
-    #[cfg(any(test, feature = "fuzzing"))]
-    reads_body: Option<ReadsBody>,
-    #[cfg(any(test, feature = "fuzzing"))]
-    reads_query: Option<ReadsQuery>,
+    pub(super) own_refusals: Vec<(u16, &'static str, Value)>,
 }
 
 /// Operations on one topic.
 #[derive(Clone, Debug)]
 pub(crate) struct Section {
-    pub tag: &'static str,
-    pub about: &'static str,
+    pub(crate) tag: &'static str,
+    pub(crate) about: &'static str,
     pub(crate) operations: Vec<Operation>,
 }
 
-const REVISION: &[&str] = &["Conclave-Revision"];
-const TAGGED: &[&str] = &["Conclave-Revision", "ETag"];
-const CREATED: &[&str] = &["Conclave-Revision", "ETag", "Location"];
-
 impl Route {
     /// An operation that reads. Generated clients use `id` as its name.
-    pub fn read(self, id: &'static str, summary: &'static str) -> Operation {
+    pub(crate) fn read(self, id: &'static str, summary: &'static str) -> Operation {
         Operation::new(Kind::Read, self, id, summary)
     }
 
     /// An operation that changes something.
-    pub fn write(self, id: &'static str, summary: &'static str) -> Operation {
+    pub(crate) fn write(self, id: &'static str, summary: &'static str) -> Operation {
         Operation::new(Kind::Write, self, id, summary)
     }
 
     /// An operation that reports on this node.
-    pub fn local(self, id: &'static str, summary: &'static str) -> Operation {
+    pub(crate) fn local(self, id: &'static str, summary: &'static str) -> Operation {
         Operation::new(Kind::Local, self, id, summary)
     }
 }
@@ -119,23 +82,17 @@ impl Operation {
             about: "",
             kind,
             is_guarded: false,
-            is_stamped: kind != Kind::Local,
-            query: Vec::new(),
-            body: None,
-            takes_bytes: false,
-            success: Success { status: 204, content: None, headers: REVISION, has_csv: false },
+            declared: Contract::default(),
+            example: Value::Null,
+            about_existing: "",
+            documented_headers: None,
             refusals: BTreeSet::new(),
             own_refusals: Vec::new(),
-            schemas: Vec::new(),
-            #[cfg(any(test, feature = "fuzzing"))]
-            reads_body: None,
-            #[cfg(any(test, feature = "fuzzing"))]
-            reads_query: None,
         }
     }
 
     /// Adds a description to the summary.
-    pub fn about(mut self, text: &'static str) -> Self {
+    pub(crate) fn about(mut self, text: &'static str) -> Self {
         self.about = text;
         self
     }
@@ -146,147 +103,37 @@ impl Operation {
         self
     }
 
-    /// The reply has a revision. This is the default for operations that read or change rows.
-    pub(crate) fn stamped(mut self) -> Self {
-        self.is_stamped = true;
+    /// An example of the body. A test requires one, and parses it as the handler does.
+    pub(crate) fn example(mut self, body: Value) -> Self {
+        self.example = body;
         self
     }
 
-    /// The reply has no revision: it would tell unauthenticated callers whether something was written.
-    pub(crate) fn unstamped(mut self) -> Self {
-        self.is_stamped = false;
+    /// Describes the second response of a handler that returns `NewOrExisting`.
+    pub(crate) fn if_existing(mut self, about: &'static str) -> Self {
+        self.about_existing = about;
         self
     }
 
-    /// Takes this query.
-    pub fn query<T: IntoParams + DeserializeOwned>(mut self) -> Self {
-        self.query = T::into_params(|| None).iter().map(value).collect();
-        #[cfg(any(test, feature = "fuzzing"))]
-        {
-            self.reads_query = Some(|text| query::parse::<T>(text).map(drop));
-        }
+    /// Lists these response headers, where the published specification differs from the response type.
+    pub(crate) fn documents_headers(mut self, headers: ResponseHeaders) -> Self {
+        self.documented_headers = Some(headers);
         self
-    }
-
-    /// Takes this body.
-    pub(crate) fn takes<T: ToSchema + DeserializeOwned>(mut self, example: Value) -> Self {
-        let schema = self.name::<T>();
-        self.body = Some(Body { schema, is_required: true, example });
-        #[cfg(any(test, feature = "fuzzing"))]
-        {
-            self.reads_body = Some(|body| json::parse::<T>(body).map(drop));
-        }
-        self
-    }
-
-    /// Takes this body or none.
-    pub(crate) fn may_take<T: ToSchema + DeserializeOwned>(self, example: Value) -> Self {
-        let mut operation = self.takes::<T>(example);
-        if let Some(body) = &mut operation.body {
-            body.is_required = false;
-        }
-        operation
-    }
-
-    /// 200 with this body.
-    pub(crate) fn gives<T: ToSchema>(mut self) -> Self {
-        let schema = self.name::<T>();
-        self.gives_schema(schema)
-    }
-
-    /// 200 with one of two bodies. If the second is a part of the first, a body can match both.
-    pub(crate) fn gives_either<T: ToSchema, U: ToSchema>(mut self) -> Self {
-        let schema = json!({"anyOf": [self.name::<T>(), self.name::<U>()]});
-        self.gives_schema(schema)
-    }
-
-    /// 200 with a body that contains this one: `wrap` makes its schema from the reference.
-    pub(crate) fn gives_within<T: ToSchema>(mut self, wrap: fn(Value) -> Value) -> Self {
-        let schema = self.name::<T>();
-        self.gives_schema(wrap(schema))
-    }
-
-    /// 200 with a body of this schema, written inline.
-    pub(crate) fn gives_schema(self, schema: Value) -> Self {
-        self.succeeds(200, Some(("application/json", schema)), REVISION)
     }
 
     /// 200 with a body in another format than JSON.
-    pub(crate) fn gives_text(self, format: &'static str) -> Self {
-        self.succeeds(200, Some((format, json!({"type": "string"}))), REVISION)
+    pub(crate) fn gives_text(self, media_type: &'static str) -> Self {
+        self.gives_raw(media_type, json!({"type": "string"}))
     }
 
     /// 200 with a streamed file. `media_type` is `*/*` if the request chooses the format.
     pub(crate) fn gives_bytes(self, media_type: &'static str) -> Self {
-        let schema = json!({"type": "string", "format": "binary"});
-        self.succeeds(200, Some((media_type, schema)), REVISION)
+        self.gives_raw(media_type, json!({"type": "string", "format": "binary"}))
     }
 
-    /// Takes bytes, in parts.
-    pub(crate) fn takes_bytes(mut self) -> Self {
-        self.takes_bytes = true;
+    fn gives_raw(mut self, media_type: &'static str, schema: Value) -> Self {
+        self.declared.set_response(StatusCode::OK, ResponseHeaders::Revision, vec![(media_type, schema)]);
         self
-    }
-
-    /// 200 with this body, and the entity tag of the resource.
-    pub(crate) fn gives_tagged<T: ToSchema>(mut self) -> Self {
-        let schema = self.name::<T>();
-        self.succeeds(200, Some(("application/json", schema)), TAGGED)
-    }
-
-    /// 200 with one page of a list of these.
-    pub fn lists<T: ToSchema>(mut self) -> Self {
-        self.include::<T>();
-        let name = format!("{}Page", T::name());
-        let reference = reference(&name);
-        self.schemas.push((name, value(&Page::<T>::schema())));
-        self.gives_schema(reference)
-    }
-
-    /// With `format=csv`, a table instead of the body that was named before.
-    pub(crate) fn or_gives_csv(mut self) -> Self {
-        self.success.has_csv = true;
-        self
-    }
-
-    /// 200 with a complete list of texts.
-    pub(crate) fn lists_names(self) -> Self {
-        let items = json!({"type": "array", "description": "All names; this list has no pages.", "items": {"type": "string"}});
-        self.gives_schema(json!({"type": "object", "required": ["items"], "properties": {"items": items}}))
-    }
-
-    /// 202 with this body: the work continues after the reply.
-    pub(crate) fn accepts<T: ToSchema>(mut self) -> Self {
-        let schema = self.name::<T>();
-        self.succeeds(202, Some(("application/json", schema)), REVISION)
-    }
-
-    /// 201 with this body, its entity tag and its location.
-    pub(crate) fn creates<T: ToSchema>(mut self) -> Self {
-        let schema = self.name::<T>();
-        self.succeeds(201, Some(("application/json", schema)), CREATED)
-    }
-
-    /// 201 with this body and its entity tag, without a location.
-    pub(crate) fn gives_new<T: ToSchema>(mut self) -> Self {
-        let schema = self.name::<T>();
-        self.succeeds(201, Some(("application/json", schema)), TAGGED)
-    }
-
-    /// 201 with a body of this schema, without a location.
-    pub(crate) fn makes(self, schema: Value) -> Self {
-        self.succeeds(201, Some(("application/json", schema)), REVISION)
-    }
-
-    /// 201 with this body, without a location.
-    pub(crate) fn hands_out<T: ToSchema>(mut self) -> Self {
-        let schema = self.name::<T>();
-        self.makes(schema)
-    }
-
-    /// 200 with this body, where an operation that creates something finds it in place.
-    pub(crate) fn or_gives<T: ToSchema>(self, about: &'static str) -> Self {
-        self.refuses_with::<T>(200, about)
     }
 
     /// Adds error statuses to those that all operations of this kind have.
@@ -295,47 +142,22 @@ impl Operation {
         self
     }
 
-    /// Adds an error response with a body of its own.
-    pub(crate) fn refuses_with<T: ToSchema>(mut self, status: u16, about: &'static str) -> Self {
-        let schema = self.name::<T>();
-        self.own_refusals.push((status, about, schema));
-        self
-    }
-
-    fn succeeds(
-        mut self,
-        status: u16,
-        content: Option<(&'static str, Value)>,
-        headers: &'static [&'static str],
-    ) -> Self {
-        self.success = Success { status, content, headers, has_csv: false };
-        self
-    }
-
-    fn name<T: ToSchema>(&mut self) -> Value {
-        self.include::<T>();
-        reference(&T::name())
-    }
-
-    fn include<T: ToSchema>(&mut self) {
-        let mut found = Vec::new();
-        T::schemas(&mut found);
-        found.push((T::name().into_owned(), T::schema()));
-        self.schemas.extend(found.into_iter().map(|(name, schema)| (name, value(&schema))));
-    }
-
     /// The method, in capitals, and the path.
     pub(super) const fn method_and_path(&self) -> (&'static str, &'static str) {
         (self.route.method, self.route.pattern)
     }
 
-    /// The schemas that it refers to, including indirect references.
-    pub(super) fn schemas(&self) -> &[(String, Value)] {
-        &self.schemas
+    /// Built on demand, because a node needs no schemas to serve its routes.
+    pub(super) fn build_contract(&self) -> Contract {
+        let mut contract = self.declared.clone();
+        if let Some(describe) = self.route.describe {
+            describe(&mut contract);
+        }
+        contract
     }
 
     /// The error statuses that a client must expect.
-    fn refusals(&self) -> BTreeSet<u16> {
+    fn refusals(&self, contract: &Contract) -> BTreeSet<u16> {
         let mut all = self.refusals.clone();
         let path = self.route.pattern;
         match self.kind {
@@ -349,7 +171,7 @@ impl Operation {
             Access::ClientKey => all.extend([400, 401]),
             Access::Bearer(_) | Access::BearerOrBody => all.extend([401, 403]),
         }
-        if self.body.is_some() {
+        if contract.body.is_some() {
             all.extend([400, 413, 415]);
         }
         if self.is_guarded {
@@ -363,10 +185,15 @@ impl Operation {
     }
 
     /// The operation as a member of a path item; `problem` gives the reference to an error response.
-    pub(super) fn to_value(&self, tag: &str, problem: impl Fn(u16) -> Value) -> Value {
+    pub(super) fn to_value(&self, contract: &Contract, tag: &str, problem: impl Fn(u16) -> Value) -> Value {
         let mut responses = Map::new();
-        responses.insert(self.success.status.to_string(), self.success());
-        for status in self.refusals() {
+        responses.insert(contract.response.status.as_str().to_owned(), self.success(&contract.response));
+        if let Some(existing) = &contract.response_for_existing {
+            let response =
+                json!({"description": self.about_existing, "headers": {}, "content": list_content(existing)});
+            responses.insert(existing.status.as_str().to_owned(), response);
+        }
+        for status in self.refusals(contract) {
             responses.insert(status.to_string(), problem(status));
         }
         for (status, about, schema) in &self.own_refusals {
@@ -378,7 +205,7 @@ impl Operation {
             "tags": [tag],
             "operationId": self.id,
             "summary": self.summary,
-            "parameters": self.parameters(),
+            "parameters": self.parameters(contract),
             "responses": responses,
             "security": security(self.route.access),
         });
@@ -387,12 +214,11 @@ impl Operation {
             if !about.trim().is_empty() {
                 members.insert("description".to_owned(), about.trim().into());
             }
-            if let Some(body) = &self.body {
-                let content = json!({"schema": body.schema, "example": body.example});
+            if let Some(body) = &contract.body {
+                let content = json!({"schema": body.schema, "example": self.example});
                 let body = json!({"required": body.is_required, "content": {"application/json": content}});
                 members.insert("requestBody".to_owned(), body);
-            }
-            if self.takes_bytes {
+            } else if matches!(self.route.upload, UploadMode::Stream) {
                 let content = json!({"schema": {"type": "string", "format": "binary"}});
                 let body = json!({"required": true, "content": {"application/octet-stream": content}});
                 members.insert("requestBody".to_owned(), body);
@@ -401,36 +227,29 @@ impl Operation {
         members
     }
 
-    fn success(&self) -> Value {
-        let headers: Map<String, Value> = self
-            .success
-            .headers
+    fn success(&self, success: &SuccessResponse) -> Value {
+        let names = self.documented_headers.unwrap_or(success.headers).names();
+        let headers: Map<String, Value> = names
             .iter()
-            .filter(|_| self.is_stamped)
             .map(|name| ((*name).to_owned(), json!({"$ref": format!("#/components/headers/{name}")})))
             .collect();
-        let description = match self.success.status {
+        let description = match success.status.as_u16() {
             201 => "Created.",
             202 => "Accepted.",
             204 => "Done.",
             _ => "Success.",
         };
-        let mut response = json!({"description": description, "headers": headers});
-        if let (Some(response), Some((format, schema))) = (response.as_object_mut(), &self.success.content) {
-            let mut content = Map::from_iter([((*format).to_owned(), json!({"schema": schema}))]);
-            if self.success.has_csv {
-                content.insert("text/csv".to_owned(), json!({"schema": {"type": "string"}}));
-            }
-            response.insert("content".to_owned(), content.into());
+        if success.content.is_empty() {
+            return json!({"description": description, "headers": headers});
         }
-        response
+        json!({"description": description, "headers": headers, "content": list_content(success)})
     }
 
-    fn parameters(&self) -> Vec<Value> {
+    fn parameters(&self, contract: &Contract) -> Vec<Value> {
         let path = self.route.pattern;
         let in_path = path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
         let mut all: Vec<Value> = in_path.map(|name| super::parameters::in_path(path, name)).collect();
-        all.extend(self.query.iter().cloned().map(|mut parameter| {
+        all.extend(contract.query.iter().cloned().map(|mut parameter| {
             super::bounds::apply_to_parameter(path, &mut parameter);
             parameter
         }));
@@ -447,19 +266,11 @@ impl Operation {
         }
         all
     }
+}
 
-    /// The example of its body, if it has one, and whether the handler's type can parse it.
-    #[cfg(test)]
-    pub(super) fn try_example(&self) -> Option<(Value, Result<(), Problem>)> {
-        let (body, reads) = (self.body.as_ref()?, self.reads_body?);
-        Some((body.example.clone(), reads(body.example.to_string().as_bytes())))
-    }
-
-    /// The parsers for its body and its query.
-    #[cfg(any(test, feature = "fuzzing"))]
-    pub(super) fn reads(&self) -> (Option<ReadsBody>, Option<ReadsQuery>) {
-        (self.reads_body, self.reads_query)
-    }
+fn list_content(response: &SuccessResponse) -> Map<String, Value> {
+    let content = response.content.iter();
+    content.map(|(media_type, schema)| ((*media_type).to_owned(), json!({"schema": schema}))).collect()
 }
 
 /// The security requirement of a route. The names are permissions, or scopes of the token.
@@ -488,13 +299,4 @@ fn needed(access: Access) -> String {
         | Access::ClientKey
         | Access::BearerOrBody => String::new(),
     }
-}
-
-fn reference(schema: &str) -> Value {
-    json!({"$ref": format!("#/components/schemas/{schema}")})
-}
-
-/// The derived schemas always encode.
-fn value(schema: &impl serde::Serialize) -> Value {
-    serde_json::to_value(schema).unwrap_or_default()
 }

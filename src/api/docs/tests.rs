@@ -1,4 +1,4 @@
-//! Checks the document against the types that handlers use. `tests/it` checks it against the routes.
+//! Checks the document against the types that handlers use. `tests/api` checks it against the routes.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,7 +12,9 @@ use crate::domain::{Email, Permission, Rejection, RoleName, UserName};
 fn handlers_read_the_examples() {
     let mut count = 0;
     for operation in operations().iter().flat_map(|section| &section.operations) {
-        let Some((example, read)) = operation.try_example() else { continue };
+        let Some(parse) = operation.build_contract().reads_body else { continue };
+        let example = operation.example.to_string();
+        let read = parse(example.as_bytes());
         assert!(read.is_ok(), "{:?}: {example} {read:?}", operation.method_and_path());
         count += 1;
     }
@@ -23,7 +25,7 @@ fn handlers_read_the_examples() {
 fn a_name_is_of_one_schema() {
     let mut schemas: BTreeMap<String, serde_json::Value> = BTreeMap::from(problems::schemas());
     for operation in operations().iter().flat_map(|section| &section.operations) {
-        for (name, schema) in operation.schemas() {
+        for (name, schema) in &operation.build_contract().schemas {
             assert_eq!(schemas.entry(name.clone()).or_insert_with(|| schema.clone()), schema, "{name}");
         }
     }

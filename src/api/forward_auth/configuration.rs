@@ -2,9 +2,9 @@
 //! `scripts/clients/forward_auth.py` runs them.
 
 use super::PREFIX;
-use crate::openid::visit::host_of;
 use crate::domain::AccountId;
 use crate::domain::openid::client::ClientId;
+use crate::openid::visit::host_of;
 
 /// A reverse proxy.
 pub struct Product {

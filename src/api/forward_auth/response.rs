@@ -5,10 +5,10 @@ use warp::http::{HeaderMap, StatusCode};
 use warp::reply::Response;
 
 use super::forwarded::Forwarded;
-use crate::{Answer, openid};
 use crate::app::Failure;
 use crate::app::openid::proxy::Identity;
 use crate::http::problem::Problem;
+use crate::{Answer, openid};
 
 const IDENTITY_HEADERS: [&str; 5] =
     ["remote-user", "remote-id", "remote-email", "remote-name", "remote-groups"];

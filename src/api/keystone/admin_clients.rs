@@ -10,17 +10,18 @@ use super::error::command_problem;
 use super::fields::Fields;
 use super::user_list::{PageRange, Pageable};
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::bad_id;
-use crate::reply::{self, time};
-use crate::signed::expected;
 use crate::app::clients::{self, ClientChanges, NewClient, TokenLifetime};
 use crate::app::permit::ReadServices;
 use crate::app::{Caller, Done};
+use crate::call::bad_id;
 use crate::domain::service::{self, Client, ServiceAccount};
 use crate::domain::{AccountId, Principal, Resource, ServiceId, Stored};
+use crate::handler::{Created, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::reply::{self, time};
+use crate::signed::expected;
 use conclave_cluster::state::View;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -37,7 +38,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .read("keystoneListClients", "Lists the clients")
             .about("Secrets are never included.")
             .query::<ClientQuery>()
-            .gives::<ClientPage>(),
+            .returns::<Shown<ClientPage>>(),
         route!(POST "/api/v1/admin/clients", Scoped<AdminClients> => create)
             .write("keystoneCreateClient", "Creates a client with its secret")
             .about(
@@ -45,18 +46,18 @@ pub(super) fn operations() -> Vec<Operation> {
                  digits, or any of `_ - .`, and is unique, ignoring case.",
             )
             .takes::<NewClientBody>(client)
-            .creates::<CreatedView<'_>>()
+            .returns::<Created<CreatedView<'_>>>()
             .refuses(&[409]),
         route!(GET "/api/v1/admin/clients/{client_id}", Scoped<AdminClients> => show, client_id)
             .read("keystoneGetClient", "Shows a client, by its ID")
-            .gives_tagged::<ClientView>(),
+            .returns::<Tagged<ClientView>>(),
         route!(PUT "/api/v1/admin/clients/{client_id}", Scoped<AdminClients> => change, client_id)
             .write("keystoneUpdateClient", "Changes a client")
             .about("Changes all given fields, or none. If `tokenLifetime` is null, the default of the nodes \
                  applies again.")
             .guarded()
             .takes::<Changes>(changes)
-            .gives_tagged::<ClientView>(),
+            .returns::<Tagged<ClientView>>(),
         route!(DELETE "/api/v1/admin/clients/{client_id}", Scoped<AdminClients> => remove, client_id)
             .write("keystoneDeleteClient", "Deletes a client, its secrets and its tokens")
             .guarded(),
@@ -67,7 +68,7 @@ pub(super) fn operations() -> Vec<Operation> {
                  Revoking a secret also revokes the client's tokens.",
             )
             .may_take::<Rotation>(json!({"revokeOld": false}))
-            .gives_tagged::<CreatedView<'_>>(),
+            .returns::<Tagged<CreatedView<'_>>>(),
     ]
 }
 

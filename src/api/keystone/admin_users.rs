@@ -13,18 +13,19 @@ use super::registration::Registration;
 use super::user_list::{UserPage, UserQuery};
 use super::user_view::ManagedView;
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::bad_id;
-use crate::reply;
-use crate::signed::{Signed, expected, signed_command};
 use crate::app::first::REGISTERED;
 use crate::app::permit::ReadUsers;
 use crate::app::users::NameChanges;
 use crate::app::{Caller, Done, Request};
+use crate::call::bad_id;
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{AccountId, Action, Principal, Resource, RoleName, UserId, role};
+use crate::handler::{Created, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::reply;
 use crate::secret::Secret;
+use crate::signed::{Signed, expected, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     let person = json!({
@@ -39,16 +40,16 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(GET "/api/v1/admin/users", Scoped<AdminUsers> => list)
             .read("keystoneListUsers", "Lists the users, in numbered pages")
             .query::<UserQuery>()
-            .gives::<UserPage>(),
+            .returns::<Shown<UserPage>>(),
         route!(POST "/api/v1/admin/users", Scoped<AdminUsers> => create)
             .write("keystoneCreateUser", "Creates a user")
             .about("By default, it has the role `user`.")
             .takes::<NewUser>(person)
-            .creates::<ManagedView>()
+            .returns::<Created<ManagedView>>()
             .refuses(&[409]),
         route!(GET "/api/v1/admin/users/{user_id}", Scoped<AdminUsers> => show, user_id)
             .read("keystoneGetUser", "Shows a user")
-            .gives_tagged::<ManagedView>(),
+            .returns::<Tagged<ManagedView>>(),
         route!(PUT "/api/v1/admin/users/{user_id}", Scoped<AdminUsers> => change, user_id)
             .write("keystoneUpdateUser", "Changes a user")
             .about(
@@ -57,7 +58,7 @@ pub(super) fn operations() -> Vec<Operation> {
             )
             .guarded()
             .takes::<Changes>(changes)
-            .gives_tagged::<ManagedView>()
+            .returns::<Tagged<ManagedView>>()
             .refuses(&[409]),
         route!(DELETE "/api/v1/admin/users/{user_id}", Scoped<AdminUsers> => remove, user_id)
             .write("keystoneDeleteUser", "Deletes a user")
@@ -65,7 +66,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .guarded(),
         route!(POST "/api/v1/admin/users/{user_id}/unlock", Scoped<AdminUsers> => unlock, user_id)
             .write("keystoneUnlockUser", "Unlocks a user after too many wrong passwords")
-            .gives_tagged::<ManagedView>(),
+            .returns::<Tagged<ManagedView>>(),
     ]
 }
 

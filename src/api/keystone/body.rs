@@ -77,7 +77,7 @@ pub(super) fn needed<T>(member: &'static str, value: Option<T>) -> Result<T, Pro
 }
 
 /// A client's name and secret, and whether they came by HTTP Basic.
-pub(crate) struct Credentials {
+pub struct Credentials {
     pub id: String,
     pub secret: Secret<String>,
     pub(super) is_basic: bool,

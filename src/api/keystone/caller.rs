@@ -12,13 +12,13 @@ use super::error::{of_client, of_token};
 use super::{Call, scope};
 use crate::Api;
 use crate::access::{Access, Authorized, Need};
-use crate::signed::{Signed, account_id, view_for_response};
 use crate::app::terms::scopes_of;
 use crate::app::{Caller, Request};
 use crate::domain::session::TokenProfile;
 use crate::domain::{AccountId, Actor, Principal, SessionId};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
+use crate::signed::{Signed, account_id, view_for_response};
 
 /// The header that names the account of a request; the default account is used without it.
 const ACCOUNT: HeaderName = HeaderName::from_static("x-account-id");

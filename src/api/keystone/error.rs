@@ -9,13 +9,13 @@ use warp::http::header::{HeaderValue, WWW_AUTHENTICATE};
 use warp::reply::Response;
 
 use crate::Api;
-use crate::reply::time;
 use crate::app::Failure;
 use crate::app::caller::BadToken;
 use crate::clock::rfc3339;
 use crate::domain::{Noun, Rejection};
 use crate::http::failures::{PASSWORD_RULES, without_factors};
 use crate::http::problem::{Asked, Problem};
+use crate::reply::time;
 
 /// The member of a problem that has one text for each fault.
 pub(super) const DETAILS: &str = "details";

@@ -10,13 +10,13 @@ use warp::http::StatusCode;
 use super::caller::Asker;
 use super::revocation::TokenForm;
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
 use crate::app::Caller;
 use crate::app::terms::scopes_of;
 use crate::auth::claims::Audience;
 use crate::domain::Permission;
 use crate::domain::session::TokenProfile;
 use crate::http::problem::Problem;
+use crate::reply;
 use conclave_cluster::state::View;
 
 pub(super) fn operations() -> Vec<Operation> {

@@ -11,14 +11,15 @@ use super::fields::Fields;
 use super::revocation::Message;
 use super::user_view::ProfileView;
 use super::{Answer, Api, Call, Operation, passwords, route};
-use crate::call::bad_id;
-use crate::reply;
-use crate::signed::expected;
 use crate::app::{Caller, Failure};
+use crate::call::bad_id;
 use crate::domain::{Principal, Rejection, Resource, UserId, user};
+use crate::handler::{Shown, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::reply;
 use crate::secret::Secret;
+use crate::signed::expected;
 use conclave_cluster::state::View;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -32,20 +33,20 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(GET "/api/v1/users/profile", Scoped<ReadProfile> => show)
             .read("keystoneProfile", "Shows the caller")
             .about("The status is 404 for a revision in which this user did not exist yet.")
-            .gives_tagged::<ProfileView>()
+            .returns::<Tagged<ProfileView>>()
             .refuses(&[404]),
         route!(PUT "/api/v1/users/profile", Scoped<WriteProfile> => change)
             .write("keystoneUpdateProfile", "Changes the caller")
             .about("Users cannot change their own username, ID and roles.")
             .guarded()
             .takes::<Changes>(names)
-            .gives_tagged::<ProfileView>()
+            .returns::<Tagged<ProfileView>>()
             .refuses(&[409]),
         route!(POST "/api/v1/users/change-password", Person => change_password)
             .write("keystoneChangePassword", "Changes the caller's password, and ends all other sessions")
             .about("A wrong current password is 400 `invalid_grant`, and counts as a failed sign-in.")
             .takes::<Replacement>(words)
-            .gives::<Message>()
+            .returns::<Shown<Message>>()
             .refuses(&[423]),
     ]
 }

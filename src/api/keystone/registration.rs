@@ -10,11 +10,12 @@ use super::error::command_problem;
 use super::fields::Fields;
 use super::user_view::UserView;
 use super::{Answer, Api, Call, Operation, passwords, route};
-use crate::call::bad_id;
-use crate::reply;
 use crate::app::accounts::Person;
+use crate::call::bad_id;
 use crate::domain::{Label, Rejection, user};
+use crate::handler::Added;
 use crate::http::problem::Problem;
+use crate::reply;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -33,7 +34,7 @@ pub(super) fn operations() -> Vec<Operation> {
                 assigned.",
             )
             .takes::<Registration>(person)
-            .gives_new::<UserView>()
+            .returns::<Added<UserView>>()
             .refuses(&[403, 409]),
     ]
 }

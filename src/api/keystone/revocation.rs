@@ -9,10 +9,11 @@ use super::caller::{Asker, Person, named};
 use super::tokens::account_of_refresh;
 use super::{Answer, Api, Call, Operation, route};
 use crate::access::{Access, Authorized, Need};
-use crate::reply;
 use crate::domain::{AccountId, Action};
+use crate::handler::Shown;
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
+use crate::reply;
 use crate::secret::Secret;
 use conclave_cluster::state::View;
 
@@ -27,12 +28,12 @@ pub(super) fn operations() -> Vec<Operation> {
                  body. To revoke a refresh token, the token itself is enough. The body is JSON or a form.",
             )
             .takes::<TokenForm>(token)
-            .gives::<Message>(),
+            .returns::<Shown<Message>>(),
         route!(POST "/api/v1/auth/logout", Leaver => logout)
             .write("keystoneLogout", "Ends all sessions of the user")
             .about("With a refresh token in the body instead of an access token, this ends only its session.")
             .may_take::<LogoutRequest>(json!({"refresh_token": "a refresh token"}))
-            .gives::<LoggedOut>(),
+            .returns::<Shown<LoggedOut>>(),
     ]
 }
 

@@ -10,6 +10,7 @@ use super::error::of_client;
 use super::tokens::{TokenResponse, given};
 use super::{Answer, Api, Call, Operation, route};
 use crate::domain::AccountId;
+use crate::handler::Shown;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -29,7 +30,7 @@ pub(super) fn operations() -> Vec<Operation> {
                  scopes, the error is 400 `invalid_scope`.",
             )
             .takes::<ServiceTokenRequest>(credentials)
-            .gives::<TokenResponse<'_>>()
+            .returns::<Shown<TokenResponse<'_>>>()
             .refuses(&[401, 403]),
     ]
 }

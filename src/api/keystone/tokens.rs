@@ -12,7 +12,6 @@ use super::caller::{account, agrees};
 use super::error::of_sign_in;
 use super::service_token::service_token;
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
 use crate::app::Failure;
 use crate::app::refresh::Asked;
 use crate::app::sign_in::Who;
@@ -21,7 +20,9 @@ use crate::auth::password::Password;
 use crate::auth::refresh::undress;
 use crate::domain::session::TokenProfile;
 use crate::domain::{AccountId, Label};
+use crate::handler::Shown;
 use crate::http::problem::Problem;
+use crate::reply;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -42,7 +43,7 @@ pub(super) fn operations() -> Vec<Operation> {
                  `invalid_grant`, with a text that names the page to sign in on.",
             )
             .takes::<TokenRequest>(credentials)
-            .gives::<TokenResponse<'_>>()
+            .returns::<Shown<TokenResponse<'_>>>()
             .refuses(&[401, 403, 423]),
         route!(POST "/api/v1/auth/refresh", open => refresh)
             .write("keystoneRefresh", "Exchanges a refresh token for new tokens")
@@ -51,7 +52,7 @@ pub(super) fn operations() -> Vec<Operation> {
              session ends. `scope` may ask for less than before, never for more.",
             )
             .takes::<RefreshRequest>(spent)
-            .gives::<TokenResponse<'_>>()
+            .returns::<Shown<TokenResponse<'_>>>()
             .refuses(&[401]),
     ]
 }

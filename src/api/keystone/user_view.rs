@@ -3,11 +3,11 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::reply::time;
 use crate::app::terms::scopes_of;
 use crate::domain::user::User;
 use crate::domain::{AccountId, Principal, Timestamp, lockout, membership};
 use crate::http::problem::Problem;
+use crate::reply::time;
 use conclave_cluster::state::View;
 
 /// A user.

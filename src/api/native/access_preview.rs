@@ -11,13 +11,13 @@ use warp::http::StatusCode;
 
 use super::config::in_background;
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
-use crate::signed::{Reader, Signed};
 use crate::app::access_preview::compare_access;
 use crate::app::permit::{ReadGroups, ReadRoles, ReadUsers};
 use crate::app::{App, Caller};
 use crate::domain::{MAX_TRANSACTION, Rejection};
 use crate::http::problem::Problem;
+use crate::reply;
+use crate::signed::{Reader, Signed};
 use step::PreviewStep;
 use view::PreviewView;
 

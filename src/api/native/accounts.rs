@@ -10,20 +10,20 @@ use warp::http::header::{CACHE_CONTROL, HeaderValue};
 
 use super::users::UserView;
 use super::{Answer, Api, Call, Operation, PASSWORDS, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply::{self, time};
-use crate::signed::{self, Signed, WriteKeys, Writer, account_id};
 use crate::app::Done;
 use crate::app::accounts::Person;
 use crate::app::keys::KEYS_KEPT;
 use crate::app::passwords::WantedPassword;
+use crate::call::bad_id;
 use crate::domain::account::{self, Account, AccountState};
 use crate::domain::{
     AccountId, Email, Label, Read, Rejection, Resource, Stored, UserId, UserName, slug, user,
 };
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::reply::{self, time};
 use crate::secret::Secret;
+use crate::signed::{self, Signed, WriteKeys, Writer, account_id};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -205,7 +205,7 @@ struct KeyRotation {
 }
 
 async fn rotate(api: &Api, call: &Call, by: &Writer<WriteKeys>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: KeyRotation = call.json_or_default()?;
     let expect = signed::expected(call, Some(Resource::Account))?;
     let done = api.app.rotate_signing_key(caller, body.immediately, expect, request).await?;

@@ -6,13 +6,13 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply;
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
+use crate::call::bad_id;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::{AccountId, Email, UserName, user};
+use crate::names::given;
+use crate::reply;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {

@@ -6,10 +6,8 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_user, route};
-use crate::call::bad_id;
-use crate::reply::{self, Page, time};
-use crate::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
+use crate::call::bad_id;
 use crate::domain::credential::{Basis, Lapse};
 use crate::domain::ldap::LdapCommand;
 use crate::domain::ldap::app_password::{self, AppPassword};
@@ -18,6 +16,8 @@ use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::{AccountId, Action, Label, Principal, Read, Rejection, Timestamp, UserId};
 use crate::http::problem::Problem;
+use crate::reply::{self, Page, time};
+use crate::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -130,7 +130,7 @@ impl Pause {
 }
 
 impl AppPasswordView {
-    pub fn all_of(
+    pub(crate) fn all_of(
         rows: &dyn Read,
         account: AccountId,
         user: UserId,
@@ -161,7 +161,7 @@ async fn list(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (NewAppPassword { client, label }, account) = (call.json()?, caller.account());
     let user = find_user(&api.app.rows_for(request).await?, caller, user)?;
     let client = ClientId::parse(&client).map_err(|_| Rejection::invalid("client", "must be a client ID"))?;
@@ -180,7 +180,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &s
 }
 
 async fn revoke(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &str, id: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let rows = api.app.rows_for(request).await?;
     let action = revocation(&rows, caller.account(), find_user(&rows, caller, user)?, id)?;
     let command = signed_command(call, caller, request, None, action)?;
@@ -188,12 +188,7 @@ async fn revoke(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &s
 }
 
 /// The action that revokes the user's app password with this ID.
-pub fn revocation(
-    rows: &dyn Read,
-    account: AccountId,
-    user: UserId,
-    id: &str,
-) -> Result<Action, Problem> {
+pub fn revocation(rows: &dyn Read, account: AccountId, user: UserId, id: &str) -> Result<Action, Problem> {
     let id = id.parse().map_err(|_| bad_id())?;
     let client = app_password::find(rows, account, user, id)?.ok_or_else(bad_id)?.client;
     Ok(Action::Ldap(LdapCommand::RevokeAppPassword { user, client, id }))

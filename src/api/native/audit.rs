@@ -9,10 +9,6 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, not_named, route};
-use crate::reply::{self, Page, PageQuery};
-use crate::sentence::names::Names;
-use crate::sentence::{Sentence, changes};
-use crate::signed::Reader;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{ChangeView, HeadView, RecordView, TrailName};
 use crate::app::{App, Caller};
@@ -24,6 +20,10 @@ use crate::domain::named::{self, NotNamed};
 use crate::domain::user::deleted_logins;
 use crate::domain::{AccountId, Actor, Noun, Principal, Rejection, Timestamp, UserId, account};
 use crate::http::problem::Problem;
+use crate::reply::{self, Page, PageQuery};
+use crate::sentence::names::Names;
+use crate::sentence::{Sentence, changes};
+use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -6,15 +6,15 @@ use warp::http::StatusCode;
 use warp::http::header::HeaderValue;
 
 use super::{Answer, Api, Call, Operation, route};
+use crate::app::backups::{NotRestored, RestoreLimits, Restored};
 use crate::body::UploadMode;
 use crate::call::REVISION;
-use crate::reply::{self, time};
-use crate::signed::account_id;
-use crate::app::backups::{NotRestored, RestoreLimits, Restored};
 use crate::domain::federation::ProviderId;
 use crate::domain::restore::{Item, Items, Report, RestoreOptions};
 use crate::http::problem::Problem;
 use crate::http::stream;
+use crate::reply::{self, time};
+use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

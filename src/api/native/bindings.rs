@@ -9,15 +9,15 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_principal, references, route};
-use crate::call::bad_id;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{AssignRoles, Lister, Writer, signed_command};
 use crate::app::Caller;
 use crate::app::permit::ReadRoles;
+use crate::call::bad_id;
 use crate::clock::parse_rfc3339;
 use crate::domain::binding::{self, Binding, BindingKey, Filter, Grantee, Target};
 use crate::domain::{Action, Noun, Principal, Rejection, Reply, Timestamp, role};
 use crate::http::problem::Problem;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{AssignRoles, Lister, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"principal": "users/me", "role": "editor", "on": "record/42"});
@@ -158,7 +158,7 @@ async fn list(api: &Api, call: &Call, by: &Lister<ReadRoles>) -> Answer {
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<AssignRoles>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: NewBinding = call.json()?;
     let rows = api.app.rows_for(request).await?;
     let (key, action) = body.parse(api, &rows, caller, &[])?;
@@ -171,7 +171,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<AssignRoles>) -> Answer {
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<AssignRoles>, id: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let Id(key) = id.parse::<Id>()?;
     let done = api.app.execute(&signed_command(call, caller, request, None, key.delete())?, request).await?;
     // Removing a role that a principal does not have is no error for the command.

@@ -8,14 +8,14 @@ use warp::http::StatusCode;
 use super::bindings::path_of;
 use super::memberships::PrincipalView;
 use super::{Answer, Api, Call, Operation, find_service, find_user, route};
-use crate::checked::Checked;
-use crate::reply;
-use crate::signed::{Asker, Reader, Signed};
 use crate::app::permit::Check;
 use crate::app::{Permit, checks};
+use crate::checked::Checked;
 use crate::domain::binding::{Grantee, Target};
 use crate::domain::{Permission, Principal, decision};
 use crate::http::problem::Problem;
+use crate::reply;
+use crate::signed::{Asker, Reader, Signed};
 
 pub(super) fn operations() -> Vec<Operation> {
     let question = json!({"user": "dev@example.com", "permission": "orders:read"});

@@ -7,12 +7,10 @@ use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::{Answer, Api, Call, Operation, find_user, route};
-use crate::body::BodyLimit;
-use crate::call::bad_id;
-use crate::reply::{self, Page};
-use crate::signed::{Reader, ReaderOf};
 use crate::app::permit::ReadClients;
 use crate::app::{App, Caller};
+use crate::body::BodyLimit;
+use crate::call::bad_id;
 use crate::domain::authority::permission;
 use crate::domain::openid::access::{self, Match};
 use crate::domain::openid::assurance::Assurance;
@@ -21,6 +19,8 @@ use crate::domain::openid::launcher::{self, Tile};
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{Principal, group};
 use crate::http::problem::Problem;
+use crate::reply::{self, Page};
+use crate::signed::{Reader, ReaderOf};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -10,8 +10,8 @@ use conclave_cluster::state::View;
 use serde_json::Value;
 
 use super::references::Names;
-use crate::body::BodyLimit;
 use crate::app::{App, Caller};
+use crate::body::BodyLimit;
 use crate::domain::AccountId;
 use crate::domain::openid::client::ClientSetting;
 use crate::http::Patch;
@@ -34,11 +34,7 @@ impl ClientPatch {
 }
 
 /// The settings in the body of a `PATCH`. The console validates its forms with it.
-pub fn client_settings(
-    patch: &Value,
-    rows: &View,
-    caller: &Caller,
-) -> Result<Vec<ClientSetting>, Problem> {
+pub fn client_settings(patch: &Value, rows: &View, caller: &Caller) -> Result<Vec<ClientSetting>, Problem> {
     client_changes(patch, false, rows, caller)
 }
 

@@ -27,7 +27,7 @@ pub(super) use launcher::LauncherPatch;
 pub(super) use ldap::LdapBody;
 pub(super) use proxy::ProxyBody;
 pub(super) use saml::SamlPatch;
-pub(crate) use saml::fetch_saml_metadata;
+pub use saml::fetch_saml_metadata;
 
 /// The members of a request that are options.
 pub(super) struct OptionsPatch {

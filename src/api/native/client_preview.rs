@@ -7,13 +7,13 @@ use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::{Answer, Api, Call, Operation, references, route};
-use crate::call::bad_id;
-use crate::reply;
-use crate::signed::Reader;
 use crate::app::openid::preview::{Preview, PreviewRequest};
 use crate::app::permit::{ReadClients, ReadUsers};
+use crate::call::bad_id;
 use crate::domain::openid::client;
 use crate::http::problem::Problem;
+use crate::reply;
+use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -7,15 +7,15 @@ use warp::http::StatusCode;
 use super::clients::client_id;
 use super::saml_keys::{self, KeyView};
 use super::{Answer, Api, Call, Operation, references, route};
-use crate::call::bad_id;
-use crate::reply;
-use crate::signed::{Reader, WriteClients, Writer};
 use crate::app::Permit;
 use crate::app::permit::{ReadClients, ReadUsers};
 use crate::app::saml::{Preview, ServiceProvider, pem};
+use crate::call::bad_id;
 use crate::domain::openid;
 use crate::domain::saml::key::Owner;
 use crate::http::problem::Problem;
+use crate::reply;
+use crate::signed::{Reader, WriteClients, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -5,12 +5,12 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::client_options::OptionsView;
-use crate::reply::time;
 use crate::auth::jwks::keep_public;
 use crate::domain::openid::client::{Client, ClientKeys, ClientType, GroupsClaim};
 use crate::domain::openid::options::{self, Options};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::{AccountId, Lifetime, Read, Rejection};
+use crate::reply::time;
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = Client)]
@@ -163,11 +163,7 @@ impl ClientView {
 }
 
 /// The client as `GET` returns it. The console fills its forms from it.
-pub fn client_json(
-    rows: &dyn Read,
-    account: AccountId,
-    client: &Client,
-) -> Result<Value, Rejection> {
+pub fn client_json(rows: &dyn Read, account: AccountId, client: &Client) -> Result<Value, Rejection> {
     Ok(serde_json::json!(ClientView::new(rows, account, client)?))
 }
 

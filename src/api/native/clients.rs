@@ -10,18 +10,18 @@ use super::client_view::ClientView;
 use super::federated_credentials::body::parse_all;
 use super::memberships::Changed;
 use super::{Answer, Api, Call, Operation, location, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteClients, Writer, signed_command};
 use crate::app::openid::clients::MintedSecret;
 use crate::app::permit::ReadClients;
 use crate::app::saml::check_encryption;
+use crate::call::bad_id;
 use crate::domain::openid::client::{self, ClientId, ClientSetting, GroupsClaim, NewClient};
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, SecretTerms};
 use crate::domain::openid::{OpenIdCommand, options, pattern};
 use crate::domain::{Action, Label, Lifetime, Rejection, Reply, Resource, level};
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Reader, WriteClients, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"name": "Orders", "redirect_uris": ["https://orders.example.com/callback"]});
@@ -152,7 +152,7 @@ async fn list(_: &Api, call: &Call, by: &Reader<ReadClients>) -> Answer {
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let mut body: ClientRequest = call.json()?;
     let id = match given(body.id.as_deref(), ClientId::parse)? {
         Some(id) => id,
@@ -203,7 +203,7 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answ
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let patch = call.json::<ClientPatch>()?.with_saml_metadata(&api.app, caller.account()).await?;
     let (client, rows) = (client_id(client)?, api.app.rows_for(request).await?);
     let allows_http = options::integration(&rows, caller.account(), &client)?.allows_http;
@@ -221,7 +221,7 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str)
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let client = client_id(client)?;
     let action = Action::OpenId(OpenIdCommand::DeleteClient { client: client.clone() });
     let command = signed_command(call, caller, request, Some(Resource::Client(client)), action)?;
@@ -239,7 +239,7 @@ async fn list_secrets(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str)
 }
 
 async fn add_secret(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let SecretRequest { label, expires_in } = call.json_or_default()?;
     if expires_in.is_some_and(|seconds| !(1..=MAX_SECRET_SECS).contains(&seconds)) {
         let how = "a secret must be valid for 1 to 315360000 seconds, or until it is revoked";
@@ -261,7 +261,7 @@ async fn revoke_secret(
     client: &str,
     secret: &str,
 ) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let secret = ClientSecretId(secret.parse().map_err(|_| bad_id())?);
     let action = Action::OpenId(OpenIdCommand::RevokeSecret { client: client_id(client)?, secret });
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;

@@ -9,12 +9,12 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
 use crate::app::nodes::messages::Seen;
 use crate::app::nodes::report::Reported;
 use crate::app::trails::TrailStatus;
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::node::{self, MemberRole, Node, NodeNumber};
+use crate::reply;
 use conclave_cluster::{Condition, MemberStatus, Role, Status};
 
 pub(super) fn operations() -> Vec<Operation> {

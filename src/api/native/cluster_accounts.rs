@@ -7,9 +7,6 @@ use warp::http::StatusCode;
 
 use super::accounts::{self, NewAccount, Opened};
 use super::{Answer, Api, Call, Operation, bad_id, route};
-use crate::names::given;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::account_id;
 use crate::domain::account::{self, Account, Owner};
 use crate::domain::openid::settings;
 use crate::domain::rows::Ungated;
@@ -17,7 +14,10 @@ use crate::domain::setup::SlugChange;
 use crate::domain::slug::{self, Slug};
 use crate::domain::{AccountId, Read, Rejection};
 use crate::http::Patch;
+use crate::names::given;
+use crate::reply::{self, Page, PageQuery, time};
 use crate::secret::Secret;
+use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -30,15 +30,15 @@ use warp::http::StatusCode;
 
 use super::export::begin_long_read;
 use super::{Answer, Api, Call, Operation, route};
-use crate::body::UploadMode;
-use crate::reply;
-use crate::signed::{Reader, Signed};
 use crate::app::permit::ReadSettings;
 use crate::app::{App, Caller, Failure, Request};
+use crate::body::UploadMode;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::{Action, Rejection, level};
 use crate::http::json::{self, or_default};
 use crate::http::problem::Problem;
+use crate::reply;
+use crate::signed::{Reader, Signed};
 use body::Uploaded;
 use change::Change;
 pub use document::{OwnedObject, export, list_owned};

@@ -7,14 +7,14 @@ use warp::http::StatusCode;
 use super::clients::client_id;
 use super::memberships::Changed;
 use super::{Answer, Api, Call, Operation, find_for_writing, route};
-use crate::call::bad_id;
-use crate::reply::{self, Page, time};
-use crate::signed::{OrOwn, ReaderOf, WriteClients, Writer, signed_command};
 use crate::app::permit::ReadClients;
+use crate::call::bad_id;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::consent::{self, Consent};
 use crate::domain::{Action, Principal, Reply};
+use crate::reply::{self, Page, time};
+use crate::signed::{OrOwn, ReaderOf, WriteClients, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -75,7 +75,7 @@ async fn withdraw(
     user: &str,
     client: &str,
 ) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let found = find_for_writing(api, call, caller, "users", user).await?;
     let Principal::User(user) = found else { return Err(bad_id()) };
     let client = client_id(client)?;

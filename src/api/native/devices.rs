@@ -6,12 +6,12 @@ use warp::http::StatusCode;
 
 use super::factors::named;
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::bad_id;
-use crate::reply::{self, Page, time};
-use crate::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
+use crate::call::bad_id;
 use crate::domain::factor::{self, FactorCommand, RememberedDevice};
 use crate::domain::{Action, DeviceId, Principal};
+use crate::reply::{self, Page, time};
+use crate::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

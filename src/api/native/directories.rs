@@ -8,12 +8,9 @@ use warp::http::StatusCode;
 use super::memberships::Changed;
 use super::service_accounts::{self, KeyView, NewKey, NewKeyView};
 use super::{Answer, Api, Call, Operation, find_user, location, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply::{self, Page, time};
-use crate::signed::{Reader, WriteDirectories, Writer, signed_command};
 use crate::app::directories::{DirectorySettings, provider_id, provider_uid};
 use crate::app::permit::ReadSettings;
+use crate::call::bad_id;
 use crate::domain::directory::{self, Directory, DirectoryChanges, DirectoryCommand, activity};
 use crate::domain::{
     AccountId, Action, Label, Read, Rejection, Reply, Resource, ServiceId, UserName, service,
@@ -21,6 +18,9 @@ use crate::domain::{
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::reply::{self, Page, time};
+use crate::signed::{Reader, WriteDirectories, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"name": "entra", "trusted_domains": ["example.com"]});
@@ -220,7 +220,7 @@ async fn list(api: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteDirectories>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (body, account): (NewDirectory, _) = (call.json()?, caller.account());
     let settings = body.parse(&api.app.rows_for(request).await?, account)?;
     let (id, minted, done) = api.app.create_directory(caller, settings, request).await?;
@@ -241,7 +241,7 @@ async fn show(api: &Api, _: &Call, by: &Reader<ReadSettings>, text: &str) -> Ans
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (body, account): (DirectoryPatch, _) = (call.json()?, caller.account());
     let rows = api.app.rows_for(request).await?;
     let id = named(&rows, account, text)?.ok_or_else(bad_id)?;
@@ -264,7 +264,7 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &st
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let id = named_for_writing(api, by, text).await?;
     let action = Action::Directory(DirectoryCommand::Delete { directory: id });
     let command = signed_command(call, caller, request, Some(Resource::Directory(id)), action)?;
@@ -279,7 +279,7 @@ async fn list_keys(api: &Api, _: &Call, by: &Reader<ReadSettings>, text: &str) -
 }
 
 async fn add_key(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: NewKey = call.json_or_default()?;
     let (label, lifetime) = (given(body.label.as_deref(), Label::parse)?, service_accounts::lifetime(&body)?);
     let id = named_for_writing(api, by, text).await?;
@@ -289,7 +289,7 @@ async fn add_key(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &s
 }
 
 async fn revoke_key(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &str, key: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let key = key.parse().map_err(|_| bad_id())?;
     let action = Action::RevokeApiKey { service: named_for_writing(api, by, text).await?, key };
     let command = signed_command(call, caller, request, None, action)?;
@@ -317,7 +317,7 @@ async fn hand_over(
     by: &Writer<WriteDirectories>,
     command: DirectoryCommand,
 ) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let command = signed_command(call, caller, request, None, Action::Directory(command))?;
     let done = api.app.execute(&command, request).await?;
     Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed: done.reply != Reply::Changed(false) }))

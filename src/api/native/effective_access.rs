@@ -11,17 +11,17 @@ use super::clients::client_id;
 use super::export::begin_long_read;
 use super::users::list::{StatusFilter, parse_filter};
 use super::{Answer, Api, Call, Operation, find_user, resolve_group, route};
-use crate::body::BodyLimit;
-use crate::call::{REVISION, bad_id};
-use crate::reply::{self, Page, PageQuery};
-use crate::signed::{Reader, Signed};
 use crate::app::effective_access::{AccessReader, Report};
 use crate::app::permit::{ReadClients, ReadGroups, ReadRoles, ReadUsers};
 use crate::app::user_list::Wanted;
+use crate::body::BodyLimit;
+use crate::call::{REVISION, bad_id};
 use crate::domain::RoleName;
 use crate::domain::effective::{Audience, Entitlement};
 use crate::http::problem::Problem;
 use crate::http::stream;
+use crate::reply::{self, Page, PageQuery};
+use crate::signed::{Reader, Signed};
 use views::{ListedUserView, UserAccessView};
 
 pub(super) fn operations() -> Vec<Operation> {

@@ -8,28 +8,28 @@ use utoipa::ToSchema;
 use super::groups::{change_members, resolve_for_writing};
 use super::memberships::Changed;
 use super::transactions::named;
-use super::{Answer, Api, Call, Operation, route};
-use crate::reply::time;
-use crate::signed::{WriteGroups, Writer};
+use super::{Operation, route};
 use crate::app::App;
 use crate::domain::end_date::{self, EndDateCommand};
 use crate::domain::group::GroupCommand;
 use crate::domain::{AccountId, Action, GroupId, Principal, Rejection, Timestamp};
+use crate::handler::{Json, Shown};
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::reply::time;
+use crate::signed::{WriteGroups, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     let member = json!({"member": "users/me", "expires_at": "2099-03-31T17:00:00Z"});
     vec![
-        route!(POST "/v1/accounts/{account}/groups/{group}/members", Writer<WriteGroups> => add_member, group)
+        route!(POST "/v1/accounts/{account}/groups/{group}/members" => add_member, group)
             .write("addGroupMember", "Adds a member to a group, or changes its end date")
             .about(
                 "An earlier date requires the right to remove the member; a later one, or none, the right to add it. Nobody \
                  can extend their own membership. A group that a directory manages or an identity provider maps has no end \
                  dates: `managed_elsewhere`.",
             )
-            .takes::<NewGroupMember>(member)
-            .gives::<Changed>()
+            .example(member)
             .refuses(&[409]),
     ]
 }
@@ -46,19 +46,22 @@ struct NewGroupMember {
     expires_at: Patch<String>,
 }
 
-async fn add_member(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
-    let body: NewGroupMember = call.json()?;
-    let change = parse_change(&api.app, &body.expires_at)?;
+async fn add_member(
+    by: Writer<WriteGroups>,
+    group: &str,
+    body: Json<'_, NewGroupMember>,
+) -> Result<Shown<Changed>, Problem> {
+    let body = body.parse()?;
+    let change = parse_change(&by.app, &body.expires_at)?;
 
-    let group = resolve_for_writing(api, by, group).await?;
-    let member = named(&api.app.rows_for(request).await?, caller, &body.member)?;
+    let group = resolve_for_writing(&by, group).await?;
+    let member = named(&by.read_rows().await?, &by.caller, &body.member)?;
 
     let action = match change {
         Some(expires_at) => Action::EndDate(EndDateCommand::AddMember { group, member, expires_at }),
         None => Action::Group(GroupCommand::AddMember { group, member }),
     };
-    change_members(api, call, by, action).await
+    change_members(&by, action).await
 }
 
 /// The time to store for `expires_at`.

@@ -12,17 +12,17 @@ use warp::http::header::{HeaderName, HeaderValue};
 
 use super::audit::Filters;
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::REVISION;
-use crate::signed::Reader;
 use crate::app::feed::{End, Event, Listener, NotOpened, Position, Subscription};
 use crate::app::permit::ReadAudit;
 use crate::app::record::RecordView;
+use crate::call::REVISION;
 use crate::domain::audit::Observation;
 use crate::domain::{AccountId, Actor, Timestamp};
 use crate::http::problem::Problem;
 use crate::http::stream;
 use crate::http::websocket::{Batch, Handshake};
 use crate::replica::Consistency;
+use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

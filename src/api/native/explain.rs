@@ -8,15 +8,15 @@ use warp::http::StatusCode;
 
 use super::bindings::{id_of, path_of};
 use super::{Answer, Api, Call, Operation, route};
-use crate::authzen::question::{Evaluation, Subject};
-use crate::checked::Checked;
-use crate::reply::{self, time};
-use crate::signed::Reader;
 use crate::app::checks::Explained;
 use crate::app::permit::{Check, ReadRoles};
+use crate::authzen::question::{Evaluation, Subject};
+use crate::checked::Checked;
 use crate::domain::binding::Grantee;
 use crate::domain::decision::{NearMiss, Question};
 use crate::domain::effective::Grant;
+use crate::reply::{self, time};
+use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     let example = json!({

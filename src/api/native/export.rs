@@ -9,15 +9,15 @@ use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 use warp::reply::Response;
 
 use super::{Answer, Api, Call, Operation, client_json, route};
-use crate::call::REVISION;
-use crate::signed::Reader;
 use crate::app::admit::reads::{LongRead, TooManyReads};
 use crate::app::exports::Export;
 use crate::app::permit::ReadUsers;
 use crate::app::{App, Caller, Failure, Request};
+use crate::call::REVISION;
 use crate::domain::{Rejection, slug};
 use crate::http::problem::Problem;
 use crate::http::stream;
+use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

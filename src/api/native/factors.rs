@@ -6,17 +6,17 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_for_writing, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply::{self, Page, time};
-use crate::signed::{OrOwn, ReaderOf, Varied, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
 use crate::app::{Caller, Done};
+use crate::call::bad_id;
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey};
 use crate::domain::named::is_for_good;
 use crate::domain::{Action, FactorId, Label, Principal, Read, Rejection, Timestamp, UserId};
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::reply::{self, Page, time};
 use crate::secret::Secret;
+use crate::signed::{OrOwn, ReaderOf, Varied, WriteUsers, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -190,7 +190,7 @@ fn is_kept(factor: &Factor, now: Timestamp) -> bool {
 }
 
 async fn rename(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str, factor: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: FactorPatch = call.json()?;
     let label = given(Some(&body.label), Label::parse)?;
     let label = label.ok_or_else(|| Rejection::invalid("label", "it must have 1 to 200 characters"))?;
@@ -202,7 +202,7 @@ async fn rename(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &s
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str, factor: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let factor = factor_id(factor)?;
     let user = named(api, call, caller, text).await?;
     let action = Action::Factor(FactorCommand::Remove { user, factor });
@@ -211,7 +211,7 @@ async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &s
 }
 
 async fn add_totp(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     myself(caller, text)?;
     let body: TotpRequest = call.json_or_default()?;
     let label = given(body.label.as_deref(), Label::parse)?;
@@ -227,7 +227,7 @@ async fn add_totp(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> An
 }
 
 async fn confirm(api: &Api, call: &Call, by: &Writer<Varied>, text: &str, factor: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let user = myself(caller, text)?;
     let body: Confirmation = call.json()?;
     let factor = factor_id(factor)?;
@@ -241,7 +241,7 @@ async fn confirm(api: &Api, call: &Call, by: &Writer<Varied>, text: &str, factor
 }
 
 async fn new_codes(api: &Api, _: &Call, by: &Writer<Varied>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     myself(caller, text)?;
     let (codes, done) = api.app.new_recovery_codes(caller, request).await?;
     let body = RecoveryCodesView { codes: codes.iter().map(|code| code.expose().as_str()).collect() };
@@ -249,7 +249,7 @@ async fn new_codes(api: &Api, _: &Call, by: &Writer<Varied>, text: &str) -> Answ
 }
 
 async fn reset(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let user = named(api, call, caller, text).await?;
     let command = signed_command(call, caller, request, None, Action::Factor(FactorCommand::Reset { user }))?;
     Ok(reply::empty(api.app.execute(&command, request).await?.revision))

@@ -11,15 +11,15 @@ use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::bad_id;
-use crate::reply::{self, Page, time};
-use crate::signed::{Reader, WriteClients, Writer, signed_command};
 use crate::app::openid::workload::Verdict;
 use crate::app::permit::ReadClients;
+use crate::call::bad_id;
 use crate::domain::openid::federated::{self, FederatedCredential, FederatedCredentialId};
 use crate::domain::openid::{OpenIdCommand, client};
 use crate::domain::{Action, Reply};
+use crate::reply::{self, Page, time};
 use crate::secret::Secret;
+use crate::signed::{Reader, WriteClients, Writer, signed_command};
 use body::{ClaimValues, CredentialBody};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -155,7 +155,7 @@ async fn list(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answ
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let trust = call.json::<CredentialBody>()?.parse()?;
     let client = client_id(client)?;
 
@@ -165,7 +165,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str)
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str, credential: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let credential = FederatedCredentialId(credential.parse().map_err(|_| bad_id())?);
     let action = OpenIdCommand::DeleteFederatedCredential { client: client_id(client)?, credential };
 

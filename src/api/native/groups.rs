@@ -8,96 +8,77 @@ use warp::http::StatusCode;
 
 use super::memberships::{Changed, PrincipalView, Reach, parse_principal};
 use super::transactions::named;
-use super::{Answer, Api, Call, Operation, end_dates, find_for_writing, location, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Lister, Reader, ReaderOf, WriteGroups, Writer, signed_command};
+use super::{Api, Operation, end_dates, location, route};
 use crate::app::App;
 use crate::app::permit::ReadGroups;
+use crate::call::bad_id;
 use crate::domain::group::ldap_name::LdapNames;
 use crate::domain::group::{self, Group, GroupChanges, GroupCommand, NewGroup, nested};
 use crate::domain::{
     AccountId, Action, GroupId, Label, Principal, Read, Rejection, Reply, Resource, Stored, directory,
 };
+use crate::handler::{Created, Json, Listed, NoContent, Query, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::reply::{Page, PageQuery, time};
+use crate::signed::{Lister, Reader, ReaderOf, WriteGroups, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new_group = json!({"name": "Engineering", "description": "Builds the shop"});
     let patch = json!({"name": "Development"});
     let members = json!({"members": ["users/me"]});
     vec![
-        route!(GET "/v1/accounts/{account}/groups", Lister<ReadGroups> => list)
+        route!(GET "/v1/accounts/{account}/groups" => list)
             .read("listGroups", "Lists the groups")
-            .about("Without the permission, a manager of named groups gets those groups.")
-            .query::<GroupQuery>()
-            .lists::<GroupView>(),
-        route!(POST "/v1/accounts/{account}/groups", Writer<WriteGroups> => create)
+            .about("Without the permission, a manager of named groups gets those groups."),
+        route!(POST "/v1/accounts/{account}/groups" => create)
             .write("createGroup", "Creates a group")
             .about("Its name is unique in the account, ignoring case. Give it roles with `POST /bindings`.")
-            .takes::<GroupRequest>(new_group)
-            .creates::<GroupView>()
+            .example(new_group)
             .refuses(&[409]),
-        route!(GET "/v1/accounts/{account}/groups/{group}", Reader<ReadGroups> => show, group)
-            .read("getGroup", "Shows a group")
-            .gives_tagged::<GroupView>(),
-        route!(PATCH "/v1/accounts/{account}/groups/{group}", Writer<WriteGroups> => change, group)
+        route!(GET "/v1/accounts/{account}/groups/{group}" => show, group)
+            .read("getGroup", "Shows a group"),
+        route!(PATCH "/v1/accounts/{account}/groups/{group}" => change, group)
             .write("updateGroup", "Changes a group")
             .guarded()
-            .takes::<GroupPatch>(patch)
-            .gives_tagged::<GroupView>()
+            .example(patch)
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/groups/{group}", Writer<WriteGroups> => remove, group)
+        route!(DELETE "/v1/accounts/{account}/groups/{group}" => remove, group)
             .write("deleteGroup", "Deletes a group; its members stay")
             .guarded(),
-        route!(GET "/v1/accounts/{account}/groups/{group}/members", Reader<ReadGroups> => list_members, group)
-            .read("listGroupMembers", "Lists the users and service accounts in a group")
-            .query::<MemberQuery>()
-            .lists::<PrincipalView>(),
-        route!(PUT "/v1/accounts/{account}/groups/{group}/members", Writer<WriteGroups> => set_members, group)
+        route!(GET "/v1/accounts/{account}/groups/{group}/members" => list_members, group)
+            .read("listGroupMembers", "Lists the users and service accounts in a group"),
+        route!(PUT "/v1/accounts/{account}/groups/{group}/members" => set_members, group)
             .write("setGroupMembers", "Replaces all members of a group")
             .about("At most 1000 members, each as `users/{user}` or `service-accounts/{service}`. Groups in the group stay.")
-            .takes::<Members>(members)
-            .gives::<Changed>()
+            .example(members)
             .refuses(&[409]),
-        route!(PUT "/v1/accounts/{account}/groups/{group}/members/users/{user}", Writer<WriteGroups> => add, group, "users", user)
+        route!(PUT "/v1/accounts/{account}/groups/{group}/members/users/{user}" => add, group, "users", user)
             .write("addUserToGroup", "Adds a user to a group")
             .about("If it is in the group already, `changed` is `false`.")
-            .gives::<Changed>()
             .refuses(&[409]),
-        route!(PUT "/v1/accounts/{account}/groups/{group}/members/service-accounts/{service}", Writer<WriteGroups> => add, group, "service-accounts", service)
+        route!(PUT "/v1/accounts/{account}/groups/{group}/members/service-accounts/{service}" => add, group, "service-accounts", service)
             .write("addServiceAccountToGroup", "Adds a service account to a group")
             .about("If it is in the group already, `changed` is `false`.")
-            .gives::<Changed>()
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/groups/{group}/members/users/{user}", Writer<WriteGroups> => take_out, group, "users", user)
+        route!(DELETE "/v1/accounts/{account}/groups/{group}/members/users/{user}" => take_out, group, "users", user)
             .write("removeUserFromGroup", "Removes a user from a group")
-            .gives::<Changed>()
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/groups/{group}/members/service-accounts/{service}", Writer<WriteGroups> => take_out, group, "service-accounts", service)
-            .write("removeServiceAccountFromGroup", "Removes a service account from a group")
-            .gives::<Changed>(),
-        route!(GET "/v1/accounts/{account}/users/{user}/groups", ReaderOf<ReadGroups> => list_of)
-            .read("listUserGroups", "Lists the groups that a user is in")
-            .query::<Reach>()
-            .lists::<GroupView>(),
-        route!(GET "/v1/accounts/{account}/service-accounts/{service}/groups", ReaderOf<ReadGroups> => list_of)
-            .read("listServiceAccountGroups", "Lists the groups that a service account is in")
-            .query::<Reach>()
-            .lists::<GroupView>(),
-        route!(GET "/v1/accounts/{account}/groups/{group}/members/groups", Reader<ReadGroups> => list_nested, group)
-            .read("listGroupsInGroup", "Lists the groups in a group")
-            .query::<MemberQuery>()
-            .lists::<GroupView>(),
-        route!(PUT "/v1/accounts/{account}/groups/{group}/members/groups/{member}", Writer<WriteGroups> => nest, group, member)
+        route!(DELETE "/v1/accounts/{account}/groups/{group}/members/service-accounts/{service}" => take_out, group, "service-accounts", service)
+            .write("removeServiceAccountFromGroup", "Removes a service account from a group"),
+        route!(GET "/v1/accounts/{account}/users/{user}/groups" => list_of)
+            .read("listUserGroups", "Lists the groups that a user is in"),
+        route!(GET "/v1/accounts/{account}/service-accounts/{service}/groups" => list_of)
+            .read("listServiceAccountGroups", "Lists the groups that a service account is in"),
+        route!(GET "/v1/accounts/{account}/groups/{group}/members/groups" => list_nested, group)
+            .read("listGroupsInGroup", "Lists the groups in a group"),
+        route!(PUT "/v1/accounts/{account}/groups/{group}/members/groups/{member}" => nest, group, member)
             .write("addGroupToGroup", "Adds a group to a group")
             .about("Its members inherit the roles of the outer group. A cycle is rejected with `group_cycle`.")
-            .gives::<Changed>()
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/groups/{group}/members/groups/{member}", Writer<WriteGroups> => unnest, group, member)
-            .write("removeGroupFromGroup", "Removes a group from a group")
-            .gives::<Changed>(),
+        route!(DELETE "/v1/accounts/{account}/groups/{group}/members/groups/{member}" => unnest, group, member)
+            .write("removeGroupFromGroup", "Removes a group from a group"),
     ]
 }
 
@@ -233,11 +214,11 @@ struct MemberQuery {
     cursor: Option<String>,
 }
 
-async fn list(_: &Api, call: &Call, by: &Lister<ReadGroups>) -> Answer {
+async fn list(by: Lister<ReadGroups>, query: Query<'_, GroupQuery>) -> Result<Listed<GroupView>, Problem> {
     let Lister { signed, listing } = by;
-    let GroupQuery { mut name, limit, cursor } = call.query()?;
+    let GroupQuery { mut name, limit, cursor } = query.parse()?;
     // No group has an empty name. A client that forgot the name must not get the first group of the list.
-    if call.leaves_empty("name") {
+    if query.leaves_empty("name") {
         name = Some(String::new());
     }
     let page = PageQuery { limit, cursor };
@@ -247,65 +228,66 @@ async fn list(_: &Api, call: &Call, by: &Lister<ReadGroups>) -> Answer {
         None => listing.groups(after, limit + 1)?,
     };
     let page = GroupView::page(listing.permit().rows(), listing.permit().account(), &rows, limit)?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<WriteGroups>) -> Answer {
-    let Writer { caller, request, .. } = by;
-    let body: GroupRequest = call.json()?;
-    let id = GroupId::new(api.app.draw_id(request)?);
+async fn create(
+    by: Writer<WriteGroups>,
+    body: Json<'_, GroupRequest>,
+) -> Result<Created<GroupView>, Problem> {
+    let body = body.parse()?;
+    let id = GroupId::new(by.app.draw_id(&by.request)?);
     let description = given(body.description.as_deref(), Label::parse)?;
     let new = NewGroup { id, name: group::parse_name(&body.name)?, description };
-    let command = signed_command(call, caller, request, None, Action::Group(GroupCommand::Create(new)))?;
-    let done = api.app.execute(&command, request).await?;
-    let stored = group::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
-    let location = location(caller.account(), "groups", &id);
-    Ok(reply::created(
-        done.revision,
-        stored.revision,
-        &location,
-        &GroupView::new(&done.view, caller.account(), &stored.value)?,
-    ))
+
+    let done = by.execute(Action::Group(GroupCommand::Create(new))).await?;
+
+    let stored = group::find(&done.view, by.account(), id)?.ok_or_else(bad_id)?;
+    let view = GroupView::new(&done.view, by.account(), &stored.value)?;
+    Ok(Created::new(done.revision, stored.revision, &location(by.account(), "groups", &id), &view))
 }
 
-async fn show(_: &Api, _: &Call, by: &Reader<ReadGroups>, group: &str) -> Answer {
+async fn show(by: Reader<ReadGroups>, group: &str) -> Result<Tagged<GroupView>, Problem> {
     let Reader { signed, permit } = by;
     let stored = find_group(permit.rows(), permit.account(), group)?;
     let body = GroupView::new(permit.rows(), permit.account(), &stored.value)?;
-    Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
+    Ok(Tagged::new(signed.rows.revision(), stored.revision, &body))
 }
 
-async fn change(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
-    let body: GroupPatch = call.json()?;
+async fn change(
+    by: Writer<WriteGroups>,
+    group: &str,
+    body: Json<'_, GroupPatch>,
+) -> Result<Tagged<GroupView>, Problem> {
+    let body = body.parse()?;
     let changes = GroupChanges {
         name: body.name.kept("name")?.as_deref().map(group::parse_name).transpose()?,
         description: body.description.as_deref().or("").map(Label::parse).transpose()?,
     };
-    let group = resolve_for_writing(api, by, group).await?;
+    let group = resolve_for_writing(&by, group).await?;
+
     let action = Action::Group(GroupCommand::Update { group, changes });
-    let command = signed_command(call, caller, request, Some(Resource::Group(group)), action)?;
-    let done = api.app.execute(&command, request).await?;
-    let stored = group::find(&done.view, caller.account(), group)?.ok_or_else(bad_id)?;
-    Ok(reply::tagged(
-        done.revision,
-        stored.revision,
-        StatusCode::OK,
-        &GroupView::new(&done.view, caller.account(), &stored.value)?,
-    ))
+    let done = by.execute_on(Resource::Group(group), action).await?;
+
+    let stored = group::find(&done.view, by.account(), group)?.ok_or_else(bad_id)?;
+    let view = GroupView::new(&done.view, by.account(), &stored.value)?;
+    Ok(Tagged::new(done.revision, stored.revision, &view))
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
-    let group = resolve_for_writing(api, by, group).await?;
-    let action = Action::Group(GroupCommand::Delete { group });
-    let command = signed_command(call, caller, request, Some(Resource::Group(group)), action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+async fn remove(by: Writer<WriteGroups>, group: &str) -> Result<NoContent, Problem> {
+    let group = resolve_for_writing(&by, group).await?;
+    let done = by.execute_on(Resource::Group(group), Action::Group(GroupCommand::Delete { group })).await?;
+    Ok(NoContent(done.revision))
 }
 
-async fn list_members(api: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str) -> Answer {
+async fn list_members(
+    by: Reader<ReadGroups>,
+    api: &Api,
+    group: &str,
+    query: Query<'_, MemberQuery>,
+) -> Result<Listed<PrincipalView>, Problem> {
     let Reader { signed, permit } = by;
-    let MemberQuery { transitive, limit, cursor } = call.query()?;
+    let MemberQuery { transitive, limit, cursor } = query.parse()?;
     let page = PageQuery { limit, cursor };
     let limit = page.limit()?;
     let after = page.after::<String>()?;
@@ -327,13 +309,17 @@ async fn list_members(api: &Api, call: &Call, by: &Reader<ReadGroups>, group: &s
         |(member, _)| member.to_string(),
         |(member, end)| PrincipalView::new(&member).until(end),
     );
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
-async fn list_nested(_: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str) -> Answer {
+async fn list_nested(
+    by: Reader<ReadGroups>,
+    group: &str,
+    query: Query<'_, MemberQuery>,
+) -> Result<Listed<GroupView>, Problem> {
     let Reader { signed, permit } = by;
     let (rows, account) = (permit.rows(), permit.account());
-    let MemberQuery { transitive, limit, cursor } = call.query()?;
+    let MemberQuery { transitive, limit, cursor } = query.parse()?;
     let page = PageQuery { limit, cursor };
     let (limit, after) = (page.limit()?, page.after::<GroupId>()?);
     let group = find_group(rows, account, group)?.value.id;
@@ -347,41 +333,48 @@ async fn list_nested(_: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str)
         found.extend(group::find(rows, account, id)?);
     }
     let page = GroupView::page(rows, account, &found, limit)?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
-async fn nest(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str, member: &str) -> Answer {
-    let group = resolve_for_writing(api, by, group).await?;
-    let member = resolve_for_writing(api, by, member).await?;
-    change_members(api, call, by, Action::Group(GroupCommand::AddGroup { group, member })).await
+async fn nest(by: Writer<WriteGroups>, group: &str, member: &str) -> Result<Shown<Changed>, Problem> {
+    let group = resolve_for_writing(&by, group).await?;
+    let member = resolve_for_writing(&by, member).await?;
+    change_members(&by, Action::Group(GroupCommand::AddGroup { group, member })).await
 }
 
-async fn unnest(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str, member: &str) -> Answer {
-    let group = resolve_for_writing(api, by, group).await?;
-    let member = resolve_for_writing(api, by, member).await?;
-    change_members(api, call, by, Action::Group(GroupCommand::RemoveGroup { group, member })).await
+async fn unnest(by: Writer<WriteGroups>, group: &str, member: &str) -> Result<Shown<Changed>, Problem> {
+    let group = resolve_for_writing(&by, group).await?;
+    let member = resolve_for_writing(&by, member).await?;
+    change_members(&by, Action::Group(GroupCommand::RemoveGroup { group, member })).await
 }
 
-async fn set_members(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
-    let body: Members = call.json()?;
-    let group = resolve_for_writing(api, by, group).await?;
+async fn set_members(
+    by: Writer<WriteGroups>,
+    group: &str,
+    body: Json<'_, Members>,
+) -> Result<Shown<Changed>, Problem> {
+    let body = body.parse()?;
+    let group = resolve_for_writing(&by, group).await?;
     // All members are resolved with the same rows.
-    let rows = api.app.rows_for(request).await?;
+    let rows = by.read_rows().await?;
     let members = body.members.iter().map(|member| {
         let detail = || Problem::not_found(format!("There is no `{member}` in this account."));
-        named(&rows, caller, member).map_err(|problem| match problem.status() {
+        named(&rows, &by.caller, member).map_err(|problem| match problem.status() {
             StatusCode::NOT_FOUND => detail().with("member", member.as_str()),
             _ => problem,
         })
     });
     let members = members.collect::<Result<_, _>>()?;
-    change_members(api, call, by, Action::Group(GroupCommand::SetMembers { group, members })).await
+    change_members(&by, Action::Group(GroupCommand::SetMembers { group, members })).await
 }
 
-async fn list_of(api: &Api, call: &Call, by: &ReaderOf<ReadGroups>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
-    let ids: Vec<GroupId> = if call.query::<Reach>()?.transitive == Some(true) {
+async fn list_of(
+    by: ReaderOf<ReadGroups>,
+    api: &Api,
+    query: Query<'_, Reach>,
+) -> Result<Listed<GroupView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
+    let ids: Vec<GroupId> = if query.parse()?.transitive == Some(true) {
         nested::all_groups_of(permit.rows(), permit.account(), about)?.ids().collect()
     } else {
         group::groups_of(permit.rows(), permit.account(), about)?
@@ -392,45 +385,38 @@ async fn list_of(api: &Api, call: &Call, by: &ReaderOf<ReadGroups>) -> Answer {
             items.push(GroupView::of_member(&api.app, permit.rows(), permit.account(), &row.value, about)?);
         }
     }
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
 async fn add(
-    api: &Api,
-    call: &Call,
-    by: &Writer<WriteGroups>,
+    by: Writer<WriteGroups>,
     group: &str,
     collection: &str,
     member: &str,
-) -> Answer {
-    let group = resolve_for_writing(api, by, group).await?;
-    let member = find_for_writing(api, call, &by.caller, collection, member).await?;
-    change_members(api, call, by, Action::Group(GroupCommand::AddMember { group, member })).await
+) -> Result<Shown<Changed>, Problem> {
+    let group = resolve_for_writing(&by, group).await?;
+    let member = by.resolve_principal(collection, member).await?;
+    change_members(&by, Action::Group(GroupCommand::AddMember { group, member })).await
 }
 
 async fn take_out(
-    api: &Api,
-    call: &Call,
-    by: &Writer<WriteGroups>,
+    by: Writer<WriteGroups>,
     group: &str,
     collection: &str,
     member: &str,
-) -> Answer {
-    let group = resolve_for_writing(api, by, group).await?;
-    let member = find_for_writing(api, call, &by.caller, collection, member).await?;
-    change_members(api, call, by, Action::Group(GroupCommand::RemoveMember { group, member })).await
+) -> Result<Shown<Changed>, Problem> {
+    let group = resolve_for_writing(&by, group).await?;
+    let member = by.resolve_principal(collection, member).await?;
+    change_members(&by, Action::Group(GroupCommand::RemoveMember { group, member })).await
 }
 
 pub(super) async fn change_members(
-    api: &Api,
-    call: &Call,
     by: &Writer<WriteGroups>,
     action: Action,
-) -> Answer {
-    let Writer { caller, request, .. } = by;
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
+) -> Result<Shown<Changed>, Problem> {
+    let done = by.execute(action).await?;
     let changed = done.reply != Reply::Changed(false);
-    Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed }))
+    Ok(Shown::new(done.revision, &Changed { changed }))
 }
 
 /// The ID of the group that a path names. A UUID is never a name, so no group can be named to pass for another.
@@ -452,14 +438,10 @@ pub(super) fn find_group(rows: &dyn Read, account: AccountId, text: &str) -> Res
 }
 
 /// This node may be behind, and a name may belong to another group by now, so the leader is asked for names.
-pub(super) async fn resolve_for_writing(
-    api: &Api,
-    by: &Writer<WriteGroups>,
-    text: &str,
-) -> Result<GroupId, Problem> {
+pub(super) async fn resolve_for_writing(by: &Writer<WriteGroups>, text: &str) -> Result<GroupId, Problem> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
-    let rows = api.app.rows_for(&by.request).await?;
-    resolve_group(&rows, by.caller.account(), text)?.ok_or_else(bad_id)
+    let rows = by.read_rows().await?;
+    resolve_group(&rows, by.account(), text)?.ok_or_else(bad_id)
 }

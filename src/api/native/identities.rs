@@ -6,13 +6,13 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_user, providers, route};
-use crate::call::bad_id;
-use crate::reply::{self, Page, time};
-use crate::signed::{OrOwn, ReaderOf, WriteProviders, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
+use crate::call::bad_id;
 use crate::domain::federation::{FederationCommand, Identity, Provider, identity};
 use crate::domain::{AccountId, Action, IdentityId, Principal, Read, Rejection, Reply, UserId};
 use crate::http::problem::Problem;
+use crate::reply::{self, Page, time};
+use crate::signed::{OrOwn, ReaderOf, WriteProviders, WriteUsers, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -84,7 +84,7 @@ async fn list(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
 }
 
 async fn add(api: &Api, call: &Call, by: &Writer<WriteProviders>, user: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (NewIdentity { provider, subject }, account) = (call.json()?, caller.account());
     let rows = api.app.rows_for(request).await?;
     let user = find_user(&rows, caller, user)?;
@@ -100,7 +100,7 @@ async fn add(api: &Api, call: &Call, by: &Writer<WriteProviders>, user: &str) ->
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &str, id: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let rows = api.app.rows_for(request).await?;
     let (user, identity) = (find_user(&rows, caller, user)?, id.parse::<IdentityId>().map_err(|_| bad_id())?);
     let provider = existing(&rows, caller.account(), user, identity)?.1.id;

@@ -14,16 +14,16 @@ use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::{Reply as _, Response};
 
 use super::{Answer, Api, Call, Operation, client_import, route};
-use crate::body::UploadMode;
-use crate::call::{REVISION, bad_id};
-use crate::reply::{self, Page, PageQuery};
-use crate::signed::{Reader, WriteImports, Writer, signed_command};
 use crate::app::imports::{NewImport, NotStarted};
 use crate::app::permit::ReadImports;
 use crate::app::{Caller, Done, Failure};
+use crate::body::UploadMode;
+use crate::call::{REVISION, bad_id};
 use crate::domain::import::{self, Import, ImportCommand, report};
 use crate::domain::{AccountId, Action, ImportId, Read};
 use crate::http::problem::Problem;
+use crate::reply::{self, Page, PageQuery};
+use crate::signed::{Reader, WriteImports, Writer, signed_command};
 pub use query::ImportQuery;
 pub use upload::Upload;
 pub use views::{ImportView, LineView};
@@ -159,11 +159,7 @@ async fn show_report(_: &Api, call: &Call, by: &Reader<ReadImports>, id: &str) -
 }
 
 /// The whole report as a file for spreadsheets.
-pub fn report_csv(
-    rows: &dyn Read,
-    account: AccountId,
-    import: &Import,
-) -> Result<Response, Problem> {
+pub fn report_csv(rows: &dyn Read, account: AccountId, import: &Import) -> Result<Response, Problem> {
     let mut text = spreadsheet::BEGINNING.to_owned();
     text += &spreadsheet::line(["file", "line", "code", "login", "skipped", "detail", "row"]);
     for (_, line, row) in report::page(rows, account, import.id, None, usize::MAX)? {
@@ -183,7 +179,7 @@ pub fn report_csv(
 }
 
 async fn stop(api: &Api, call: &Call, by: &Writer<WriteImports>, id: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let import = id.parse::<ImportId>().map_err(|_| bad_id())?;
     let command =
         signed_command(call, caller, request, None, Action::Import(ImportCommand::Stop { import }))?;

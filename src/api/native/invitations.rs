@@ -9,21 +9,21 @@ use super::openid::language_of;
 use super::user_attributes::{self, UserAttributes};
 use super::users::UserView;
 use super::{Answer, Api, Call, Operation, PASSWORDS, location, references, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::people::{addresses, must_be_free, must_be_new};
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteUsers, Writer, account_id, signed_command};
 use crate::app::links::NewPerson;
 use crate::app::passwords::WantedPassword;
 use crate::app::permit::ReadUsers;
+use crate::call::bad_id;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::invitation::profile::{self, Profile};
 use crate::domain::mail::invitation::{self, Invitation, MAX_AT_ONCE};
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::{AccountId, Action, Label, Read, Rejection, RoleName, UserName, user};
 use crate::http::json::or_default;
+use crate::names::given;
+use crate::people::{addresses, must_be_free, must_be_new};
+use crate::reply::{self, Page, PageQuery, time};
 use crate::secret::Secret;
+use crate::signed::{Reader, WriteUsers, Writer, account_id, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     let people = "Ann Lee <ann@example.com>, bob@example.com";
@@ -179,7 +179,7 @@ enum InvitationStatus {
 }
 
 async fn invite(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: NewInvitations = call.json()?;
     let rows = api.app.rows_for(request).await?;
     let emails = addresses(&rows, &body.emails)?;
@@ -231,7 +231,7 @@ async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
 }
 
 async fn withdraw(api: &Api, call: &Call, by: &Writer<WriteUsers>, invitation: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let invitation = invitation.parse::<ItemId>().map_err(|_| bad_id())?;
     let action = Action::Link(LinkCommand::Uninvite { invitation });
     let command = signed_command(call, caller, request, None, action)?;

@@ -7,12 +7,12 @@ use uuid::Uuid;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, bad_id, route};
-use crate::reply::{self, time};
 use crate::app::nodes::change::KeptToken;
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::node::{JoinTokenId, MemberRole};
 use crate::domain::{AccountId, Lifetime, Timestamp};
 use crate::http::json::or_default;
+use crate::reply::{self, time};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

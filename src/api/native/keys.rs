@@ -7,9 +7,9 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
 use crate::app::rotation::{KeyReport, NotReloaded, Reloaded};
 use crate::http::problem::Problem;
+use crate::reply;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

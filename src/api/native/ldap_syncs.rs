@@ -7,14 +7,14 @@ use warp::http::StatusCode;
 
 use super::providers::existing;
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply::{self, time};
-use crate::signed::{Reader, WriteProviders, Writer, signed_command};
 use crate::app::permit::ReadSettings;
 use crate::domain::directory::ldap::LdapSourceCommand;
 use crate::domain::directory::ldap::sync::{self, Report};
 use crate::domain::federation::Provider;
 use crate::domain::{AccountId, Action, Read};
 use crate::http::problem::Problem;
+use crate::reply::{self, time};
+use crate::signed::{Reader, WriteProviders, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -149,7 +149,7 @@ impl SyncView {
 }
 
 async fn start(api: &Api, call: &Call, by: &Writer<WriteProviders>, id: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (SyncRequest { dry_run, confirm }, account) = (call.json_or_default()?, caller.account());
     let provider = existing(&api.app.rows_for(request).await?, account, id)?.value;
     let action = Action::LdapSource(LdapSourceCommand::RequestSync {

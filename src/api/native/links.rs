@@ -7,19 +7,19 @@ use warp::http::StatusCode;
 
 use super::openid::language_of;
 use super::{Answer, Api, Call, Operation, PASSWORDS, find_for_writing, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply::{self, time};
-use crate::signed::{OrOwn, WriteUsers, Writer, account_id, signed_command};
 use crate::app::passwords::WantedPassword;
 use crate::app::{Done, Failure};
+use crate::call::bad_id;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::{AccountId, Action, Email, Label, Principal, openid};
 use crate::http::json;
 use crate::http::problem::Problem;
 use crate::leader::Gate;
+use crate::names::given;
+use crate::reply::{self, time};
 use crate::secret::Secret;
+use crate::signed::{OrOwn, WriteUsers, Writer, account_id, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     const TOKEN: &str = "from the link in the email";
@@ -159,7 +159,7 @@ pub(super) struct PasswordLink<'l> {
 }
 
 async fn create_link(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
         return Err(bad_id());
     };
@@ -209,7 +209,7 @@ struct NewEmail {
 }
 
 async fn ask_email(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: NewEmail = call.json()?;
     let email = Email::parse(&body.email)?;
     let language = given(body.language.as_deref(), language_of)?;
@@ -231,7 +231,7 @@ struct VerifiedEmail {
 }
 
 async fn verify_email(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let seen = call.json::<VerifiedEmail>()?.email;
     let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
         return Err(bad_id());

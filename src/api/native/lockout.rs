@@ -5,13 +5,13 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_for_writing, route};
-use crate::call::bad_id;
-use crate::reply::{self, time};
-use crate::signed::{ReaderOf, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
+use crate::call::bad_id;
 use crate::domain::factor::{self, FailedAttempts};
 use crate::domain::lockout::{self, Attempts, Count};
 use crate::domain::{Action, Principal, Timestamp};
+use crate::reply::{self, time};
+use crate::signed::{ReaderOf, WriteUsers, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -90,7 +90,7 @@ async fn show(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
 }
 
 async fn unlock(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
         return Err(bad_id());
     };

@@ -8,18 +8,18 @@ use warp::http::StatusCode;
 use super::memberships::Changed;
 use super::openid::language_of;
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::bad_id;
-use crate::names::{given, masked};
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteSettings, WriteUsers, Writer, signed_command};
 use crate::app::Failure;
 use crate::app::mail::{MailStatus, NewMailServer, NewOAuthClient};
 use crate::app::permit::ReadUsers;
+use crate::call::bad_id;
 use crate::domain::mail::outbox::{self, Mail, MailCommand, MailState};
 use crate::domain::mail::server::{self, MailServer, OAuthClient};
 use crate::domain::mail::{self, ItemId};
 use crate::domain::{Action, Reply};
+use crate::names::{given, masked};
+use crate::reply::{self, Page, PageQuery, time};
 use crate::secret::Secret;
+use crate::signed::{Reader, WriteSettings, WriteUsers, Writer, signed_command};
 use conclave_cluster::state::View;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -150,7 +150,7 @@ async fn list(_: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
 }
 
 async fn test(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: TestMail = call.json_or_default()?;
     let language = given(body.language.as_deref(), language_of)?;
     let action = Action::Mail(MailCommand::Test { language });
@@ -162,7 +162,7 @@ async fn test(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
 }
 
 async fn retry(api: &Api, call: &Call, by: &Writer<WriteUsers>, mail: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let id = mail.parse::<ItemId>().map_err(|_| bad_id())?;
     let action = Action::Mail(MailCommand::Retry { mail: id });
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;

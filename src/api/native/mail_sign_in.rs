@@ -8,14 +8,14 @@ use warp::http::StatusCode;
 use super::openid::language_of;
 use super::sign_in::{Level, Refresh, TokensView, given, terms_of};
 use super::{Answer, Api, Call, Operation, route};
-use crate::names;
-use crate::signed::account_id;
 use crate::app::Failure;
 use crate::domain::{Label, Rejection};
 use crate::http::json::{self, or_default};
 use crate::http::problem::Problem;
 use crate::leader::Gate;
+use crate::names;
 use crate::secret::Secret;
+use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -8,13 +8,13 @@ use warp::http::StatusCode;
 
 use super::openid::language_of;
 use super::{Answer, Api, Call, Operation, route};
-use crate::names::given;
-use crate::reply::{self, time};
-use crate::signed::{Reader, WriteSettings, Writer, signed_command};
 use crate::app::permit::ReadSettings;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::support;
 use crate::domain::{AccountId, Action, Email};
+use crate::names::given;
+use crate::reply::{self, time};
+use crate::signed::{Reader, WriteSettings, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -80,7 +80,7 @@ async fn remove(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteSettings>, command: LinkCommand) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let done = api
         .app
         .execute(&signed_command(call, caller, request, None, Action::Link(command))?, request)

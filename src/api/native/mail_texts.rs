@@ -7,13 +7,13 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
-use crate::signed::{Reader, WriteSettings, Writer, signed_command};
 use crate::app::mail::{Preview, built_in_text, fallback_language, languages};
 use crate::app::permit::ReadSettings;
 use crate::domain::mail::outbox::MailCommand;
 use crate::domain::mail::text::{self, MailText, TextKind};
 use crate::domain::{AccountId, Action, Label, Rejection, level, mail};
+use crate::reply;
+use crate::signed::{Reader, WriteSettings, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     let example = json!({
@@ -164,14 +164,14 @@ async fn change(
     kind: TextKind,
     language: &Label,
 ) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let command = signed_command(call, caller, request, None, Action::Mail(command))?;
     let done = api.app.execute(&command, request).await?;
     shown(&done.view, done.revision, caller.account(), kind, language)
 }
 
 async fn preview(api: &Api, call: &Call, by: &Writer<WriteSettings>, kind: &str, language: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (kind, language) = named(kind, language)?;
     let TriedMailText { subject, text, send } = call.json()?;
     let text = MailText { subject, text };

@@ -6,11 +6,11 @@ use warp::http::StatusCode;
 
 use super::roles::role_name;
 use super::{Answer, Api, Call, Operation, find_for_writing, route};
+use crate::app::permit::{ReadRoles, ReadUsers};
 use crate::call::bad_id;
+use crate::domain::{Action, Principal, Reply, RoleName, effective, membership, role};
 use crate::reply::{self, Page, PageQuery};
 use crate::signed::{AssignRoles, Reader, ReaderOf, Writer, signed_command};
-use crate::app::permit::{ReadRoles, ReadUsers};
-use crate::domain::{Action, Principal, Reply, RoleName, effective, membership, role};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -171,7 +171,7 @@ async fn change(
     action: fn(Principal, RoleName) -> Action,
 ) -> Answer {
     let role = role_name(role)?;
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let principal = find_for_writing(api, call, caller, principals, principal).await?;
     let command = signed_command(call, caller, request, None, action(principal, role))?;
     let done = api.app.execute(&command, request).await?;

@@ -84,7 +84,8 @@ mod webhooks;
 pub mod whole_user;
 mod workflows;
 
-pub use client_body::{Bounds, CLIENT_BOUNDS, Shape, client_changes, client_settings};
+pub(crate) use client_body::{Bounds, CLIENT_BOUNDS, Shape};
+pub use client_body::{client_changes, client_settings};
 pub use client_options::fetch_saml_metadata;
 pub use client_view::client_json;
 use conclave_cluster::state::View;
@@ -96,6 +97,7 @@ pub use sign_in_failures::export_failures;
 use super::body::BodyLimit;
 use super::call::{Call, bad_id};
 use super::docs::{Operation, Section, routes_of};
+use super::signed::AnyWriter;
 use super::{Answer, Api, Route, route};
 use crate::app::Caller;
 use crate::domain::named::{self, NotNamed};
@@ -356,6 +358,19 @@ async fn find_for_writing(
     }
     let request = call.request(caller.account().as_str(), &caller.principal().to_string())?;
     find_principal(&api.app.rows_for(&request).await?, caller, collection, text)
+}
+
+impl AnyWriter {
+    /// As [`find_principal`], for writes. This node may be behind, and the name may belong to another principal by now, so
+    /// the leader is asked.
+    async fn resolve_principal(&self, collection: &str, text: &str) -> Result<Principal, Problem> {
+        if let Ok(found) = find_principal(&self.app.cluster.view(), &self.caller, collection, text)
+            && named::is_for_good(text, &found)
+        {
+            return Ok(found);
+        }
+        find_principal(&self.read_rows().await?, &self.caller, collection, text)
+    }
 }
 
 /// The path of a resource in an account.

@@ -6,7 +6,6 @@ use utoipa::ToSchema;
 
 use super::openid::language_of;
 use super::{PASSWORDS, end_dates, references, user_attributes};
-use crate::names::given;
 use crate::app::accounts::Person;
 use crate::app::mail::recipient;
 use crate::app::passwords::WantedPassword;
@@ -21,6 +20,7 @@ use crate::domain::{
 };
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::names::given;
 use crate::secret::Secret;
 
 /// A new user. Only the root user may assign roles that do not exist yet.

@@ -9,11 +9,11 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
 use crate::app::nodes::messages::{Change, Changed};
 use crate::clock::rfc3339;
 use crate::domain::node;
 use crate::http::problem::Problem;
+use crate::reply;
 
 pub(super) fn operations() -> Vec<Operation> {
     let changes = [

@@ -8,11 +8,9 @@ use warp::http::StatusCode;
 use super::factors::named;
 use super::memberships::PrincipalView;
 use super::{Answer, Api, Call, Operation, find_user, route};
-use crate::call::bad_id;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
 use crate::app::{App, Caller};
+use crate::call::bad_id;
 use crate::domain::authority::permission;
 use crate::domain::offboarding::OffboardingCommand;
 use crate::domain::offboarding::items::{Channel, Delay, Failure, Item, State};
@@ -23,6 +21,8 @@ use crate::domain::openid::client::ClientId;
 use crate::domain::user::{self, UserStatus, deleted_logins};
 use crate::domain::{AccountId, Action, Read, Rejection, Timestamp, UserId, level};
 use crate::http::problem::Problem;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Reader, WriteUsers, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -250,7 +250,7 @@ async fn show(api: &Api, call: &Call, by: &Reader<ReadUsers>, text: &str) -> Ans
 }
 
 async fn confirm(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str, client: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let user = named(api, call, caller, text).await?;
     let client = ClientId::parse(client).map_err(|_| bad_id())?;
 

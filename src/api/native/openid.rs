@@ -10,10 +10,6 @@ use warp::http::StatusCode;
 use super::client_body::web_page;
 use super::memberships::Changed;
 use super::{Answer, Api, Call, Operation, route};
-use crate::names::given;
-use crate::openid::languages;
-use crate::reply;
-use crate::signed::{Reader, WriteKeys, WriteSettings, Writer, signed_command};
 use crate::app::permit::ReadClients;
 use crate::auth::passkey::RelyingParty;
 use crate::domain::openid::brand::{Brand, Logo};
@@ -24,7 +20,11 @@ use crate::domain::openid::{self, Base, OpenIdCommand};
 use crate::domain::{AccountId, Action, Label, Rejection, Reply, Resource, account};
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::openid::languages;
 use crate::replica::Consistency;
+use crate::reply;
+use crate::signed::{Reader, WriteKeys, WriteSettings, Writer, signed_command};
 use conclave_cluster::state::View;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -328,7 +328,7 @@ fn shown(rows: &View, account: AccountId, revision: u64) -> Answer {
 }
 
 async fn change_settings(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let changes = call.json::<SettingsPatch>()?.changes()?;
     // Registrations need these keys, and an unauthenticated request must not create them.
     api.app.make_openid_keys(caller.account(), request).await?;
@@ -353,7 +353,7 @@ struct Rotation {
 }
 
 async fn rotate_keys(api: &Api, call: &Call, by: &Writer<WriteKeys>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let Rotation { immediately, registrations } = call.json_or_default()?;
     let mut algorithms = vec![Algorithm::Rs256, Algorithm::Es256];
     if registrations {
@@ -425,10 +425,7 @@ fn unconfirmed(passkeys: usize) -> Problem {
 }
 
 /// The domain for passkeys, if it differs from the host of that address.
-pub fn passkey_domain(
-    asked: Option<&str>,
-    address: &Label,
-) -> Result<Option<Label>, Rejection> {
+pub fn passkey_domain(asked: Option<&str>, address: &Label) -> Result<Option<Label>, Rejection> {
     let Some(domain) = given(asked, Label::parse)? else { return Ok(None) };
     if RelyingParty::new(address.as_str(), Some(domain.as_str())).is_none() {
         let how = "the host of `base` must be in that domain, like id.example.com in example.com";

@@ -6,9 +6,9 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, not_named, route};
-use crate::reply;
 use crate::domain::operator::{self, OperatorCommand, Rights};
 use crate::domain::{AccountId, UserId, named, user};
+use crate::reply;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -9,15 +9,15 @@ use warp::reply::Response;
 use super::factors::{FactorView, myself};
 use super::sign_in::{Refresh, TokensView, expired, given, remembered};
 use super::{Answer, Api, Call, Operation, route};
-use crate::names;
-use crate::reply;
-use crate::signed::{Varied, Writer, account_id};
 use crate::app::Failure;
 use crate::app::passkeys::PasskeyRequest;
 use crate::domain::{Label, Noun, Rejection, factor};
 use crate::http::json::{self, or_default};
 use crate::http::problem::Problem;
+use crate::names;
+use crate::reply;
 use crate::secret::Secret;
+use crate::signed::{Varied, Writer, account_id};
 
 pub(super) fn sign_in_operations() -> Vec<Operation> {
     let used = json!({"flow": "the flow of the options", "credential": {"id": "as `toJSON()` gives it"}});
@@ -172,7 +172,7 @@ async fn registration_options(api: &Api, call: &Call, by: &Writer<Varied>, text:
 }
 
 async fn add(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let user = myself(caller, text)?;
     let Made { flow, credential, label } = call.json()?;
     let label = names::given(label.as_deref(), Label::parse)?;

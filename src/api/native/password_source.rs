@@ -7,8 +7,6 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply::{self, time};
-use crate::signed::{Reader, WritePasswordSource, Writer, signed_command};
 use crate::app::password_source::NewSource;
 use crate::app::permit::ReadPasswordSource;
 use crate::clock::parse_rfc3339;
@@ -16,7 +14,9 @@ use crate::domain::credential::CredentialCommand;
 use crate::domain::password_source::{self, DEFAULT_LIFETIME, SourceKind};
 use crate::domain::webhook::WebhookUrl;
 use crate::domain::{AccountId, Action, Rejection, Timestamp};
+use crate::reply::{self, time};
 use crate::secret::Secret;
+use crate::signed::{Reader, WritePasswordSource, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -112,7 +112,7 @@ async fn show(api: &Api, _: &Call, by: &Reader<ReadPasswordSource>) -> Answer {
 }
 
 async fn set(api: &Api, call: &Call, by: &Writer<WritePasswordSource>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (body, rows) = (call.json::<NewPasswordSource>()?, api.app.rows_for(request).await?);
     let new = body.parse(api.app.now(&rows).plus(DEFAULT_LIFETIME))?;
     let action = api.app.set_password_source(&rows, caller.account(), new)?;
@@ -121,7 +121,7 @@ async fn set(api: &Api, call: &Call, by: &Writer<WritePasswordSource>) -> Answer
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WritePasswordSource>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let command =
         signed_command(call, caller, request, None, Action::Credential(CredentialCommand::DeleteSource))?;
     Ok(reply::empty(api.app.execute(&command, request).await?.revision))

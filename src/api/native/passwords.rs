@@ -6,8 +6,6 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, PASSWORDS, route};
-use crate::reply;
-use crate::signed::Signed;
 use crate::app::passwords::{WantedPassword, names_of, password_policy};
 use crate::app::sign_in::RefreshStyle;
 use crate::app::{Caller, Failure};
@@ -20,7 +18,9 @@ use crate::domain::{AccountId, Lifetime, Principal, user};
 use crate::http::failures::without_factors;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::reply;
 use crate::secret::Secret;
+use crate::signed::Signed;
 use conclave_cluster::state::View;
 
 pub(super) fn operations() -> Vec<Operation> {

@@ -9,16 +9,16 @@ use warp::reply::Response;
 use super::factors::{FactorView, myself};
 use super::sign_in::{expired, locked};
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply;
-use crate::signed::{Varied, Writer};
 use crate::app::factors::Recipient;
 use crate::app::{Done, Failure};
+use crate::call::bad_id;
 use crate::domain::sms::PhoneNumber;
 use crate::domain::{AccountId, FactorId, Label, Rejection, factor};
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::reply;
 use crate::secret::Secret;
+use crate::signed::{Varied, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -81,7 +81,7 @@ struct CodeRequest {
 }
 
 async fn add(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let user = myself(caller, text)?;
     let PhoneRequest { phone, label } = call.json()?;
     let label = given(label.as_deref(), Label::parse)?.map_or_else(|| Label::parse("Phone number"), Ok)?;

@@ -15,18 +15,18 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, location, route};
-use crate::call::bad_id;
-use crate::reply::{self, Page, time};
-use crate::signed::{Reader, WriteProviders, Writer, signed_command};
 use crate::app::App;
 use crate::app::federation::redirect_uri;
 use crate::app::federation::saml::ServiceProviderUrls;
 use crate::app::permit::ReadSettings;
+use crate::call::bad_id;
 use crate::domain::federation::{
     FederationCommand, Protocol, Provider, ProviderId, ProviderOptions, failure, options, provider,
 };
 use crate::domain::{AccountId, Action, Label, ProviderUid, Read, Resource, Stored, group};
 use crate::http::problem::Problem;
+use crate::reply::{self, Page, time};
+use crate::signed::{Reader, WriteProviders, Writer, signed_command};
 use request::{GroupClaim, NewProviderRequest, ProviderRequest};
 pub use saml::fetch_metadata;
 
@@ -257,12 +257,7 @@ struct TestResult {
 }
 
 impl ProviderView {
-    pub fn new(
-        app: &App,
-        rows: &View,
-        account: AccountId,
-        provider: &Provider,
-    ) -> Result<Self, Problem> {
+    pub fn new(app: &App, rows: &View, account: AccountId, provider: &Provider) -> Result<Self, Problem> {
         let mut view = Self::without_url(rows, account, provider)?;
         if let Some(urls) = app.openid_place(rows, account)? {
             match &provider.protocol {
@@ -345,7 +340,7 @@ async fn list(api: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteProviders>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (NewProviderRequest(mut body), account) = (call.json()?, caller.account());
     let (kind, uid) = (body.kind()?, ProviderUid::new(api.app.draw_id(request)?));
     body.fetch_metadata(&api.app, account, kind).await?;
@@ -371,7 +366,7 @@ async fn show(api: &Api, _: &Call, by: &Reader<ReadSettings>, id: &str) -> Answe
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteProviders>, id: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (mut body, account): (ProviderRequest, _) = (call.json()?, caller.account());
     let rows = api.app.rows_for(request).await?;
     let before = existing(&rows, account, id)?.value;
@@ -389,7 +384,7 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteProviders>, id: &str) -
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteProviders>, id: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let found = existing(&api.app.rows_for(request).await?, caller.account(), id)?.value;
     let action = Action::Federation(FederationCommand::DeleteProvider { provider: found.reference() });
     let command = signed_command(call, caller, request, Some(Resource::Provider(found.id)), action)?;

@@ -12,14 +12,14 @@ use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply::{self, time};
-use crate::signed::{Reader, WriteClients, Writer, signed_command};
 use crate::app::permit::{ReadClients, ReadUsers};
 use crate::app::provisioning::settings::SettingsUpdate;
 use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::{self, Provisioning, ProvisioningCommand};
 use crate::domain::{AccountId, Action, Noun, ProvisioningId, Rejection, Resource, Stored};
 use crate::http::problem::Problem;
+use crate::reply::{self, time};
+use crate::signed::{Reader, WriteClients, Writer, signed_command};
 use body::{AttributeBody, ProvisioningPatch, ProvisioningRequest};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -159,7 +159,7 @@ async fn save(
     (rows, client): (&View, &ClientId),
     update: SettingsUpdate,
 ) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let account = caller.account();
     let id = ProvisioningId::new(api.app.draw_id(request)?);
     let action = api.app.set_provisioning(rows, account, client, id, update)?;
@@ -171,7 +171,7 @@ async fn save(
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let client = client_id(client)?;
     let action = Action::Provisioning(ProvisioningCommand::Delete { client: client.clone() });
 
@@ -180,7 +180,7 @@ async fn remove(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str)
 }
 
 async fn sync(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let client = client_id(client)?;
     let action = Action::Provisioning(ProvisioningCommand::Sync { client: client.clone() });
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;

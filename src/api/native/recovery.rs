@@ -6,14 +6,14 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, PASSWORDS, find_for_writing, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply;
-use crate::signed::{WriteUsers, Writer, expected};
 use crate::app::passwords::WantedPassword;
 use crate::app::recovery::{Credentials, NextStep, PasswordState, Recovered};
+use crate::call::bad_id;
 use crate::domain::{Email, Principal};
+use crate::names::given;
+use crate::reply;
 use crate::secret::Secret;
+use crate::signed::{WriteUsers, Writer, expected};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -102,7 +102,7 @@ impl From<Recovered> for RecoveredUser {
 }
 
 async fn recover(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: UserRecovery = call.json_or_default()?;
     let email = given(body.email.as_deref(), Email::parse)?;
     let password = body.password.map(|text| WantedPassword::parse(text, PASSWORDS)).transpose()?;

@@ -47,21 +47,12 @@ impl<'r> Names<'r> {
 }
 
 /// A group by its ID or name.
-pub fn group(
-    rows: &View,
-    account: AccountId,
-    text: &str,
-    field: &str,
-) -> Result<GroupId, Problem> {
+pub fn group(rows: &View, account: AccountId, text: &str, field: &str) -> Result<GroupId, Problem> {
     Names { rows, account, me: None }.group(text, field)
 }
 
 /// The field `groups` of a new user or an invitation, without duplicates.
-pub fn initial_groups(
-    rows: &View,
-    account: AccountId,
-    texts: &[String],
-) -> Result<Vec<GroupId>, Problem> {
+pub fn initial_groups(rows: &View, account: AccountId, texts: &[String]) -> Result<Vec<GroupId>, Problem> {
     if texts.len() > MAX_GROUPS {
         return Err(Rejection::invalid("groups", &format!("must have at most {MAX_GROUPS} entries")).into());
     }

@@ -6,14 +6,14 @@ use utoipa::ToSchema;
 
 use super::users::UserView;
 use super::{Answer, Api, Call, Operation, PASSWORDS, location, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply;
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
+use crate::call::bad_id;
 use crate::domain::hosted::HostedPage;
 use crate::domain::{AccountId, Email, Label, Rejection, UserName, user};
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::reply;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {

@@ -8,12 +8,12 @@ use warp::http::StatusCode;
 
 use super::links::{self, PasswordLink};
 use super::{Answer, Api, Call, Operation, PASSWORDS, route};
-use crate::names::given;
-use crate::reply;
-use crate::signed::account_id;
 use crate::app::passwords::WantedPassword;
 use crate::domain::Email;
+use crate::names::given;
+use crate::reply;
 use crate::secret::Secret;
+use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

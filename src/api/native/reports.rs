@@ -5,11 +5,11 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
 use crate::app::nodes::report::Reported;
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::AccountId;
 use crate::domain::restore::{self, Pending};
+use crate::reply;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -9,14 +9,14 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route, user_attributes};
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteResources, Writer, signed_command};
 use crate::app::permit::ReadResources;
 use crate::domain::binding::Target;
 use crate::domain::resource::{self, Registered, ResourceCommand};
 use crate::domain::{AccountId, Action, Noun, Rejection, Resource, Stored};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Reader, WriteResources, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     let example = json!({"parents": [{"type": "folder", "id": "7"}], "attributes": {"status": "draft"}});
@@ -243,7 +243,7 @@ async fn show(_: &Api, call: &Call, by: &Reader<ReadResources>) -> Answer {
 }
 
 async fn replace(api: &Api, call: &Call, by: &Writer<WriteResources>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let target = parse_path(call)?;
     let action = call.json::<ResourceRequest>()?.parse(target.clone())?;
 
@@ -253,7 +253,7 @@ async fn replace(api: &Api, call: &Call, by: &Writer<WriteResources>) -> Answer 
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteResources>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let target = parse_path(call)?;
     let action = Action::Resource(ResourceCommand::Delete { resource: target.clone() });
 

@@ -11,18 +11,18 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, location, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::permissions::must_exist;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Lister, Reader, WriteRoles, Writer, atomically, signed_command};
 use crate::app::permit::ReadRoles;
+use crate::call::bad_id;
 use crate::domain::delegation::{self, DelegationCommand, Template};
 use crate::domain::role::{self, Role, RoleChanges};
 use crate::domain::{AccountId, Action, Label, Permission, Rejection, Resource, RoleName, level};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::permissions::must_exist;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Lister, Reader, WriteRoles, Writer, atomically, signed_command};
 use manages::{ManagesField, TemplateName};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -223,7 +223,7 @@ async fn list(_: &Api, call: &Call, by: &Lister<ReadRoles>) -> Answer {
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteRoles>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let new: NewRole = call.json()?;
     let command = signed_command(call, caller, request, None, atomically(new.parse()?))?;
     let name = role_name(&new.name)?;
@@ -242,7 +242,7 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadRoles>, text: &str) -> Answer {
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteRoles>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let actions = call.json::<RolePatch>()?.parse(api, text)?;
     let role = role_name(text)?;
     let about = Some(Resource::Role(role.clone()));
@@ -267,7 +267,7 @@ async fn remove_named(api: &Api, call: &Call, by: &Writer<WriteRoles>) -> Answer
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteRoles>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let role = role_name(text)?;
     let about = Some(Resource::Role(role.clone()));
     let command = signed_command(call, caller, request, about, Action::DeleteRole { role })?;

@@ -6,15 +6,15 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call};
-use crate::call::bad_id;
-use crate::reply::{self, Page, time};
-use crate::signed::{Signed, signed_command};
 use crate::app::saml::pem;
 use crate::app::{Caller, Done, Request};
+use crate::call::bad_id;
 use crate::domain::saml::SamlCommand;
 use crate::domain::saml::key::{self, Owner, SamlKey};
 use crate::domain::{AccountId, Action, SamlKeyId};
 use crate::http::problem::Problem;
+use crate::reply::{self, Page, time};
+use crate::signed::{Signed, signed_command};
 
 /// A key that signs SAML messages.
 #[derive(Serialize, ToSchema)]

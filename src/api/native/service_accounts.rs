@@ -6,13 +6,10 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_for_writing, location, route};
-use crate::call::bad_id;
-use crate::names::given;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, ReaderOf, WriteServices, Writer, signed_command};
 use crate::app::Caller;
 use crate::app::permit::ReadServices;
 use crate::auth::mint::ApiKeyForm;
+use crate::call::bad_id;
 use crate::domain::service::{self, ApiKey, ServiceAccount};
 use crate::domain::{
     AccountId, Action, ApiKeyId, Label, Lifetime, Principal, Read, Resource, RoleName, ServiceId, Timestamp,
@@ -20,6 +17,9 @@ use crate::domain::{
 };
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Reader, ReaderOf, WriteServices, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new_service = json!({"name": "payment-service", "roles": ["developer"]});
@@ -199,7 +199,7 @@ async fn list(_: &Api, call: &Call, by: &Reader<ReadServices>) -> Answer {
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteServices>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: NewService = call.json()?;
     let name = UserName::parse(&body.name)?;
     let roles = body.roles.iter().map(|role| RoleName::parse(role)).collect::<Result<_, _>>()?;
@@ -224,7 +224,7 @@ async fn show(_: &Api, _: &Call, by: &ReaderOf<ReadServices>) -> Answer {
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let service = named(api, call, caller, text).await?;
     let about = Some(Resource::ServiceAccount(service));
     let command = signed_command(call, caller, request, about, Action::DeleteServiceAccount { service })?;
@@ -240,7 +240,7 @@ async fn enable_service(api: &Api, call: &Call, by: &Writer<WriteServices>, text
 }
 
 async fn set_active(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str, active: bool) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let service = named(api, call, caller, text).await?;
     let action = Action::SetServiceStatus { service, active };
     let command = signed_command(call, caller, request, Some(Resource::ServiceAccount(service)), action)?;
@@ -278,7 +278,7 @@ pub(super) fn lifetime(body: &NewKey) -> Result<Option<Lifetime>, Problem> {
 }
 
 async fn add_key(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: NewKey = call.json_or_default()?;
     let label = given(body.label.as_deref(), Label::parse)?;
     let lifetime = lifetime(&body)?;
@@ -289,7 +289,7 @@ async fn add_key(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str)
 }
 
 async fn revoke_key(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str, key: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let key: ApiKeyId = key.parse().map_err(|_| bad_id())?;
     let service = named(api, call, caller, text).await?;
     let command = signed_command(call, caller, request, None, Action::RevokeApiKey { service, key })?;

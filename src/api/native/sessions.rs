@@ -5,12 +5,12 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, find_for_writing, route};
-use crate::call::bad_id;
-use crate::reply::{self, Page, time};
-use crate::signed::{EndSessions, OrOwn, ReaderOf, Varied, Writer, signed_command};
 use crate::app::permit::ReadSessions;
+use crate::call::bad_id;
 use crate::domain::session::{Method, Refresh, Session};
 use crate::domain::{Action, SessionId};
+use crate::reply::{self, Page, time};
+use crate::signed::{EndSessions, OrOwn, ReaderOf, Varied, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -94,7 +94,7 @@ async fn list(api: &Api, _: &Call, by: &ReaderOf<ReadSessions>) -> Answer {
 
 /// `me` instead of an id means the caller's own session: signing out.
 async fn end(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let session = match text {
         "me" => caller.session(),
         id => id.parse().map_err(|_| bad_id())?,
@@ -110,7 +110,7 @@ async fn end_all(
     principals: &str,
     principal: &str,
 ) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let principal = find_for_writing(api, call, caller, principals, principal).await?;
     let action = Action::EndSessions { principal, except: None };
     let command = signed_command(call, caller, request, None, action)?;

@@ -8,9 +8,6 @@ use warp::http::StatusCode;
 
 use super::passwords::PasswordsRule;
 use super::{Answer, Api, Call, Operation, route};
-use crate::names::domain;
-use crate::reply;
-use crate::signed::{Reader, WriteSettings, Writer, atomically, signed_command};
 use crate::app::permit::ReadSettings;
 use crate::domain::delegation::{self, DelegationCommand};
 use crate::domain::lockout::Lockout;
@@ -25,6 +22,9 @@ use crate::domain::{AccountId, Action, Lifetime, Read, Rejection, Resource, Role
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::names::domain;
+use crate::reply;
+use crate::signed::{Reader, WriteSettings, Writer, atomically, signed_command};
 use conclave_cluster::state::View;
 
 const DAY_S: u64 = 86_400;
@@ -485,7 +485,7 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let patch: SettingsPatch = call.json()?;
     let action = atomically(patch.actions(&api.app.rows_for(request).await?, caller.account())?);
     let command = signed_command(call, caller, request, Some(Resource::Settings), action)?;

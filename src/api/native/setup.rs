@@ -6,8 +6,6 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, bad_id, route};
-use crate::names::given;
-use crate::reply;
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
 use crate::app::setup::{NewOrganization, SETUP_LIFETIME};
@@ -15,6 +13,8 @@ use crate::domain::policy::PasswordPolicy;
 use crate::domain::slug::Slug;
 use crate::domain::{AccountId, Email, UserName, user};
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::reply;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {

@@ -7,8 +7,6 @@ use warp::http::StatusCode;
 use warp::reply::Response;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::openid::suggested_name;
-use crate::reply::{self, time};
 use crate::app::factors::DeviceCookie;
 use crate::app::sign_in::{RefreshStyle, Who};
 use crate::app::terms::Terms;
@@ -18,7 +16,9 @@ use crate::auth::password::Password;
 use crate::domain::{AccountId, Email, FactorId, Label, Rejection, Timestamp};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::openid::suggested_name;
 use crate::replica::Consistency;
+use crate::reply::{self, time};
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {

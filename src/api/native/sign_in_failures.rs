@@ -9,16 +9,16 @@ use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::Response;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::{REVISION, bad_id};
-use crate::reply::{self, time};
-use crate::sentence::FAILURES_REPORT;
-use crate::signed::ReaderOf;
 use crate::app::Caller;
 use crate::app::console::access::Obstacle;
 use crate::app::permit::ReadUsers;
 use crate::app::sign_in_failures::SignInFailure;
+use crate::call::{REVISION, bad_id};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::{Noun, Principal, Rejection, Timestamp, UserId, user};
+use crate::reply::{self, time};
+use crate::sentence::FAILURES_REPORT;
+use crate::signed::ReaderOf;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

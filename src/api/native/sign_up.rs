@@ -7,8 +7,8 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
 use crate::domain::sign_up::{self, SignUp};
+use crate::reply;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -8,15 +8,15 @@ use warp::http::StatusCode;
 
 use super::phones::SentView;
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply::{self, time};
-use crate::signed::{Reader, WriteSmsGateway, Writer, signed_command};
 use crate::app::permit::ReadSettings;
 use crate::app::sms::GatewaySettings;
 use crate::app::{App, Failure};
 use crate::domain::sms::{self, Gateway, PhoneNumber, Protocol, SmsCommand, Twilio, quota};
 use crate::domain::{AccountId, Action, Rejection};
 use crate::http::failures::sms_not_sent;
+use crate::reply::{self, time};
 use crate::secret::Secret;
+use crate::signed::{Reader, WriteSmsGateway, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -174,7 +174,7 @@ async fn show(api: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
 }
 
 async fn set(api: &Api, call: &Call, by: &Writer<WriteSmsGateway>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body = call.json()?;
     let current = sms::find_gateway(&api.app.rows_for(request).await?, caller.account())?;
     let action = action_of(&api.app, caller.account(), body, current.as_ref())?;
@@ -183,7 +183,7 @@ async fn set(api: &Api, call: &Call, by: &Writer<WriteSmsGateway>) -> Answer {
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteSmsGateway>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let command = signed_command(call, caller, request, None, Action::Sms(SmsCommand::DeleteGateway))?;
     Ok(reply::empty(api.app.execute(&command, request).await?.revision))
 }

@@ -7,10 +7,10 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply::{self, time};
-use crate::signed::Reader;
 use crate::app::permit::ReadAudit;
 use crate::app::statistics::{Period, Statistics, shares};
+use crate::reply::{self, time};
+use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

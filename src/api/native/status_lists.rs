@@ -4,12 +4,12 @@ use warp::http::StatusCode;
 use warp::http::header::HeaderValue;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::REVISION;
-use crate::limits::LimitClass;
-use crate::signed::account_id;
 use crate::app::status_lists::ListName;
+use crate::call::REVISION;
 use crate::domain::status_list::Issuer;
 use crate::http::problem::Problem;
+use crate::limits::LimitClass;
+use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

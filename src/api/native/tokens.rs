@@ -8,15 +8,15 @@ use warp::http::StatusCode;
 
 use super::sign_in::{TokensView, given};
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
-use crate::signed::{Asker, account_id};
 use crate::app::Caller;
 use crate::app::permit::Introspect;
 use crate::app::refresh::Asked;
 use crate::auth::claims::Audience;
 use crate::domain::session::TokenProfile;
 use crate::domain::{Rejection, effective};
+use crate::reply;
 use crate::secret::Secret;
+use crate::signed::{Asker, account_id};
 
 pub(super) fn operations() -> Vec<Operation> {
     let token = json!({"token": "an access token"});

@@ -14,10 +14,8 @@ use super::resources::{self, SetResource};
 use super::roles::{NewRole, RolePatch, role_name};
 use super::users::UserPatch;
 use super::{Answer, Api, Call, Operation, find_principal, find_user, references, route};
-use crate::call::bad_id;
-use crate::reply;
-use crate::signed::{Varied, Writer};
 use crate::app::{Caller, Request};
+use crate::call::bad_id;
 use crate::domain::authority::permission;
 use crate::domain::binding::Grantee;
 use crate::domain::group::GroupCommand;
@@ -26,6 +24,8 @@ use crate::domain::user::{UserCommand, UserStatus};
 use crate::domain::{Action, Expectation, MAX_TRANSACTION, Principal, Rejection, Resource, UserId};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::reply;
+use crate::signed::{Varied, Writer};
 use conclave_cluster::state::View;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -127,7 +127,7 @@ struct Committed {
 }
 
 async fn commit(api: &Api, call: &Call, by: &Writer<Varied>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: Transaction = call.json()?;
     if body.actions.is_empty() || body.actions.len() > MAX_TRANSACTION {
         return Err(Problem::bad_request(

@@ -7,13 +7,13 @@ use warp::http::StatusCode;
 
 use super::factors::named;
 use super::{Answer, Api, Call, Operation, route};
-use crate::call::bad_id;
-use crate::reply;
-use crate::signed::{AssignRoles, ReaderOf, Writer, signed_command};
 use crate::app::permit::ReadUsers;
+use crate::call::bad_id;
 use crate::domain::user::UserCommand;
 use crate::domain::user::attributes::{self, Attributes};
 use crate::domain::{Action, Principal, Rejection, Resource};
+use crate::reply;
+use crate::signed::{AssignRoles, ReaderOf, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -57,7 +57,7 @@ async fn show(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
 }
 
 async fn replace(api: &Api, call: &Call, by: &Writer<AssignRoles>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: UserAttributes = call.json()?;
     // A `Map` would read `null` as an empty object, and so remove all attributes.
     let attributes = Attributes::new(body.0.to_string())?;

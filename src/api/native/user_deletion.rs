@@ -3,12 +3,12 @@
 use super::factors::named;
 use super::users::{UserView, changed};
 use super::{Answer, Api, Call, Operation, route};
-use crate::signed::{WriteUsers, Writer, signed_command};
 use crate::app::console::bulk::{restoring, revision_for_restoring};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::user::deletion::{self, DeletionCommand};
 use crate::domain::{Action, Expectation, Reply, Resource};
 use crate::http::problem::Problem;
+use crate::signed::{WriteUsers, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -31,7 +31,7 @@ pub(super) fn operations() -> Vec<Operation> {
 }
 
 async fn schedule(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let user = named(api, call, caller, text).await?;
 
     let action = Action::Console(ConsoleCommand::Deletions(DeletionCommand::Schedule { user }));
@@ -40,7 +40,7 @@ async fn schedule(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -
 }
 
 async fn restore(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let user = named(api, call, caller, text).await?;
     let rows = api.app.rows_for(request).await?;
     let not_scheduled = || Problem::not_found("The user is not scheduled for deletion.");

@@ -12,15 +12,12 @@ use super::factors::named;
 use super::new_user::NewUser;
 use super::openid::language_of;
 use super::{Answer, Api, Call, Operation, PASSWORDS, end_dates, location, route};
-use crate::call::bad_id;
-use crate::names::NamePatch;
-use crate::reply::{self, time};
-use crate::signed::{OrOwn, Reader, ReaderOf, WriteUsers, Writer, expected, signed_command};
 use crate::app::passwords::WantedPassword;
 use crate::app::permit::ReadUsers;
 use crate::app::users::NameChanges;
 use crate::app::{App, Caller, Done, Failure};
 use crate::auth::password::Password;
+use crate::call::bad_id;
 use crate::domain::openid::{email, legacy_id};
 use crate::domain::user::{self, User, UserStatus, deletion};
 use crate::domain::{
@@ -28,7 +25,10 @@ use crate::domain::{
 };
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::names::NamePatch;
+use crate::reply::{self, time};
 use crate::secret::Secret;
+use crate::signed::{OrOwn, Reader, ReaderOf, WriteUsers, Writer, expected, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new_user = json!({
@@ -199,7 +199,7 @@ async fn show(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let newcomer = call.json::<NewUser>()?.parse(&api.app, caller.account(), request).await?;
     let id = UserId::new(api.app.draw_id(request)?);
     let action = newcomer.action(&api.app, caller.account(), id, request).await?;
@@ -261,7 +261,7 @@ impl UserPatch {
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let changes = call.json::<UserPatch>()?.parse(&api.app)?;
     let user = named(api, call, caller, text).await?;
     let expect = expected(call, Some(Resource::User(user)))?;
@@ -270,7 +270,7 @@ async fn change(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &s
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let user = named(api, call, caller, text).await?;
     let about = Some(Resource::User(user));
     let command = signed_command(call, caller, request, about, Action::DeleteUser { user })?;
@@ -290,7 +290,7 @@ struct NewPassword {
 }
 
 async fn set_password(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: NewPassword = call.json()?;
     let current = body.current_password.map(Password::parse).transpose().map_err(Failure::from)?;
     let new = WantedPassword::parse(body.new_password, PASSWORDS)?;
@@ -308,7 +308,7 @@ async fn enable_user(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, tex
 }
 
 async fn set_status<W>(api: &Api, call: &Call, by: &Writer<W>, text: &str, status: UserStatus) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let user = named(api, call, caller, text).await?;
     let action = Action::SetUserStatus { user, status };
     let command = signed_command(call, caller, request, Some(Resource::User(user)), action)?;

@@ -6,21 +6,21 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, location, route};
-use crate::call::bad_id;
-use crate::event_types;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteWebhooks, Writer, signed_command};
 use crate::app::permit::ReadWebhooks;
 use crate::app::webhooks::{NewHeader, as_action};
+use crate::call::bad_id;
 use crate::domain::console::ConsoleCommand;
 use crate::domain::webhook::{
     self, DeadLetter, Webhook, WebhookChanges, WebhookCommand, WebhookStatus, WebhookUrl, dead_letters,
 };
 use crate::domain::{AccountId, Action, Label, Read, Rejection, Resource, WebhookId, level};
+use crate::event_types;
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::reply::{self, Page, PageQuery, time};
 use crate::secret::Secret;
+use crate::signed::{Reader, WriteWebhooks, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"url": "https://shop.example/hooks", "types": ["user.*", "role.assign"]});
@@ -271,7 +271,7 @@ async fn list(_: &Api, _: &Call, by: &Reader<ReadWebhooks>) -> Answer {
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteWebhooks>) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: WebhookRequest = call.json()?;
     let (url, types) = (WebhookUrl::parse(&body.url)?, labels(&body.types)?);
     event_types::must_exist(&types, &[])?;
@@ -292,7 +292,7 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadWebhooks>, webhook: &str) -> An
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let body: WebhookPatch = call.json()?;
     let webhook = id(webhook)?;
     let changes = WebhookChanges {
@@ -353,7 +353,7 @@ fn check_changes(
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let webhook = id(webhook)?;
     let action = action(WebhookCommand::Delete { webhook });
     let command = signed_command(call, caller, request, Some(Resource::Webhook(webhook)), action)?;
@@ -361,13 +361,13 @@ async fn remove(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &st
 }
 
 async fn replace_secret(api: &Api, _: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (secret, done) = api.app.replace_webhook_secret(caller, id(webhook)?, request).await?;
     Ok(reply::at(done.revision, StatusCode::CREATED, &SecretView { secret: secret.expose() }))
 }
 
 async fn test(api: &Api, _: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let (tried, done) = api.app.try_webhook(caller, id(webhook)?, request).await?;
     let body = TriedView { delivered: tried.is_taken, answer: tried.answer.to_string() };
     Ok(reply::at(done.revision, StatusCode::OK, &body))
@@ -385,7 +385,7 @@ async fn list_dead_letters(_: &Api, call: &Call, by: &Reader<ReadWebhooks>, webh
 }
 
 async fn replay(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let ReplayRequest { from, to } = call.json()?;
     let webhook = id(webhook)?;
     let action = action(WebhookCommand::Replay { webhook, from, to: to.unwrap_or(u64::MAX) });

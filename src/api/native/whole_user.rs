@@ -12,7 +12,6 @@ use super::identities::IdentityView;
 use super::sessions::SessionView;
 use super::user_attributes::UserAttributes;
 use super::users::UserView;
-use crate::reply::time;
 use crate::app::App;
 use crate::domain::federation::identity;
 use crate::domain::offboarding::uses;
@@ -23,6 +22,7 @@ use crate::domain::{
     AccountId, Principal, Rejection, SessionId, Timestamp, UserId, factor, group, lockout, membership,
     session,
 };
+use crate::reply::time;
 
 #[derive(Serialize)]
 pub struct WholeUser {

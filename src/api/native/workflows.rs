@@ -8,12 +8,12 @@ use warp::http::StatusCode;
 use super::checks::about;
 use super::memberships::PrincipalView;
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
-use crate::signed::{Asker, Reader};
 use crate::app::permit::Check;
 use crate::domain::Permission;
 use crate::domain::workflow::Steps;
 use crate::http::problem::Problem;
+use crate::reply;
+use crate::signed::{Asker, Reader};
 
 pub(super) fn operations() -> Vec<Operation> {
     let steps = json!(["orders:read", "orders:approve"]);

@@ -9,10 +9,10 @@ use super::step_up::no_email_sent;
 use super::texts::fill;
 use super::visit::Visit;
 use crate::Answer;
-use crate::typed::recipient;
 use crate::app::{Caller, Failure};
 use crate::domain::{Email, Principal, Rejection, user};
 use crate::secret::Secret;
+use crate::typed::recipient;
 
 /// Sends a mail to the given address, or to the current one without it, and accepts the code from that mail. The code is for
 /// users who read the mail on another device.

@@ -11,18 +11,18 @@ use super::texts::fill;
 use super::visit::{MessagePage, Visit, host_of};
 use super::way_back::Application;
 use super::{providers, redirect, rights, saml};
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::authorize::{Browser, Next, decide};
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{AuthorizationRequest, Fault, OAuthError, Parameters, Refused, SCOPES};
+use crate::call::Call;
 use crate::domain::audit::Observation;
 use crate::domain::openid::access;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::{Actor, Principal, user};
 use crate::http::problem::Problem;
 use crate::http::query::{decode, encode};
+use crate::{Answer, Api};
 
 /// A sealed request is a third longer, and many proxies allow at most 8 KB.
 const MAX_QUERY_BYTES: usize = 5 * 1024;

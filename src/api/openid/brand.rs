@@ -5,10 +5,10 @@ use warp::http::StatusCode;
 use super::pages::SHEET;
 use super::{CSS, cached, issuer_urls, own_file};
 use crate::call::{Call, bad_id};
-use crate::{Answer, Api};
 use crate::domain::openid::settings;
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
+use crate::{Answer, Api};
 
 type Color = [u8; 3];
 

@@ -15,14 +15,14 @@ use super::sign_in::{Refusal, in_time, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
 use super::{redirect, rights, root};
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::openid::authorize::Browser;
 use crate::app::openid::device::shown_code;
+use crate::call::Call;
 use crate::domain::openid::device::{DeviceAnswer, DeviceRequest, is_recent_sign_in};
 use crate::domain::{Rejection, SecretHash};
 use crate::http::problem::Problem;
+use crate::{Answer, Api};
 
 #[derive(Deserialize)]
 struct Form {

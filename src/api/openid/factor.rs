@@ -19,14 +19,14 @@ use super::sign_in::{
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
 use super::{enrolment, passkeys, phones, way_back};
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::factors::{Challenge, Recipient};
 use crate::app::tokens::Tokens;
 use crate::app::{Failure, Request};
+use crate::call::Call;
 use crate::domain::Rejection;
 use crate::domain::openid::session::{Factor, factors};
 use crate::secret::Secret;
+use crate::{Answer, Api};
 
 /// A sign-in that waits for its second factor.
 #[derive(Clone, Copy)]

@@ -13,11 +13,9 @@ use super::sign_in::{code_refusal, passkey_refusal};
 use super::texts::{Texts, fill};
 use super::visit::{MessagePage, Visit};
 use super::{factor_names, passkeys, phones, providers, remembered, step_up};
-use crate::call::Call;
-use crate::reply::time;
-use crate::{Answer, Api};
 use crate::app::openid::authorize::Browser;
 use crate::app::{Caller, Failure, Request};
+use crate::call::Call;
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, MAX_PASSKEYS, MAX_TOTP, Passkey};
 use crate::domain::sign_in::{Kind, allows};
 use crate::domain::sms::PhoneNumber;
@@ -27,7 +25,9 @@ use crate::domain::{
 };
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
+use crate::reply::time;
 use crate::secret::Secret;
+use crate::{Answer, Api};
 
 #[derive(Deserialize)]
 struct Form {

@@ -11,16 +11,16 @@ use super::sign_in::refusal;
 use super::texts::{Texts, fill, sentences};
 use super::visit::{MessagePage, Visit};
 use super::way_back::{self, Application};
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::links::{ExpiredLink, OpenLink};
 use crate::app::passwords::WantedPassword;
 use crate::app::{Failure, Request};
+use crate::call::Call;
 use crate::domain::factor::{self, Factor};
 use crate::domain::{Rejection, readable};
 use crate::http::problem::Problem;
 use crate::leader::Gate;
 use crate::secret::Secret;
+use crate::{Answer, Api};
 
 #[derive(Deserialize)]
 struct Form {

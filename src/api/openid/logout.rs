@@ -9,14 +9,14 @@ use super::texts::fill;
 use super::token::FromClient;
 use super::visit::{MessagePage, Visit};
 use super::{redirect, saml, with_query};
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::openid::access::IdHint;
 use crate::app::openid::request::OAuthError;
+use crate::call::Call;
 use crate::domain::session::Session;
 use crate::domain::{Label, SessionId};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
+use crate::{Answer, Api};
 
 #[derive(Deserialize)]
 struct LogoutRequest {

@@ -15,13 +15,13 @@ use super::sign_in::{
 use super::texts::sentences;
 use super::visit::Visit;
 use super::way_back;
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::Failure;
+use crate::call::Call;
 use crate::domain::mail::link::MAX_WRONG_CODES;
 use crate::domain::{Rejection, mail, sign_in};
 use crate::leader::Gate;
 use crate::secret::Secret;
+use crate::{Answer, Api};
 
 #[derive(Deserialize)]
 struct Form {

@@ -9,9 +9,6 @@ use warp::http::header::{CACHE_CONTROL, ETAG, HeaderValue, IF_NONE_MATCH};
 use warp::reply::Reply;
 
 use super::{issuer_urls, not_configured, root};
-use crate::call::Call;
-use crate::signed::account_id;
-use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::cacheable::CacheableView;
 use crate::app::openid::assurance::Assurance;
@@ -19,12 +16,15 @@ use crate::app::openid::proof::PROVEN_WITH;
 use crate::app::openid::published::{Document, Published};
 use crate::app::openid::request::{PROMPTS, SCOPES};
 use crate::app::openid::{IssuerUrls, SIGNED_WITH};
+use crate::call::Call;
 use crate::domain::AccountId;
 use crate::domain::openid::settings;
 use crate::http::json::set;
 use crate::http::problem::Problem;
 use crate::http::query::all_pairs;
 use crate::replica::{Consistency, MAX_STALENESS};
+use crate::signed::account_id;
+use crate::{Answer, Api};
 
 /// How long clients may cache the documents.
 pub(super) const MAX_AGE: Duration = Duration::from_mins(5);

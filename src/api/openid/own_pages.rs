@@ -11,19 +11,19 @@ use super::sign_in::{complete_sign_in, form_fields, open_session, refusal};
 use super::texts::{Texts, fill};
 use super::visit::{MessagePage, Visit};
 use super::{rights, root, way_back};
-use crate::call::Call;
-use crate::ui::notice::set_notice_cookie;
-use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::passwords::{WantedPassword, password_policy};
 use crate::auth::password::Password;
 use crate::auth::policy::Breach;
+use crate::call::Call;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::consent::{self, Consent};
 use crate::domain::policy::{FORBIDDEN_BEGINNINGS, PasswordPolicy, SPECIAL_CHARACTERS};
 use crate::domain::{Principal, sign_in, user};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
+use crate::ui::notice::set_notice_cookie;
+use crate::{Answer, Api};
 
 #[derive(Deserialize)]
 struct Passwords {

@@ -16,12 +16,12 @@ use super::registration::Names;
 use super::remembered::RememberBox;
 use super::rights::Right;
 use super::texts::{ALL, Texts, choose, fill};
-use crate::{reply, ui};
 use crate::app::factors::NewTotp;
 use crate::auth::qr_code;
 use crate::domain::{AccountId, Rejection};
 use crate::http::problem::{Asked, Problem};
 use crate::secret::Secret;
+use crate::{reply, ui};
 
 /// The release, in the addresses of files that change with each release.
 pub const RELEASE: &str = env!("CARGO_PKG_VERSION");

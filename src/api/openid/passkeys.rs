@@ -9,12 +9,12 @@ use super::enrolment::NEW_FACTOR;
 use super::issuer_urls;
 use super::texts::fill;
 use super::visit::{Visit, host_of};
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::passkeys::PasskeyRequest;
+use crate::call::Call;
 use crate::http::json::reply;
 use crate::http::problem::Problem;
 use crate::replica::{Consistency, MAX_STALENESS};
+use crate::{Answer, Api};
 
 /// A page at the address of the cluster, for browsers that have opened it at another address: passkeys do not work there.
 pub(super) struct Elsewhere {

@@ -9,12 +9,11 @@ use warp::reply::Response;
 
 use super::issuer_urls;
 use super::token::{DPOP, FromClient, refused, refused_with, unkept, with_nonce};
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::openid::proof::NEEDS_NONCE;
 use crate::app::openid::registration::Registration;
 use crate::app::openid::request::OAuthError;
+use crate::call::Call;
 use crate::domain::openid::client::{ClientType, GrantType, parse_name};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::{pattern, settings};
@@ -23,6 +22,7 @@ use crate::http::json::{or_default, set};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
 use crate::secret::Secret;
+use crate::{Answer, Api};
 
 #[derive(Default, Deserialize)]
 struct TokenInForm {

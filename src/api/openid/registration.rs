@@ -13,14 +13,12 @@ use super::sign_in::{complete_sign_in, open_session, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
 use super::{redirect, way_back};
-use crate::call::Call;
-use crate::names::given;
-use crate::{Answer, Api, typed};
 use crate::app::accounts::Person;
 use crate::app::links::NewPerson;
 use crate::app::passwords::WantedPassword;
 use crate::app::{Done, Failure, Request};
 use crate::auth::password::Password;
+use crate::call::Call;
 use crate::domain::settings::{self, Registration};
 use crate::domain::user::{self, User};
 use crate::domain::{
@@ -28,7 +26,9 @@ use crate::domain::{
 };
 use crate::http::problem::Problem;
 use crate::leader::Gate;
+use crate::names::given;
 use crate::secret::Secret;
+use crate::{Answer, Api, typed};
 
 /// The names that the user has typed.
 #[derive(Default, Deserialize)]

@@ -10,10 +10,10 @@ use super::sign_in::refusal;
 use super::visit::{MessagePage, Visit};
 use super::{redirect, way_back};
 use crate::call::Call;
-use crate::{Answer, Api};
 use crate::domain::directory::ldap;
 use crate::domain::mail;
 use crate::leader::Gate;
+use crate::{Answer, Api};
 
 #[derive(Deserialize)]
 struct Form {

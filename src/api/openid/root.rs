@@ -9,10 +9,10 @@ use warp::reply::Response;
 
 use super::{is_shared, issuer_urls, redirect, root};
 use crate::call::Call;
-use crate::routes::ResolveAccount;
-use crate::{Api, Route};
 use crate::http::problem::Problem;
 use crate::replica::{Consistency, MAX_STALENESS};
+use crate::routes::ResolveAccount;
+use crate::{Api, Route};
 
 /// The paths that discovery or the manual names below an issuer. `/device` and `/.well-known` have routes of their own.
 pub const PATHS: [&str; 15] = [

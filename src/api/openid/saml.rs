@@ -12,17 +12,17 @@ use super::pages::{FormPost, show_form_post};
 use super::texts::fill;
 use super::visit::Visit;
 use super::way_back;
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::openid::authorize::Browser;
 use crate::app::openid::request::{AuthorizationRequest, Return};
 use crate::app::saml::{SamlReturn, ServiceProvider, SignInRequest};
+use crate::call::Call;
 use crate::domain::openid::client::ClientId;
 use crate::domain::saml::key;
 use crate::domain::{Rejection, mail};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
+use crate::{Answer, Api};
 
 #[derive(Deserialize)]
 struct Sealed {

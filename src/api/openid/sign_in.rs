@@ -19,13 +19,12 @@ use super::remembered::or_on_device;
 use super::texts::fill;
 use super::visit::Visit;
 use super::{mail_sign_in, passkeys, registration};
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::sign_in::Who;
 use crate::app::terms::Terms;
 use crate::app::tokens::Tokens;
 use crate::auth::password::Password;
+use crate::call::Call;
 use crate::domain::federation::Denial;
 use crate::domain::lockout::Lockout;
 use crate::domain::session::limits;
@@ -33,6 +32,7 @@ use crate::domain::{Rejection, Timestamp, mail, settings};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
 use crate::secret::Secret;
+use crate::{Answer, Api};
 
 /// The part of a request's time that is reserved for the reply.
 const FOR_THE_PAGE: Duration = Duration::from_millis(500);

@@ -10,14 +10,13 @@ use warp::http::{HeaderName, StatusCode};
 use warp::reply::Response;
 
 use super::{account_id, issuer_urls, with_query};
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::openid::clients::ClientProof;
 use crate::app::openid::grants::{Grant, Wanted};
 use crate::app::openid::pushed::PUSHED_SECS;
 use crate::app::openid::request::{OAuthError, Parameters};
 use crate::app::openid::token::OpenIdTokens;
+use crate::call::Call;
 use crate::domain::audit::Observation;
 use crate::domain::{AccountId, Actor, Rejection};
 use crate::http::json::{self as body, set};
@@ -25,6 +24,7 @@ use crate::http::problem::Problem;
 use crate::http::query::{AUDIENCE, decode, split_off};
 use crate::replica::Consistency;
 use crate::secret::Secret;
+use crate::{Answer, Api};
 
 /// The header with the proof of the key that tokens are bound to.
 pub(super) const DPOP: HeaderName = HeaderName::from_static("dpop");

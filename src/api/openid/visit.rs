@@ -11,15 +11,13 @@ use super::pages::{self, Face, FormPost, Frame, Here, Message, show_form_post};
 use super::texts::{Texts, choose, fill};
 use super::way_back::{self, Application};
 use super::{issuer_urls, providers, redirect, with_query};
-use crate::call::Call;
-use crate::signed::account_id;
-use crate::{Answer, Api};
 use crate::app::factors::DeviceCookie;
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{OAuthError, ResponseMode, Return};
 use crate::app::{Failure, Request};
+use crate::call::Call;
 use crate::domain::hosted::HostedPage;
 use crate::domain::openid::settings;
 use crate::domain::session::limits;
@@ -28,6 +26,8 @@ use crate::http::problem::Problem;
 use crate::http::query::encode;
 use crate::replica::{Consistency, MAX_STALENESS};
 use crate::secret::Secret;
+use crate::signed::account_id;
+use crate::{Answer, Api};
 use conclave_cluster::state::View;
 
 pub(super) struct Visit<'c> {

@@ -19,11 +19,11 @@ use super::envelope::{envelope, wraps};
 use super::seen::Seen;
 use super::time::naive;
 use super::{Answer, Api, Call, Operation, route};
-use crate::reply;
 use crate::domain::audit::search::{NotHere, Records};
 use crate::domain::audit::{self, AuditHead, AuditRecord, Trail};
 use crate::domain::{AccountId, Actor, Origin, Timestamp};
 use crate::http::problem::Problem;
+use crate::reply;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -8,13 +8,13 @@ use warp::http::header::AUTHORIZATION;
 
 use super::{Api, Call, RECOVER};
 use crate::access::{Access, Authorized};
-use crate::signed::view_for_response;
 use crate::app::holders::{Absent, Executed};
 use crate::app::{Failure, Request};
 use crate::auth::client_key::ClientKey;
 use crate::domain::{AccountId, Action, Rejection, Reply, SecretHash, Timestamp, holder};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
+use crate::signed::view_for_response;
 
 /// Refuses every request without a well-formed key, even for paths that do not exist: 401 without a key, 400 for a
 /// malformed one.

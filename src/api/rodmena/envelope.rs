@@ -11,9 +11,9 @@ use warp::reply::Response;
 
 use super::time::naive;
 use super::{Api, Operation};
-use crate::reply;
 use crate::domain::Timestamp;
 use crate::http::problem::{Asked, OUTCOME_UNKNOWN, Problem};
+use crate::reply;
 
 /// `{"result": ...}`
 #[derive(Serialize)]

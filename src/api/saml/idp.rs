@@ -5,13 +5,13 @@ use warp::http::StatusCode;
 use warp::http::header::{CONTENT_TYPE, HeaderValue};
 use warp::reply::Reply;
 
-use crate::call::Call;
-use crate::openid::issuer_urls;
-use crate::{Answer, Api};
 use crate::app::saml::ServiceProvider;
+use crate::call::Call;
 use crate::domain::openid::client::ClientId;
 use crate::http::problem::Problem;
+use crate::openid::issuer_urls;
 use crate::replica::Consistency;
+use crate::{Answer, Api};
 
 /// A disabled client has metadata too, so that the other side can be set up first.
 pub(super) async fn metadata(api: &Api, call: &Call, account: &str, client: &str) -> Answer {

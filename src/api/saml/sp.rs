@@ -5,12 +5,12 @@ use warp::http::header::{CONTENT_TYPE, HeaderValue};
 use warp::reply::Reply;
 
 use crate::call::Call;
-use crate::openid::{issuer_urls, redirect};
-use crate::{Answer, Api};
 use crate::domain::federation::{Provider, ProviderId, provider};
 use crate::domain::{AccountId, Read};
 use crate::http::problem::Problem;
+use crate::openid::{issuer_urls, redirect};
 use crate::replica::Consistency;
+use crate::{Answer, Api};
 
 /// A disabled provider has metadata too, so that the other side can be set up first.
 pub(super) async fn metadata(api: &Api, call: &Call, account: &str, id: &str) -> Answer {

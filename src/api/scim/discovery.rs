@@ -5,11 +5,11 @@ use serde_json::Value;
 use warp::http::StatusCode;
 
 use super::reply;
-use crate::call::Call;
-use crate::{Answer, Api};
 use crate::app::scim::ScimClient;
+use crate::call::Call;
 use crate::http::problem::Problem;
 use crate::http::query;
+use crate::{Answer, Api};
 
 /// Makes the documents of one endpoint from the base URL.
 type Documents = fn(&str) -> Vec<Value>;

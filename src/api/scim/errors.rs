@@ -6,9 +6,9 @@ use warp::http::StatusCode;
 use warp::reply::Response;
 
 use crate::Answer;
-use crate::call::Call;
 use crate::app::Failure;
 use crate::app::scim::ScimFailure;
+use crate::call::Call;
 use crate::domain::Rejection;
 use crate::http::problem::{Asked, Problem};
 

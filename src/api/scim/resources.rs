@@ -9,11 +9,11 @@ use warp::reply::Response;
 
 use super::errors::{of_protocol, problem};
 use super::reply;
-use crate::call::{Call, bad_id};
-use crate::{Answer, Api};
 use crate::app::scim::{ScimClient, Target, entity_tag};
+use crate::call::{Call, bad_id};
 use crate::http::problem::Problem;
 use crate::http::{json, query};
+use crate::{Answer, Api};
 
 pub(super) async fn list(api: &Api, call: &Call, client: &ScimClient, of: ResourceType) -> Answer {
     let page = api.app.scim_search(client, &[of], parameters(call)?, &call.request_once()).await;

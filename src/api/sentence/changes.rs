@@ -2,10 +2,10 @@
 
 use super::names::{Name, Names};
 use super::{Part, plain};
-use crate::events;
 use crate::domain::Rejection;
 use crate::domain::audit::AuditRecord;
 use crate::domain::audit::changes::{Change, Changes, Difference, HOST, NAME};
+use crate::events;
 
 /// The most fields, or entries of a list, that a sentence names. The rest are counted.
 const LISTED: usize = 3;

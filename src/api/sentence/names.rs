@@ -88,11 +88,7 @@ const PERMISSIONS: [(Kind, &str); 10] = [
 const SHORT_ID: usize = 8;
 
 impl<'r> Names<'r> {
-    pub fn new(
-        rows: &'r View,
-        account: AccountId,
-        viewer: &Caller,
-    ) -> Result<Self, Rejection> {
+    pub fn new(rows: &'r View, account: AccountId, viewer: &Caller) -> Result<Self, Rejection> {
         let mut readable = Vec::new();
         for (kind, permission) in PERMISSIONS {
             if viewer.holds(rows, permission)? {

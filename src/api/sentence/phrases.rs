@@ -1,11 +1,11 @@
 //! Chooses the sentence of a record, and words the stored details of sign-ins.
 
 use super::names::is_mapped;
-use crate::events;
 use crate::domain::Actor;
 use crate::domain::audit::AuditRecord;
 use crate::domain::end_date::EXPIRED;
 use crate::domain::federation::parse_detail;
+use crate::events;
 
 /// The phrase of a record, and whether it states a failure.
 pub fn of(record: &AuditRecord) -> Option<(&'static str, bool)> {
@@ -74,7 +74,7 @@ fn is_own_session(record: &AuditRecord) -> bool {
 }
 
 /// A sign-in method of a record: its label, and its words in a sentence.
-pub(crate) fn method(detail: &str) -> Option<(&'static str, &'static str)> {
+pub fn method(detail: &str) -> Option<(&'static str, &'static str)> {
     if let Some((_, second)) = parse_detail(detail) {
         return Some(match second {
             Some(_) => ("Identity provider and MFA", "an identity provider and MFA"),
@@ -99,7 +99,7 @@ pub(crate) fn method(detail: &str) -> Option<(&'static str, &'static str)> {
 }
 
 /// Why a sign-in failed. Stored details keep their wording, so this translates them.
-pub(crate) fn reason(detail: &str) -> &str {
+pub fn reason(detail: &str) -> &str {
     match detail.split(';').next().unwrap_or_default() {
         "wrong code" => "wrong MFA code",
         "wrong code from a mail" => "wrong email code",

@@ -37,12 +37,7 @@ impl Encoding {
         if is_own { Self::for_file(request) } else { Self::Identity }
     }
 
-    pub fn response(
-        self,
-        status: StatusCode,
-        content_type: &'static str,
-        body: Bytes,
-    ) -> Response {
+    pub fn response(self, status: StatusCode, content_type: &'static str, body: Bytes) -> Response {
         let compressed = (self == Self::Gzip).then(|| gzip(&body).ok()).flatten();
         let is_compressed = compressed.is_some();
         let mut response = crate::http::response(status, content_type, compressed.map_or(body, Bytes::from));

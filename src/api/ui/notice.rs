@@ -2,10 +2,10 @@
 
 use warp::reply::Response;
 
-use crate::openid::visit::set_cookie;
 use crate::app::openid::IssuerUrls;
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use crate::openid::visit::set_cookie;
 
 /// The name of the cookie.
 pub const NOTICE: &str = "notice";

@@ -137,7 +137,7 @@ impl Visitor {
 /// The console's style sheet, and a rule for the frame that shows an email.
 const STYLE: &str = concat!(
     include_str!("../../api/ui/base.css"),
-    include_str!("../../api/console/pages/ui.css"),
+    include_str!("../../console/pages/ui.css"),
     "iframe { display: block; width: 100%; height: 640px; border: 0; border-top: 1px solid var(--border) }"
 );
 /// The end of a page, with the icons.

@@ -19,16 +19,16 @@ use super::tab::{Tab, Tabs};
 use super::users::Users;
 use super::{enabling, existing, fields, page_of};
 use crate::api::Answer;
-use crate::controls::Rejected;
-use crate::frame::{Frame, Section};
-use crate::page::Page;
-use crate::saml_keys::KeysPanel;
 use crate::app::permit::ReadClients;
+use crate::controls::Rejected;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::Client;
 use crate::domain::openid::prefix;
 use crate::domain::{Stored, level};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::page::Page;
+use crate::saml_keys::KeysPanel;
 
 /// What the parts of a tab are made from.
 #[derive(Clone, Copy)]

@@ -9,18 +9,18 @@ use super::fields::{self, ALLOW_HTTP, CONSENT, JWKS, JWKS_URI, SERVICE_ACCOUNT, 
 use super::tab::Tab;
 use super::{api_access, compatibility, existing, ldap, page_of, proxy, shared_groups, tile};
 use crate::api::Answer;
-use crate::controls::{Field, ON, Rejected, Values};
-use crate::forms::{Change, undo_of};
-use crate::page::{Page, Saved};
-use crate::undo::offered;
 use crate::api::native::{client_changes, client_json};
 use crate::app::permit::ReadClients;
 use crate::app::{Done, Failure};
+use crate::controls::{Field, ON, Rejected, Values};
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting};
 use crate::domain::openid::{OpenIdCommand, access, pattern};
 use crate::domain::{Action, Noun, Rejection, Reply, Resource, Stored};
+use crate::forms::{Change, undo_of};
 use crate::http::problem::Problem;
 use crate::http::{form, query};
+use crate::page::{Page, Saved};
+use crate::undo::offered;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]

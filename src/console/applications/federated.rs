@@ -11,18 +11,18 @@ use super::detail::Context;
 use super::kind::Kind;
 use super::{existing, page_of};
 use crate::api::call::bad_id;
-use crate::forms::{ask_first, by_api};
-use crate::frame::{Frame, Section};
-use crate::members::quoted;
-use crate::page::{Page, page};
-use crate::time::Moment;
 use crate::api::{Answer, Route};
 use crate::domain::authority::permission;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::ClientType;
 use crate::domain::openid::federated::{self, FederatedCredential, FederatedCredentialId, IssuerKeys};
 use crate::domain::{Action, Timestamp, level};
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::page::{Page, page};
+use crate::time::Moment;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

@@ -5,16 +5,14 @@ use conclave_cluster::state::View;
 use super::kind::Kind;
 use super::tab::Tab;
 use super::{api_access, compatibility, ldap, proxy, shared_groups, tile};
-use crate::controls::Input::{
-    Checks, Choice, Code, Duration, Json, Lines, Roles, Switch, Text,
-};
-use crate::controls::{FLAG, Field, Values};
-use crate::page::Page;
 use crate::api::native::client_json;
+use crate::controls::Input::{Checks, Choice, Code, Duration, Json, Lines, Roles, Switch, Text};
+use crate::controls::{FLAG, Field, Values};
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{Client, ClientType, GrantType};
 use crate::domain::{level, service};
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 /// Each setting is on one tab: the first if the type of the application needs it, else that of its topic. Settings that this
 /// client or a cluster of this level cannot have are left out.

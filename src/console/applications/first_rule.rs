@@ -3,12 +3,12 @@
 use conclave_cluster::state::View;
 use serde_json::{Value, json};
 
+use crate::api::native::references;
 use crate::controls::Input::{Choice, Groups};
 use crate::controls::{Field, ON, Rejected, Values, entries, field_error};
-use crate::page::Page;
-use crate::api::native::references;
 use crate::http::problem::Problem;
 use crate::http::query::split_off;
+use crate::page::Page;
 
 pub(super) const ALLOW: Field = Field::new(
     "allow",

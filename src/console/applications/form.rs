@@ -6,9 +6,9 @@ use askama::filters::HtmlSafe;
 use super::detail::Context;
 use super::fields::values_of;
 use crate::controls::{Controls, Field};
-use crate::time::Moment;
 use crate::domain::authority::permission;
 use crate::http::problem::Problem;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "application_settings.html", config = "pages/askama.toml")]

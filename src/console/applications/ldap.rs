@@ -6,13 +6,13 @@ use conclave_cluster::state::View;
 use serde_json::{Map, Value, json};
 
 use super::kind::Endpoint;
-use crate::controls::{FLAG, Field, ON, Values};
-use crate::page::Page;
 use crate::api::openid::visit;
 use crate::app::ldap::{groups_dn, people_dn, reader_dn};
 use crate::config::{LdapPorts, host_of};
+use crate::controls::{FLAG, Field, ON, Values};
 use crate::domain::openid::client::ClientId;
 use crate::domain::{Rejection, ldap};
+use crate::page::Page;
 
 const ENABLED: Field = Field::new(
     "ldap",

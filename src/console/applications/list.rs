@@ -8,16 +8,16 @@ use super::kind::Kind;
 use super::saml;
 use super::secrets::{SecretRow, needs_secret};
 use crate::api::Answer;
-use crate::frame::{Frame, Section};
-use crate::listed::{ListQuery, Listed, MAX_ROWS};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::app::permit::ReadClients;
 use crate::domain::Rejection;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{self, Client, ClientId, ClientType};
 use crate::domain::openid::{access, cli_client};
+use crate::frame::{Frame, Section};
 use crate::http::query::encode;
+use crate::listed::{ListQuery, Listed, MAX_ROWS};
+use crate::page::Page;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "applications.html", config = "pages/askama.toml")]

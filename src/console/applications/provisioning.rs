@@ -11,13 +11,6 @@ use conclave_cluster::state::View;
 
 use super::detail::Context;
 use super::{existing, page_of};
-use crate::forms::{ask_first, by_api};
-use crate::frame::{Frame, Section};
-use crate::members::quoted;
-use crate::numbers::grouped;
-use crate::page::{Page, page};
-use crate::time::Moment;
-use crate::undo::seen;
 use crate::api::{Answer, Route};
 use crate::app::provisioning::settings::SettingsUpdate;
 use crate::domain::authority::permission;
@@ -26,7 +19,14 @@ use crate::domain::provisioning::{
     self, OVERDUE_AFTER, Profile, Provisioning, ProvisioningChanges, ProvisioningCommand, State,
 };
 use crate::domain::{Action, ProvisioningId, Resource, Stored, level};
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::numbers::grouped;
+use crate::page::{Page, page};
+use crate::time::Moment;
+use crate::undo::seen;
 use links::Links;
 use mappings::MappingRows;
 

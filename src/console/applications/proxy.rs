@@ -7,13 +7,13 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::page_of;
+use crate::api::forward_auth::configuration::{PRODUCTS, Product, UPSTREAM, check_path};
 use crate::controls::Input::{Duration, Lines};
 use crate::controls::{FLAG, Field, Values};
-use crate::page::Page;
-use crate::api::forward_auth::configuration::{PRODUCTS, Product, UPSTREAM, check_path};
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::proxy::{self, Proxy, SIGN_OUT};
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 pub(super) const ORIGINS: Field = Field::new(
     "origins",

@@ -13,16 +13,16 @@ use super::saml::Details;
 use super::shared_groups::{self, Warning};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::controls::{Field, Input, ON, Rejected, Values, field_error};
-use crate::frame::{Frame, Section};
-use crate::page::Page;
 use crate::api::native::client_settings;
 use crate::api::recipes::{BaseUrl, Connection, Recipe, SECRET_PLACEHOLDER, Step};
 use crate::app::Failure;
+use crate::controls::{Field, Input, ON, Rejected, Values, field_error};
 use crate::domain::Rejection;
 use crate::domain::openid::client::{self, Client, ClientId, ClientType, NewClient};
 use crate::domain::openid::{options, pattern};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 const URL: Field = Field::new(
     HOME_PAGE.name,

@@ -13,15 +13,11 @@ use super::access::recent_checks;
 use super::detail::{Context, show};
 use super::edit;
 use super::tab::Tab;
-use crate::controls::{Controls, Field, Rejected, Values};
-use crate::page::{Page, Saved, page};
-use crate::saml_keys::KeyRow;
-use crate::time::Moment;
-use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 use crate::api::native::{client_json, client_settings, fetch_saml_metadata};
 use crate::api::{Answer, Route};
 use crate::app::saml::REJECTION_EVENT;
 use crate::app::saml::check_encryption;
+use crate::controls::{Controls, Field, Rejected, Values};
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{Client, ClientSetting};
 use crate::domain::openid::{self, OpenIdCommand, access};
@@ -29,6 +25,10 @@ use crate::domain::saml::application;
 use crate::domain::{Action, Resource, Stored, level};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use crate::page::{Page, Saved, page};
+use crate::saml_keys::KeyRow;
+use crate::time::Moment;
+use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 pub(super) use settings::SamlForm;
 
 pub(super) fn routes() -> Vec<Route> {

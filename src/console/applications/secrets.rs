@@ -11,19 +11,19 @@ use super::ldap::LdapSetup;
 use super::{existing, page_of};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::forms::{ask_first, by_api};
-use crate::frame::{Frame, Section};
-use crate::members::quoted;
-use crate::page::Page;
-use crate::settings::rule_of;
-use crate::time::Moment;
 use crate::api::names::given;
 use crate::app::openid::clients::MintedSecret;
 use crate::domain::openid::client::{Client, ClientId, ClientKeys};
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, SecretTerms};
 use crate::domain::openid::{OpenIdCommand, federated};
 use crate::domain::{AccountId, Action, Label, Lifetime, Rejection, Timestamp};
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::page::Page;
+use crate::settings::rule_of;
+use crate::time::Moment;
 
 /// A secret in the list.
 pub(super) struct SecretRow {

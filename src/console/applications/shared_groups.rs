@@ -13,15 +13,15 @@ use super::tab::Tab;
 use super::{page_of, recipes};
 use crate::controls::Input::{Choice, Groups};
 use crate::controls::{Field, Values, entries};
-use crate::members::quoted;
-use crate::page::Page;
-use crate::picker::{self, Pick};
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{Client, GroupsClaim};
 use crate::domain::openid::mapping::Source;
 use crate::domain::openid::options::{self, Options, SharedGroups};
 use crate::domain::{GroupId, group, level};
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::page::Page;
+use crate::picker::{self, Pick};
 
 const SHARE: Field = Field::new(
     "share",

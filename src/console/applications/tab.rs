@@ -4,11 +4,11 @@ use conclave_cluster::state::View;
 
 use super::kind::Kind;
 use super::{fields, provisioning, recipes, saml};
-use crate::page::Page;
 use crate::domain::level;
 use crate::domain::openid::client::{Client, ClientType};
 use crate::domain::openid::options;
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 /// A tab, or a section of Advanced. Its name is in the parameter `tab`, wherever it is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

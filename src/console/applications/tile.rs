@@ -16,7 +16,6 @@ use crate::api::Answer;
 use crate::branding::logo_of;
 use crate::controls::Input::{File, Text};
 use crate::controls::{Controls, FLAG, Field, Values};
-use crate::page::Page;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::brand::Logo;
 use crate::domain::openid::client::ClientSetting;
@@ -25,6 +24,7 @@ use crate::domain::openid::options::{self, ClientOption};
 use crate::domain::{Action, level};
 use crate::http::problem::Problem;
 use crate::http::query::split_off;
+use crate::page::Page;
 
 /// The members of `launcher`, except for the icon.
 pub(super) const FIELDS: [Field; 2] = [

@@ -5,15 +5,15 @@ use askama::filters::HtmlSafe;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
+use crate::api::native::references;
+use crate::domain::authority::permission;
+use crate::domain::user::{self, User};
+use crate::http::problem::Problem;
 use crate::members::{called, email_or_login, quoted};
 use crate::page::Page;
 use crate::picker::Pick;
 use crate::search::users_named;
 use crate::users::with;
-use crate::api::native::references;
-use crate::domain::authority::permission;
-use crate::domain::user::{self, User};
-use crate::http::problem::Problem;
 
 /// A search field that sets the parameter `user`, and the users who match. Without the permission to read users, it
 /// finds only an exact name, and shows none.

@@ -8,10 +8,6 @@ use serde::Deserialize;
 use super::page_of;
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::frame::{Frame, Section};
-use crate::members::{Names, Somebody};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::app::Permit;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
@@ -19,7 +15,11 @@ use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::openid::consent::{self, Consent};
 use crate::domain::{Action, Principal, Rejection, Timestamp, UserId, user};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::{Names, Somebody};
+use crate::page::Page;
+use crate::time::Moment;
 
 /// A page of users, with the scopes that they have allowed.
 #[derive(Template)]

@@ -2,9 +2,9 @@
 
 use super::Sentence;
 use super::changes::ChangeTable;
-use crate::calendar::Date;
 use crate::api::events;
 use crate::api::sentence::names::{Name, Names};
+use crate::calendar::Date;
 use crate::domain::audit::AuditRecord;
 use crate::domain::{Rejection, Timestamp};
 

@@ -15,8 +15,6 @@ use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 use super::Sentence;
 use super::query::AuditQuery;
 use crate::api::Answer;
-use crate::csv;
-use crate::page::Page;
 use crate::api::sentence::changes;
 use crate::api::sentence::names::{Name, Names};
 use crate::app::admit::reads::LongRead;
@@ -24,11 +22,13 @@ use crate::app::feed::SLOWEST;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{FORMAT, FirstLine, HeadView, Lost, LostLine, RecordView, TrailName};
 use crate::app::{App, Failure};
+use crate::csv;
 use crate::domain::SessionId;
 use crate::domain::audit::search::{Found, Order, Wanted, page};
 use crate::domain::audit::{self, AuditHead, AuditRecord, Chain};
 use crate::http::problem::Problem;
 use crate::http::stream;
+use crate::page::Page;
 
 #[derive(Default, Deserialize)]
 struct ExportQuery {

@@ -1,9 +1,9 @@
 //! The filter bar of the audit log: chips whose links apply one filter and keep the others.
 
 use super::query::{AuditQuery, FAILED_SIGN_INS, moment};
-use crate::calendar::Date;
 use crate::api::events;
 use crate::api::sentence::names::Names;
+use crate::calendar::Date;
 use crate::domain::{Lifetime, Principal, Timestamp};
 use crate::http::problem::Problem;
 

@@ -2,9 +2,8 @@
 
 use crate::api::sentence::names::{Kind, Name, Names};
 
-impl Names<'_> {
     /// The page of an object, if it exists and the viewer may open it.
-    pub(crate) fn page_of(&self, name: &Name) -> Option<String> {
+    pub(super) fn page_of(names: &Names<'_>, name: &Name) -> Option<String> {
         let list = match name.kind {
             Kind::User => "users",
             Kind::Service => "service-accounts",
@@ -25,6 +24,5 @@ impl Names<'_> {
         };
         let exists =
             name.text.is_some() && (!name.is_deleted || (name.kind == Kind::User && !name.is_kept_login));
-        (exists && self.may_read(name.kind)).then(|| format!("/console/{}/{list}/{}", self.account, name.id))
-    }
+        (exists && names.may_read(name.kind)).then(|| format!("/console/{}/{list}/{}", names.account, name.id))
 }

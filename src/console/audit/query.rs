@@ -4,14 +4,13 @@ use std::net::IpAddr;
 
 use serde::Deserialize;
 
-use crate::calendar::DAY;
-use crate::page::Page;
 use crate::api::native::audit::{Filters, deleted_users};
 use crate::api::reply;
 use crate::api::sentence::names::{Kind, principal};
 use crate::app::permit::ReadUsers;
 use crate::app::record::TrailName;
 use crate::app::user_list;
+use crate::calendar::DAY;
 use crate::clock::{self, DATE_LENGTH};
 use crate::domain::audit::AuditRecord;
 use crate::domain::audit::search::{By, Wanted};
@@ -21,6 +20,7 @@ use crate::domain::search::Search;
 use crate::domain::{AccountId, Lifetime, Principal, Rejection, Timestamp, group, named, service, user};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use crate::page::Page;
 
 /// The filters, and the record after which the page starts.
 #[derive(Clone, Debug, Default, Deserialize)]

@@ -7,18 +7,18 @@ use serde::Deserialize;
 use super::Sentence;
 use super::changes::ChangeTable;
 use crate::api::Answer;
-use crate::calendar::Date;
-use crate::frame::{Frame, Section};
-use crate::numbers::grouped;
-use crate::page::Page;
 use crate::api::events;
 use crate::api::sentence::names::{self, Name};
 use crate::app::permit::ReadAudit;
 use crate::app::record::{RecordView, TrailName};
+use crate::calendar::Date;
 use crate::domain::authority::permission;
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{AccountId, Principal, Rejection, RoleName, audit, membership, role, service};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::numbers::grouped;
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "audit_record.html", config = "pages/askama.toml")]
@@ -82,7 +82,7 @@ pub(super) async fn record(page: &Page<'_>, sequence: &str) -> Answer {
     let url_of = |sequence: u64| format!("{list}/{sequence}{query}");
     let names = super::names(page)?;
     let sentence = Sentence::new(&names, &found)?;
-    let linked = |name: &Name| (name.label(), names.page_of(name));
+    let linked = |name: &Name| (name.label(), super::pages::page_of(&names, name));
     let what = events::label(&found.action).to_owned();
     let then = as_it_was(page, &found.target, found.revision)?;
     let template = Record {

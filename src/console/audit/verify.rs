@@ -8,15 +8,15 @@ use serde::Deserialize;
 use tokio::time::Instant;
 use warp::http::header::{HeaderName, HeaderValue};
 
-use crate::frame::{Frame, Section};
-use crate::numbers::grouped;
-use crate::page::Page;
 use crate::api::{Answer, reply};
 use crate::app::Failure;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{TrailName, hex};
 use crate::domain::audit::search::{NotHere, Records};
 use crate::domain::audit::{self, AuditHead, Chain};
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "audit_verify.html", config = "pages/askama.toml")]

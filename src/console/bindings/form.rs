@@ -6,21 +6,21 @@ use warp::reply::Response;
 
 use crate::api::Answer;
 use crate::api::call::bad_id;
+use crate::app::Done;
+use crate::domain::authority::permission;
+use crate::domain::binding::{self, Binding, BindingKey, Grantee, Target};
+use crate::domain::{Principal, Reply, RoleName, Timestamp, group};
 use crate::end_field::{self, EndField, EndTexts};
 use crate::forms::{Errors, rule};
 use crate::frame::{Frame, Section, Undo};
 use crate::groups::GroupLink;
+use crate::http::problem::Problem;
 use crate::members::{Names, find_role, quoted};
 use crate::page::Page;
 use crate::picker::{self, Pick};
 use crate::preview::{Question, Review, ask_if_access_changes, confirmed};
 use crate::resources::trim_unless_known;
 use crate::undo::offered;
-use crate::app::Done;
-use crate::domain::authority::permission;
-use crate::domain::binding::{self, Binding, BindingKey, Grantee, Target};
-use crate::domain::{Principal, Reply, RoleName, Timestamp, group};
-use crate::http::problem::Problem;
 
 #[derive(Template)]
 #[template(path = "binding_form.html", config = "pages/askama.toml")]

@@ -4,16 +4,16 @@ use askama::Template;
 
 use super::form::{BindingInput, END, Owner, create_binding, delete_binding};
 use crate::api::Answer;
+use crate::domain::binding::{BindingKey, Grantee, Target};
+use crate::domain::{RoleName, group};
 use crate::end_field::EndField;
 use crate::forms::Errors;
 use crate::frame::{Frame, Section};
 use crate::groups::GroupLink;
+use crate::http::problem::Problem;
 use crate::members::{self, Names, find_role, quoted};
 use crate::page::Page;
 use crate::picker::{self, Pick};
-use crate::domain::binding::{BindingKey, Grantee, Target};
-use crate::domain::{RoleName, group};
-use crate::http::problem::Problem;
 
 #[derive(Template)]
 #[template(path = "role_binding_form.html", config = "pages/askama.toml")]

@@ -1,8 +1,8 @@
 //! The API request that makes a bulk change for one user.
 
+use crate::app::console::bulk::Change;
 use crate::forms::by_api;
 use crate::frame::Frame;
-use crate::app::console::bulk::Change;
 
 /// `what` is the value of an offer. `change` is `None` as long as its role or group is not chosen.
 pub(super) fn api_request(frame: &Frame, what: &str, change: Option<&Change>) -> String {

@@ -11,20 +11,20 @@ use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::Response;
 
 use crate::api::Answer;
-use crate::csv;
-use crate::page::Page;
-use crate::users::Filters;
 use crate::api::reply::time;
 use crate::app::feed::SLOWEST;
 use crate::app::permit::{ReadGroups, ReadUsers};
 use crate::app::user_list::{Wanted, locked_until};
 use crate::app::{App, Caller, Failure, Permit};
+use crate::csv;
 use crate::domain::authority::permission;
 use crate::domain::group::{self, nested};
 use crate::domain::user::{self, User, UserStatus, deletion};
 use crate::domain::{Principal, Rejection, RoleName, Timestamp, effective, factor, lockout, membership};
 use crate::http::stream;
+use crate::page::Page;
 use crate::replica::Consistency;
+use crate::users::Filters;
 
 const CSV: &str = "text/csv; charset=utf-8";
 const COLUMNS: [&str; 11] = [

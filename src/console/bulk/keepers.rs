@@ -3,12 +3,12 @@
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::groups::GroupLink;
-use crate::members::{called, quoted};
-use crate::page::Page;
 use crate::app::console::bulk::{Change, Keepers};
 use crate::domain::{UserId, user};
+use crate::groups::GroupLink;
 use crate::http::problem::Problem;
+use crate::members::{called, quoted};
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "bulk_keepers.html", config = "pages/askama.toml")]

@@ -1,10 +1,10 @@
 //! Texts for a change of many users: its name, its effect, and the reasons why users are skipped.
 
-use crate::members::quoted;
-use crate::numbers::grouped;
 use crate::app::console::bulk::{Change, Why};
 use crate::domain::Rejection;
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::numbers::grouped;
 
 fn users(count: usize) -> String {
     if count == 1 { "1 user".to_owned() } else { format!("{} users", grouped(count as u64)) }

@@ -10,11 +10,9 @@ use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 use super::input::{read, read_resource};
 use crate::api::Answer;
 use crate::api::checked::Checked;
-use crate::csv;
-use crate::members::{FieldInput, called, email_or_login};
-use crate::page::Page;
 use crate::app::permit::Check;
 use crate::app::{App, Caller, Permit};
+use crate::csv;
 use crate::domain::authority::permission;
 use crate::domain::binding::{self, BindingKey, Filter, Grantee, Target};
 use crate::domain::decision::{Facts, Reach};
@@ -22,6 +20,8 @@ use crate::domain::group::{self, nested};
 use crate::domain::{GroupId, Permission, Principal, Rejection, Timestamp, role, service, user};
 use crate::http::problem::Problem;
 use crate::http::stream;
+use crate::members::{FieldInput, called, email_or_login};
+use crate::page::Page;
 
 #[derive(Deserialize)]
 struct Question {

@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 
 use super::{CheckResult, MOST, Row, Source, on_resource};
 use crate::api::checked::Checked;
-use crate::bindings::{Grantees, list_on};
-use crate::members::Names;
-use crate::page::Page;
-use crate::resources::NO_INHERITANCE;
 use crate::app::Permit;
 use crate::app::permit::Check;
+use crate::bindings::{Grantees, list_on};
 use crate::domain::binding::{Binding, Grantee, Target};
 use crate::domain::decision::{Facts, Reach};
 use crate::domain::{Permission, Principal, Rejection, role};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use crate::members::Names;
+use crate::page::Page;
+use crate::resources::NO_INHERITANCE;
 
 /// The most bindings on a resource and its ancestors that the page searches. The export has no such limit.
 const MAX_SEARCHED: usize = 20_000;

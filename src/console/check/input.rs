@@ -1,17 +1,17 @@
 //! Reads the permission and the resource of a question.
 
-use crate::forms::rule;
-use crate::members::FieldInput;
-use crate::page::Page;
-use crate::resources::trim_unless_known;
-use crate::roles::form::known;
 use crate::api::permissions::nearest;
 use crate::app::Failure;
 use crate::app::permit::ReadRoles;
 use crate::domain::authority::permission;
 use crate::domain::binding::Target;
 use crate::domain::{Permission, Rejection};
+use crate::forms::rule;
 use crate::http::problem::Problem;
+use crate::members::FieldInput;
+use crate::page::Page;
+use crate::resources::trim_unless_known;
+use crate::roles::form::known;
 
 const BAD_RESOURCE: &str = "Enter a type and an ID, such as record/42, or only a type.";
 

@@ -3,9 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::{CheckResult, Row, Source, on_resource};
-use crate::members::{Names, quoted};
-use crate::page::Page;
-use crate::resources::NO_INHERITANCE;
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::authority::permission;
@@ -14,6 +11,9 @@ use crate::domain::decision::{self, Decision, Facts, Question, Reach};
 use crate::domain::effective::Grant;
 use crate::domain::{Permission, Principal, Rejection, role};
 use crate::http::problem::Problem;
+use crate::members::{Names, quoted};
+use crate::page::Page;
+use crate::resources::NO_INHERITANCE;
 
 pub(super) async fn list(
     page: &Page<'_>,

@@ -2,15 +2,15 @@
 
 use super::{CheckQuery, CheckResult, verdict};
 use crate::api::checked::Checked;
-use crate::members::{Names, quoted};
-use crate::page::Page;
-use crate::resources::{PAGE, ResourceLink, url_with};
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::binding::Target;
 use crate::domain::decision::search::Paging;
 use crate::domain::{Permission, Principal};
 use crate::http::problem::Problem;
+use crate::members::{Names, quoted};
+use crate::page::Page;
+use crate::resources::{PAGE, ResourceLink, url_with};
 
 /// A page of the search.
 pub(super) struct Reachable {

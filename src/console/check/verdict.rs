@@ -2,15 +2,15 @@
 
 use super::CheckResult;
 use crate::api::checked::Checked;
-use crate::bindings::Assignments;
-use crate::page::Page;
 use crate::app::Permit;
 use crate::app::permit::Check;
+use crate::bindings::Assignments;
 use crate::domain::authority::permission;
 use crate::domain::binding::Target;
 use crate::domain::decision::{MAX_NEAR_MISSES, NearMiss, Question};
 use crate::domain::{Permission, Principal};
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 /// Answers the question, and writes it into the audit log.
 pub(super) async fn check(

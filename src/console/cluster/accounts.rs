@@ -9,11 +9,6 @@ use serde::Deserialize;
 
 use super::{Operator, Tabs, add_factor, sign, tabs};
 use crate::api::Answer;
-use crate::forms::{Errors, rule};
-use crate::frame::{Frame, Section};
-use crate::numbers::grouped;
-use crate::page::Page;
-use crate::time::Moment;
 use crate::api::names::given;
 use crate::api::signed::account_id;
 use crate::app::Failure;
@@ -26,8 +21,13 @@ use crate::domain::rows::Ungated;
 use crate::domain::setup::SlugChange;
 use crate::domain::slug::{self, Slug};
 use crate::domain::{AccountId, Email, Label, Noun, Read, Rejection, Timestamp, UserName, user};
+use crate::forms::{Errors, rule};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::secret::Secret;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "cluster_accounts.html", config = "pages/askama.toml")]

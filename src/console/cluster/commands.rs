@@ -9,16 +9,16 @@ use super::labels::{capitalize, standing, voters, with_another};
 use super::{Operator, add_factor, record};
 use crate::api::Answer;
 use crate::api::call::Call;
-use crate::forms::Errors;
-use crate::frame::{Frame, Section};
-use crate::numbers::grouped;
-use crate::page::Page;
 use crate::app::Failure;
 use crate::app::console::cluster::Overview;
 use crate::app::nodes::messages::Change;
 use crate::domain::node::{self, JoinTokenId, MemberRole};
 use crate::domain::{Label, Lifetime, Timestamp};
+use crate::forms::Errors;
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::numbers::grouped;
+use crate::page::Page;
 
 /// A command of an operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

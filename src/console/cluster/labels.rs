@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use conclave_cluster::{Condition, Placement};
 
-use crate::numbers::{bytes, grouped, span};
 use crate::app::console::cluster::{Member, Overview};
 use crate::app::console::cluster_health::{Health, of_backup, of_condition, of_tolerance};
+use crate::numbers::{bytes, grouped, span};
 
 /// A problem that an operator should look at.
 pub(super) struct Need {

@@ -8,15 +8,15 @@ use serde::Deserialize;
 use super::{Operator, Tabs, tabs};
 use crate::api::Answer;
 use crate::audit::{Day, Names, days};
-use crate::frame::{Frame, Section};
-use crate::numbers::{bytes, grouped, span};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::domain::AccountId;
 use crate::domain::audit::search::{Order, Pattern, Wanted};
 use crate::domain::audit::{self, Trail};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use crate::numbers::{bytes, grouped, span};
+use crate::page::Page;
+use crate::time::Moment;
 
 struct BackupRow {
     at: Moment,

@@ -9,15 +9,15 @@ use super::labels::{
     with_another, zone_tolerance,
 };
 use super::{Operator, Tabs, tabs};
-use crate::frame::{Frame, Section};
-use crate::numbers::grouped;
-use crate::page::Page;
-use crate::time::Moment;
 use crate::api::openid::visit::host_of;
 use crate::api::{Answer, reply};
 use crate::app::console::cluster::Member;
 use crate::app::console::cluster_health::Health;
 use crate::domain::node;
+use crate::frame::{Frame, Section};
+use crate::numbers::grouped;
+use crate::page::Page;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "cluster.html", config = "pages/askama.toml")]

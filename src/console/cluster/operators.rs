@@ -10,14 +10,14 @@ use warp::http::StatusCode;
 
 use super::{Operator, Tabs, add_factor, sign, tabs};
 use crate::api::Answer;
-use crate::forms::Errors;
-use crate::frame::{Frame, Section, Undo};
-use crate::page::Page;
 use crate::domain::console::ConsoleCommand;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::operator::{self, OperatorCommand, Rights};
 use crate::domain::{Action, Principal, UserId, user};
+use crate::forms::Errors;
+use crate::frame::{Frame, Section, Undo};
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "cluster_operators.html", config = "pages/askama.toml")]

@@ -5,9 +5,6 @@ use serde::Deserialize;
 
 use super::{Operator, Tabs, add_factor, record, sign, tabs};
 use crate::api::Answer;
-use crate::forms::Errors;
-use crate::frame::{Frame, Section};
-use crate::page::Page;
 use crate::api::native::passkey_domain;
 use crate::api::openid::not_configured;
 use crate::app::sign_up::Exposure;
@@ -15,7 +12,10 @@ use crate::config::SignUpRules;
 use crate::domain::openid::{self, Base};
 use crate::domain::sign_up::{self, SignUp};
 use crate::domain::{AccountId, account, slug};
+use crate::forms::Errors;
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "cluster_settings.html", config = "pages/askama.toml")]

@@ -6,12 +6,12 @@ use serde_json::{Map, Value, json};
 use warp::http::StatusCode;
 
 use super::{Field, Input, ON, duration};
-use crate::members::quoted;
-use crate::settings::rule_of;
 use crate::app::Failure;
 use crate::domain::Rejection;
 use crate::http::problem::Problem;
 use crate::http::query::all_pairs;
+use crate::members::quoted;
+use crate::settings::rule_of;
 
 /// The text of each field of a form.
 #[derive(Clone, Debug, Default)]
@@ -77,12 +77,7 @@ impl Values {
 
     /// Whether saving these values would overwrite a change that the form did not show. `shown` is `None` if the revision of the
     /// form is no longer kept. Changes of other fields do not matter.
-    pub(crate) fn overwrites(
-        &self,
-        fields: &[Field],
-        stored: &Self,
-        shown: Option<&Self>,
-    ) -> bool {
+    pub(crate) fn overwrites(&self, fields: &[Field], stored: &Self, shown: Option<&Self>) -> bool {
         let differ = |values: &Self| fields.iter().any(|field| values.differs(stored, field));
         differ(self) && shown.is_none_or(differ)
     }

@@ -5,16 +5,16 @@ use serde::Deserialize;
 
 use super::{existing, keys, listed_domains, page_of};
 use crate::api::Answer;
-use crate::forms::{Errors, ask_first, by_api};
-use crate::frame::{Frame, Section};
-use crate::members::quoted;
-use crate::page::{Page, Saved};
 use crate::app::Failure;
 use crate::app::directories::{DirectorySettings, provider_id, provider_uid};
 use crate::domain::directory::{self, Directory, DirectoryChanges, DirectoryCommand};
 use crate::domain::federation::provider;
 use crate::domain::{Action, Read, Rejection, Resource, ServiceId, Stored, UserName};
+use crate::forms::{Errors, ask_first, by_api};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::page::{Page, Saved};
 
 #[derive(Template)]
 #[template(path = "directory_form.html", config = "pages/askama.toml")]

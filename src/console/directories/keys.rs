@@ -5,14 +5,14 @@ use askama::Template;
 use super::{existing, page_of};
 use crate::api::Answer;
 use crate::api::call::bad_id;
+use crate::app::users::MintedKey;
 use crate::calendar::Date;
+use crate::domain::{AccountId, Action, ApiKeyId, Lifetime, Read, Rejection, ServiceId, Timestamp, service};
 use crate::forms::{ask_first, by_api};
 use crate::frame::{Frame, Section};
+use crate::http::problem::Problem;
 use crate::page::Page;
 use crate::services::form::mint_key;
-use crate::app::users::MintedKey;
-use crate::domain::{AccountId, Action, ApiKeyId, Lifetime, Read, Rejection, ServiceId, Timestamp, service};
-use crate::http::problem::Problem;
 
 /// A directory that has no valid key, or soon will have none.
 pub(crate) struct Expiry {

@@ -6,14 +6,14 @@ use serde::Deserialize;
 use super::page_of;
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::frame::{Frame, Section};
-use crate::members::{called, quoted};
-use crate::page::Page;
 use crate::domain::authority::permission;
 use crate::domain::directory::{self, Directory, DirectoryCommand, groups, users};
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{Action, GroupId, ServiceId, UserId, group};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::{called, quoted};
+use crate::page::Page;
 
 /// Who manages a user or a group.
 pub(crate) struct ManagedBy {
@@ -48,10 +48,7 @@ enum Object {
 }
 
 impl ManagedBy {
-    pub(crate) fn new(
-        page: &Page<'_>,
-        directory: Option<Directory>,
-    ) -> Result<Self, Problem> {
+    pub(crate) fn new(page: &Page<'_>, directory: Option<Directory>) -> Result<Self, Problem> {
         let may_open = page.holds(permission::READ_SETTINGS)?;
         Ok(Self {
             page: directory.as_ref().filter(|_| may_open).map(|directory| link_to(page, directory)),

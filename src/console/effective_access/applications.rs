@@ -5,8 +5,6 @@ use std::collections::BTreeSet;
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::groups::GroupLink;
-use crate::page::Page;
 use crate::domain::authority::permission;
 use crate::domain::binding::{self, Filter, Grantee, Target};
 use crate::domain::group::nested;
@@ -14,7 +12,9 @@ use crate::domain::openid::access::{self, Access, Match};
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::openid::options;
 use crate::domain::{AccountId, GroupId, RoleName};
+use crate::groups::GroupLink;
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "assigned_applications.html", config = "pages/askama.toml")]
@@ -40,10 +40,7 @@ const DIRECT: &str = "Assigned directly";
 
 impl AssignedApplications {
     /// `None` if the signed-in user may not see applications.
-    pub(crate) fn of_group(
-        page: &Page<'_>,
-        group: GroupId,
-    ) -> Result<Option<Self>, Problem> {
+    pub(crate) fn of_group(page: &Page<'_>, group: GroupId) -> Result<Option<Self>, Problem> {
         let (rows, account) = (page.view, page.account);
         let above = nested::above(rows, account, group)?;
         let mut roles = BTreeSet::new();
@@ -75,10 +72,7 @@ impl AssignedApplications {
     }
 
     /// `None` if the signed-in user may not see applications.
-    pub(crate) fn of_role(
-        page: &Page<'_>,
-        role: &RoleName,
-    ) -> Result<Option<Self>, Problem> {
+    pub(crate) fn of_role(page: &Page<'_>, role: &RoleName) -> Result<Option<Self>, Problem> {
         let clients = options::clients_naming_role(page.view, page.account, role)?;
         let own = Match::Role(role.clone());
         Self::new(page, "role", clients, |entry| Ok((entry == own).then(|| DIRECT.to_owned())))

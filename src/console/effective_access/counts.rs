@@ -5,11 +5,11 @@ use std::fmt;
 use conclave_cluster::state::View;
 use uuid::Uuid;
 
-use crate::numbers::grouped;
-use crate::page::Page;
 use crate::domain::effective::{self, Audience, Entitlement};
 use crate::domain::{AccountId, Principal, Rejection, UserId, group, membership};
 use crate::http::problem::Problem;
+use crate::numbers::grouped;
+use crate::page::Page;
 
 /// A number that is exact up to a limit, and shown like `1,000+` above it.
 #[derive(Clone, Copy, Debug)]

@@ -5,14 +5,14 @@ use askama::filters::HtmlSafe;
 
 use super::{MemberCounts, UserList, may_list};
 use crate::api::Answer;
-use crate::frame::{Frame, Section};
-use crate::page::Page;
 use crate::domain::AccountId;
 use crate::domain::authority::permission;
 use crate::domain::effective::{Audience, Entitlement};
 use crate::domain::group::Group;
 use crate::domain::role::Role;
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "members_header.html", config = "pages/askama.toml")]

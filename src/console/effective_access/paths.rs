@@ -3,9 +3,9 @@
 use askama::Template;
 use askama::filters::HtmlSafe;
 
+use crate::app::effective_access::{Item, Kind, Path, Step};
 use crate::page::Page;
 use crate::time::Moment;
-use crate::app::effective_access::{Item, Kind, Path, Step};
 
 #[derive(Template)]
 #[template(path = "access_paths.html", config = "pages/askama.toml")]

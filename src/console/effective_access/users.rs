@@ -5,15 +5,15 @@ use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
 use super::{Count, Paths, open_reader};
+use crate::app::effective_access::{ListedUser, Mfa, Status};
+use crate::domain::effective::{Audience, Entitlement};
+use crate::domain::{AccountId, UserId};
+use crate::http::problem::Problem;
 use crate::members::{called, email_or_login};
 use crate::numbers::grouped;
 use crate::page::Page;
 use crate::time::Moment;
 use crate::users::{Chip, Filters, with};
-use crate::app::effective_access::{ListedUser, Mfa, Status};
-use crate::domain::effective::{Audience, Entitlement};
-use crate::domain::{AccountId, UserId};
-use crate::http::problem::Problem;
 
 /// A page has one of these at most, as its part `list`.
 #[derive(Template)]

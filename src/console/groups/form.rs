@@ -6,19 +6,19 @@ use serde::Deserialize;
 
 use super::{existing, page_of};
 use crate::api::Answer;
-use crate::forms::{Change, Errors, by_api, undo_of};
-use crate::frame::{Frame, Section};
-use crate::members::quoted;
-use crate::page::{Page, Saved};
-use crate::preview::AccessPreview;
-use crate::undo::Irreversible;
 use crate::app::permit::ReadGroups;
 use crate::app::{Done, Failure};
 use crate::domain::authority::permission;
 use crate::domain::group::{self, Group, GroupChanges, GroupCommand, NewGroup};
 use crate::domain::openid::options;
 use crate::domain::{Action, GroupId, Label, Rejection, Reply, Resource, Stored, directory};
+use crate::forms::{Change, Errors, by_api, undo_of};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::page::{Page, Saved};
+use crate::preview::AccessPreview;
+use crate::undo::Irreversible;
 
 #[derive(Template)]
 #[template(path = "group_form.html", config = "pages/askama.toml")]

@@ -6,17 +6,17 @@ use warp::http::StatusCode;
 
 use super::{GroupLink, existing, page_of};
 use crate::api::Answer;
-use crate::end_field::{self, End, EndField, EndTexts};
-use crate::frame::{Frame, Section, Undo};
-use crate::members::{Names, find, quoted};
-use crate::page::Page;
-use crate::preview::{Question, Review, ask_if_access_changes, confirmed};
-use crate::undo::{Reversible, offered};
 use crate::app::Failure;
 use crate::domain::end_date::{self, EndDateCommand};
 use crate::domain::group::{self, GroupCommand};
 use crate::domain::{Action, GroupId, Principal, Rejection, Reply, Timestamp, level};
+use crate::end_field::{self, End, EndField, EndTexts};
+use crate::frame::{Frame, Section, Undo};
 use crate::http::problem::Problem;
+use crate::members::{Names, find, quoted};
+use crate::page::Page;
+use crate::preview::{Question, Review, ask_if_access_changes, confirmed};
+use crate::undo::{Reversible, offered};
 
 /// A membership as it is before the change, if it exists at all.
 pub(crate) struct Membership<'p> {

@@ -4,16 +4,16 @@ use serde::Deserialize;
 
 use super::{InvalidInput, existing, page_of, show_group};
 use crate::api::Answer;
+use crate::domain::authority::permission;
+use crate::domain::group::{self, Group, GroupCommand, nested};
+use crate::domain::{Action, GroupId, directory};
 use crate::frame::{Section, Undo};
+use crate::http::problem::Problem;
 use crate::members::{FieldInput, quoted};
 use crate::page::Page;
 use crate::picker::{self, Picker, Texts, find_group};
 use crate::preview::Question;
 use crate::undo::Reversible;
-use crate::domain::authority::permission;
-use crate::domain::group::{self, Group, GroupCommand, nested};
-use crate::domain::{Action, GroupId, directory};
-use crate::http::problem::Problem;
 
 /// A group on the page of something else.
 pub(crate) struct GroupLink {

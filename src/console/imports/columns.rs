@@ -7,11 +7,11 @@ use warp::http::StatusCode;
 
 use super::choices::Choices;
 use crate::api::Answer;
-use crate::frame::{Frame, Section};
-use crate::page::Page;
 use crate::api::native::imports::{ImportQuery, Upload};
 use crate::domain::{Email, UserName};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "import_columns.html", config = "pages/askama.toml")]

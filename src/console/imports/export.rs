@@ -6,9 +6,9 @@ use serde::Deserialize;
 
 use super::{TITLE, Tabs, tabs};
 use crate::api::Answer;
+use crate::api::native::export::{self, ExportError, ExportQuery};
 use crate::frame::{Frame, Section};
 use crate::page::Page;
-use crate::api::native::export::{self, ExportError, ExportQuery};
 
 #[derive(Template)]
 #[template(path = "export.html", config = "pages/askama.toml")]

@@ -5,21 +5,21 @@ use serde::Deserialize;
 
 use super::{TITLE, Tabs, tabs};
 use crate::api::Answer;
-use crate::calendar::Date;
-use crate::forms::{Errors, ask_first, by_api, rule};
-use crate::frame::{Frame, Section};
-use crate::numbers::grouped;
-use crate::page::Page;
-use crate::time::Moment;
 use crate::app::password_source::NewSource;
 use crate::app::permit::ReadPasswordSource;
+use crate::calendar::Date;
 use crate::clock::parse_rfc3339;
 use crate::domain::credential::CredentialCommand;
 use crate::domain::password_source::{self, DEFAULT_LIFETIME, PasswordSource, SourceKind};
 use crate::domain::webhook::WebhookUrl;
 use crate::domain::{Action, Timestamp};
+use crate::forms::{Errors, ask_first, by_api, rule};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::secret::Secret;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "password_source.html", config = "pages/askama.toml")]

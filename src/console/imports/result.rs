@@ -8,17 +8,17 @@ use super::Heading;
 use super::choices::Choices;
 use super::wording::for_console;
 use crate::api::Answer;
-use crate::frame::{Frame, Section};
-use crate::numbers::{grouped, span};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::api::native::imports::{self, ImportView, LineView};
 use crate::api::openid::{redirect, with_query};
 use crate::app::permit::ReadImports;
 use crate::domain::Action;
 use crate::domain::import::{Import, ImportCommand, report};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::http::query;
+use crate::numbers::{grouped, span};
+use crate::page::Page;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "import.html", config = "pages/askama.toml")]

@@ -8,17 +8,17 @@ use warp::http::StatusCode;
 use super::choices::Choices;
 use super::{Heading, TITLE, Tabs, columns, source_name, tabs};
 use crate::api::Answer;
-use crate::frame::{Frame, Section};
-use crate::numbers::grouped;
-use crate::page::Page;
-use crate::signed_in::SIGN_IN;
-use crate::time::Moment;
 use crate::api::native::imports::{ImportError, ImportView, Upload, start_from};
 use crate::api::openid::redirect;
 use crate::app::permit::ReadImports;
 use crate::domain::authority::permission;
 use crate::domain::{import, mail};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::numbers::grouped;
+use crate::page::Page;
+use crate::signed_in::SIGN_IN;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "imports.html", config = "pages/askama.toml")]

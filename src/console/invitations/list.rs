@@ -2,15 +2,15 @@
 
 use conclave_cluster::state::View;
 
-use crate::members::Names;
-use crate::page::Page;
-use crate::picker::Pick;
-use crate::time::Moment;
 use crate::domain::authority::permission;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::invitation::{self, Invitation, profile};
 use crate::domain::{GroupId, RoleName, UserName, group, user};
 use crate::http::problem::Problem;
+use crate::members::Names;
+use crate::page::Page;
+use crate::picker::Pick;
+use crate::time::Moment;
 
 pub(super) struct Invited {
     pub(super) id: ItemId,

@@ -6,9 +6,6 @@ use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 
 use super::labels;
-use crate::page::Page;
-use crate::settings::rule_of;
-use crate::time::Moment;
 use crate::api::names::masked;
 use crate::app::permit::ReadUsers;
 use crate::domain::mail::ItemId;
@@ -16,6 +13,9 @@ use crate::domain::mail::outbox::{self, Mail, MailCommand, MailState};
 use crate::domain::{AccountId, Action, Label, Timestamp};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use crate::page::Page;
+use crate::settings::rule_of;
+use crate::time::Moment;
 
 pub(super) struct Deliveries {
     pub(super) rows: Vec<DeliveryRow>,

@@ -7,11 +7,11 @@ use warp::reply::Response;
 
 use super::texts::{TextId, TextInput};
 use crate::api::Answer;
+use crate::app::Failure;
+use crate::domain::mail::text::MailText;
 use crate::frame;
 use crate::page::Page;
 use crate::settings::rule_of;
-use crate::app::Failure;
-use crate::domain::mail::text::MailText;
 
 #[derive(Template)]
 #[template(path = "mail_preview_error.html", config = "pages/askama.toml")]

@@ -7,21 +7,21 @@ use warp::http::StatusCode;
 
 use super::delivery::{self, TestResult};
 use crate::api::Answer;
-use crate::cluster::{Operator, Tabs, tabs};
-use crate::forms::{Errors, ask_first};
-use crate::frame::{Frame, Section};
-use crate::numbers::grouped;
-use crate::page::Page;
-use crate::settings::rule_of;
-use crate::time::Moment;
 use crate::app::mail::{MailStatus, NewMailServer, NewOAuthClient};
 use crate::app::openid::assurance::Assurance;
 use crate::app::{Failure, Request};
+use crate::cluster::{Operator, Tabs, tabs};
 use crate::domain::authority::permission;
 use crate::domain::mail::server;
 use crate::domain::{Label, Rejection};
+use crate::forms::{Errors, ask_first};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::numbers::grouped;
+use crate::page::Page;
 use crate::secret::Secret;
+use crate::settings::rule_of;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "cluster_mail.html", config = "pages/askama.toml")]

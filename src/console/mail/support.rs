@@ -4,17 +4,17 @@ use serde::Deserialize;
 
 use super::{MailPage, Tab, known_language};
 use crate::api::Answer;
-use crate::forms::{Errors, ask_first, by_api, rule};
-use crate::frame::{Frame, Section};
-use crate::page::Page;
-use crate::settings::rule_of;
-use crate::time::Moment;
 use crate::app::links::visible;
 use crate::app::permit::ReadSettings;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::support;
 use crate::domain::{Action, Email};
+use crate::forms::{Errors, ask_first, by_api, rule};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::page::Page;
+use crate::settings::rule_of;
+use crate::time::Moment;
 
 pub(super) struct SupportPanel {
     pub(super) confirmed: Option<String>,

@@ -8,10 +8,6 @@ use warp::http::StatusCode;
 use super::{labels, preview};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::forms::{Change, Errors, undo_of};
-use crate::frame::{Frame, Section};
-use crate::page::Page;
-use crate::settings::rule_of;
 use crate::api::openid::named_languages;
 use crate::app::mail::{built_in_text, fallback_language, languages};
 use crate::app::permit::ReadSettings;
@@ -21,7 +17,11 @@ use crate::domain::mail::outbox::MailCommand;
 use crate::domain::mail::text::{self, MailText, TextKind, in_braces};
 use crate::domain::openid::settings;
 use crate::domain::{AccountId, Action, Label, Rejection, Reply, level};
+use crate::forms::{Change, Errors, undo_of};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::page::Page;
+use crate::settings::rule_of;
 
 /// A group of templates in the list.
 pub(super) struct Topic {

@@ -8,12 +8,12 @@ use super::frame::Frame;
 use super::sessions::browser_of;
 use super::{Me, Tab, When};
 use crate::api::Answer;
-use crate::user::own::records;
 use crate::api::openid::texts::Texts;
 use crate::domain::audit::AuditRecord;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::ClientId;
 use crate::domain::{Actor, Principal, SessionId, UserId, session};
+use crate::user::own::records;
 
 #[derive(Template)]
 #[template(path = "my_activity.html", config = "me/pages/askama.toml")]

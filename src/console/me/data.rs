@@ -11,13 +11,13 @@ use super::frame::Frame;
 use super::time::date;
 use super::{Me, Tab};
 use crate::api::Answer;
-use crate::frame::html;
 use crate::api::openid::texts::fill;
 use crate::api::openid::{redirect, with_query};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::user::UserStatus;
 use crate::domain::user::deletion::{self, DeletionCommand};
 use crate::domain::{Action, Rejection};
+use crate::frame::html;
 
 #[derive(Template)]
 #[template(path = "data.html", config = "me/pages/askama.toml")]

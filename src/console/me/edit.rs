@@ -9,11 +9,6 @@ use serde::Deserialize;
 use super::frame::Frame;
 use super::{Me, Tab, language};
 use crate::api::Answer;
-use crate::forms::Errors;
-use crate::frame::Undo;
-use crate::own_names::Limits;
-use crate::page::is_conflict;
-use crate::undo::offered;
 use crate::api::names::NamePatch;
 use crate::api::openid::language::fallback;
 use crate::api::openid::texts::{ALL, fill, known};
@@ -24,8 +19,13 @@ use crate::domain::user::UserChanges;
 use crate::domain::{
     Action, Email, Expectation, Label, Rejection, Resource, UserName, directory, mail, readable,
 };
+use crate::forms::Errors;
+use crate::frame::Undo;
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::own_names::Limits;
+use crate::page::is_conflict;
+use crate::undo::offered;
 
 #[derive(Template)]
 #[template(path = "edit.html", config = "me/pages/askama.toml")]

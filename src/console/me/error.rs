@@ -8,16 +8,16 @@ use warp::reply::Response;
 
 use super::{Me, frame, language};
 use crate::api::call::Call;
-use crate::assets;
-use crate::frame::{html, pair};
-use crate::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST};
 use crate::api::openid::language::preferred;
 use crate::api::openid::redirect;
 use crate::api::openid::texts::{Texts, choose, fill};
 use crate::api::openid::visit::{cookie, cookie_name};
 use crate::api::{Answer, Api};
+use crate::assets;
 use crate::domain::{AccountId, Label, Principal, Rejection};
+use crate::frame::{html, pair};
 use crate::http::problem::{Asked, OUTCOME_UNKNOWN, Problem};
+use crate::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST};
 
 /// A page with one message.
 #[derive(Template)]

@@ -5,15 +5,15 @@ use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
 use super::Me;
-use crate::frame::{Notice, home, notice};
-use crate::members::called;
-use crate::{assets, navigation};
 use crate::api::openid::pages::{RELEASE, SCRIPT};
 use crate::api::openid::texts::{ALL, Texts};
 use crate::api::openid::visit::host_of;
 use crate::domain::openid::settings;
 use crate::domain::{AccountId, UserId, readable};
+use crate::frame::{Notice, home, notice};
 use crate::http::problem::Problem;
+use crate::members::called;
+use crate::{assets, navigation};
 
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]

@@ -5,13 +5,13 @@ use serde::Deserialize;
 use super::{Me, Tab};
 use crate::api::Answer;
 use crate::api::call::Call;
-use crate::page::Page;
 use crate::api::openid::language::preferred;
 use crate::api::openid::redirect;
 use crate::api::openid::texts::{Texts, known};
 use crate::api::openid::visit::{A_YEAR_S, LANGUAGE, is_secure, set_cookie};
 use crate::domain::{Action, Label, Rejection, level};
 use crate::http::query;
+use crate::page::Page;
 
 #[derive(Deserialize)]
 struct Choice {

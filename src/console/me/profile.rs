@@ -6,13 +6,13 @@ use super::frame::Frame;
 use super::security::Protection;
 use super::{Me, Tab, data};
 use crate::api::Answer;
-use crate::members::called;
 use crate::api::openid::texts::{fill, known};
 use crate::api::openid::way_back;
 use crate::domain::mail::link::{self, Purpose};
 use crate::domain::openid::consent;
 use crate::domain::user::User;
 use crate::domain::{Label, Lifetime, directory, is_same_address, level, mail, readable};
+use crate::members::called;
 
 #[derive(Template)]
 #[template(path = "profile.html", config = "me/pages/askama.toml")]

@@ -12,10 +12,10 @@ use super::frame::Frame;
 use super::{Me, Tab, When};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::user::own::origins;
 use crate::api::openid::suggested_name;
 use crate::domain::session::{Session, TokenProfile};
 use crate::domain::{Action, Origin, SessionId, openid};
+use crate::user::own::origins;
 
 #[derive(Template)]
 #[template(path = "my_sessions.html", config = "me/pages/askama.toml")]

@@ -1,8 +1,5 @@
 //! One application of an offboarding in words: how access ends there, and what is left to do by hand.
 
-use crate::members::Names;
-use crate::page::Page;
-use crate::time::Moment;
 use crate::api::native::offboarding::describe_error;
 use crate::domain::Action;
 use crate::domain::authority::permission;
@@ -11,6 +8,9 @@ use crate::domain::offboarding::items::{Channel, Delay, Failure, State};
 use crate::domain::offboarding::record::Report;
 use crate::domain::openid::client::ClientId;
 use crate::http::problem::Problem;
+use crate::members::Names;
+use crate::page::Page;
+use crate::time::Moment;
 
 pub(crate) struct ItemRow {
     pub(crate) client: String,

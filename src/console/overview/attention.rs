@@ -3,13 +3,11 @@
 use conclave_cluster::state::View;
 
 use super::{counted, lifecycle};
+use crate::app::user_list::State;
 use crate::applications::needs_secret;
 use crate::calendar::Date;
 use crate::cluster::degradation;
 use crate::directories::Expiry;
-use crate::navigation::CLUSTER;
-use crate::page::Page;
-use crate::app::user_list::State;
 use crate::domain::authority::permission;
 use crate::domain::directory::ldap::sync;
 use crate::domain::federation::provider;
@@ -21,6 +19,8 @@ use crate::domain::openid::{client, secret};
 use crate::domain::webhook::{self, WebhookStatus};
 use crate::domain::{AccountId, Lifetime, Rejection, Timestamp, directory, factor, sign_in, user};
 use crate::http::problem::Problem;
+use crate::navigation::CLUSTER;
+use crate::page::Page;
 
 pub(super) struct Issue {
     /// `bad`, `warn` or `info`.

@@ -2,16 +2,16 @@
 
 use super::attention::Issue;
 use super::counted;
-use crate::end_field;
-use crate::groups::GroupLink;
-use crate::members::{Names, quoted};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::domain::authority::permission;
 use crate::domain::openid::client;
 use crate::domain::provisioning::{self, OVERDUE_AFTER, State};
 use crate::domain::{Lifetime, end_date};
+use crate::end_field;
+use crate::groups::GroupLink;
 use crate::http::problem::Problem;
+use crate::members::{Names, quoted};
+use crate::page::Page;
+use crate::time::Moment;
 
 const TWO_WEEKS: Lifetime = Lifetime::from_secs(14 * 86_400);
 /// The most end dates that are counted.

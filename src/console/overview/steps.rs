@@ -4,17 +4,17 @@ use serde::Deserialize;
 
 use super::counted;
 use crate::api::Answer;
-use crate::frame::Undo;
-use crate::navigation::CLUSTER;
-use crate::numbers::grouped;
-use crate::page::Page;
 use crate::api::openid::visit::{cookie, cookie_name, is_secure, set_cookie};
 use crate::domain::authority::permission;
 use crate::domain::mail::{invitation, is_configured};
 use crate::domain::openid::{cli_client, client, settings};
 use crate::domain::operator::{self, Rights};
 use crate::domain::{sign_in, user};
+use crate::frame::Undo;
 use crate::http::problem::Problem;
+use crate::navigation::CLUSTER;
+use crate::numbers::grouped;
+use crate::page::Page;
 
 pub(super) struct FirstSteps {
     pub(super) steps: Vec<Step>,

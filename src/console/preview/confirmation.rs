@@ -8,12 +8,12 @@ use sha2::{Digest, Sha256};
 use warp::reply::Response;
 
 use super::AccessPreview;
-use crate::frame::{Frame, Section};
-use crate::page::Page;
-use crate::signed_in::ONCE;
 use crate::domain::{Action, RoleName};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::http::query;
+use crate::page::Page;
+use crate::signed_in::ONCE;
 
 /// The texts of a confirmation.
 pub(crate) struct Question {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value};
 
 use crate::controls::{Field, Rejected, Values};
-use crate::members::quoted;
 use crate::http::query;
+use crate::members::quoted;
 
 /// The members of `attributes`, each with its field.
 #[derive(Clone, Copy)]

@@ -9,21 +9,21 @@ use super::sections::Sections;
 use super::{existing, mapping, page_of, saml};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::controls::{Field, ON, Rejected, Values, field_error};
-use crate::forms::Change;
-use crate::frame::{Frame, Section};
-use crate::page::{Page, Saved};
 use crate::api::native::providers::ProviderView;
 use crate::api::native::providers::request::{Parsed, ProviderRequest};
 use crate::api::ui::icons;
 use crate::app::Failure;
 use crate::app::federation::redirect_uri;
+use crate::controls::{Field, ON, Rejected, Values, field_error};
 use crate::domain::federation::{
     FederationCommand, LinkPolicy, OAuthKind, Provider, ProviderId, ProviderKind, provider,
 };
 use crate::domain::{Action, ProviderUid, Rejection, Resource, Stored};
+use crate::forms::Change;
+use crate::frame::{Frame, Section};
 use crate::http::json;
 use crate::http::problem::Problem;
+use crate::page::{Page, Saved};
 
 #[derive(Template)]
 #[template(path = "provider_new.html", config = "pages/askama.toml")]

@@ -5,20 +5,20 @@ use askama::Template;
 use super::attribute_names::AttributeNames;
 use super::fields::About;
 use super::{existing, page_of};
+use crate::api::{Answer, Route};
 use crate::controls::Input::{Certificates, Choice, Code, Lines, Number, Secret, Text};
 use crate::controls::{FLAG, Field, ON, Values};
-use crate::forms::{ask_first, by_api};
-use crate::frame::{Frame, Section};
-use crate::numbers::grouped;
-use crate::page::{Page, page};
-use crate::time::Moment;
-use crate::api::{Answer, Route};
 use crate::domain::Action;
 use crate::domain::authority::permission;
 use crate::domain::directory::ldap::sync::{self, Report, State, SyncRun};
 use crate::domain::directory::ldap::{Ldap, LdapSourceCommand, Preset};
 use crate::domain::federation::Provider;
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::numbers::grouped;
+use crate::page::{Page, page};
+use crate::time::Moment;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use conclave_cluster::state::View;
 
 use super::fields::{CLAIM, MAP, STRUCTURED};
-use crate::controls::{ON, Rejected, Values};
-use crate::forms::{self, SPARE_ROWS};
-use crate::members::quoted;
-use crate::page::Page;
-use crate::picker::{self, Pick};
 use crate::api::native::providers::request::DEFAULT_CLAIM;
+use crate::controls::{ON, Rejected, Values};
 use crate::domain::authority::permission;
 use crate::domain::federation::{GroupMapping, Provider, options};
 use crate::domain::{AccountId, GroupId, Label, group};
+use crate::forms::{self, SPARE_ROWS};
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::page::Page;
+use crate::picker::{self, Pick};
 
 pub(super) struct MappingRows {
     /// Each value with its group, and then blank rows.

@@ -8,10 +8,6 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 
 use crate::api::Route;
-use crate::page::{Page, page};
-use crate::saml_keys::KeysPanel;
-use crate::time::Moment;
-use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 use crate::app::federation::saml::{CertificateFacts, NAME_ID, ServiceProviderUrls};
 use crate::domain::Label;
 use crate::domain::authority::permission;
@@ -19,6 +15,10 @@ use crate::domain::federation::failure::{self, LastFailure};
 use crate::domain::federation::{Provider, ProviderUrl, Saml, options};
 use crate::domain::saml::application::Binding;
 use crate::http::problem::Problem;
+use crate::page::{Page, page};
+use crate::saml_keys::KeysPanel;
+use crate::time::Moment;
+use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 pub(super) use import::with_metadata;
 
 pub(super) fn routes() -> Vec<Route> {

@@ -6,8 +6,8 @@ use askama::filters::HtmlSafe;
 use super::fields::MAP;
 use super::mapping::MappingRows;
 use crate::controls::{Controls, Field, Rejected, Values};
-use crate::page::Page;
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "provider_sections.html", config = "pages/askama.toml")]

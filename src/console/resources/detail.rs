@@ -5,19 +5,19 @@ use serde::Deserialize;
 
 use super::{NO_INHERITANCE, PAGE, ResourceLink, Selected, is_inherited, url_of, url_with};
 use crate::api::Answer;
+use crate::app::permit::ReadResources;
 use crate::attribute_rows::list_of;
 use crate::bindings::{Grantees, MAX_GRANTEES, list_on};
-use crate::frame::{Frame, Section};
-use crate::page::Page;
-use crate::time::Moment;
-use crate::app::permit::ReadResources;
 use crate::domain::Action;
 use crate::domain::authority::permission;
 use crate::domain::binding::Target;
 use crate::domain::decision::Reach;
 use crate::domain::resource::{self, ResourceCommand};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use crate::page::Page;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "resource.html", config = "pages/askama.toml")]

@@ -9,19 +9,19 @@ use serde_json::json;
 
 use super::{Selected, trim_unless_known, url_of, url_with};
 use crate::api::Answer;
+use crate::app::Failure;
+use crate::app::permit::ReadResources;
 use crate::attribute_rows::{AttributeRows, list_of};
+use crate::domain::binding::Target;
+use crate::domain::resource::{self, Registered, ResourceCommand};
+use crate::domain::{Action, Rejection, Reply, Resource, Stored};
 use crate::forms::{Errors, by_api, rule};
 use crate::frame::{Frame, Section};
+use crate::http::problem::Problem;
 use crate::members::quoted;
 use crate::page::{Page, Saved};
 use crate::settings::rule_of;
 use crate::undo::Irreversible;
-use crate::app::Failure;
-use crate::app::permit::ReadResources;
-use crate::domain::binding::Target;
-use crate::domain::resource::{self, Registered, ResourceCommand};
-use crate::domain::{Action, Rejection, Reply, Resource, Stored};
-use crate::http::problem::Problem;
 
 #[derive(Template)]
 #[template(path = "resource_form.html", config = "pages/askama.toml")]

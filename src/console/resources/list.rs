@@ -5,13 +5,13 @@ use serde::Deserialize;
 
 use super::{PAGE, url_of, url_with};
 use crate::api::Answer;
-use crate::frame::{Frame, Section};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::app::permit::ReadResources;
 use crate::domain::authority::permission;
 use crate::domain::binding::Target;
 use crate::domain::resource;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "resources.html", config = "pages/askama.toml")]

@@ -8,13 +8,6 @@ use serde::Deserialize;
 
 use super::{existing, manages, page_of};
 use crate::api::Answer;
-use crate::forms::{Change, Errors, undo_of};
-use crate::frame::{Frame, Section};
-use crate::members::quoted;
-use crate::page::{Page, Saved};
-use crate::preview::AccessPreview;
-use crate::time::Moment;
-use crate::undo::offered;
 use crate::api::permissions::{misspelt, nearest};
 use crate::api::signed::atomically;
 use crate::app::permit::ReadRoles;
@@ -23,7 +16,14 @@ use crate::domain::authority::permission;
 use crate::domain::delegation::{self, DelegationCommand, Manages};
 use crate::domain::role::{self, NewRole, Role, RoleChanges};
 use crate::domain::{AccountId, Action, Label, Permission, Rejection, Resource, RoleName, Stored};
+use crate::forms::{Change, Errors, undo_of};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::page::{Page, Saved};
+use crate::preview::AccessPreview;
+use crate::time::Moment;
+use crate::undo::offered;
 
 #[derive(Template)]
 #[template(path = "role_form.html", config = "pages/askama.toml")]

@@ -1,11 +1,11 @@
 //! The roles of a user or a service account, as their pages show them.
 
 use crate::bindings::{Assignments, SHOWN};
+use crate::domain::{Action, Principal, effective, membership};
+use crate::http::problem::Problem;
 use crate::members::FieldInput;
 use crate::page::Page;
 use crate::picker::{self, Picker};
-use crate::domain::{Action, Principal, effective, membership};
-use crate::http::problem::Problem;
 
 pub(crate) struct HeldRoles {
     pub(crate) assignments: Assignments,

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::controls::words;
-use crate::forms::Errors;
-use crate::members::{find_role, quoted};
-use crate::page::Page;
 use crate::api::native::references;
+use crate::controls::words;
 use crate::domain::authority::permission;
 use crate::domain::delegation::{self, MAX_MANAGED, Manages};
 use crate::domain::{GroupId, RoleName, group};
+use crate::forms::Errors;
 use crate::http::problem::Problem;
+use crate::members::{find_role, quoted};
+use crate::page::Page;
 
 /// The values of the field `manages`, other than the empty one.
 const ALL: &str = "all";

@@ -6,10 +6,6 @@ use serde::Deserialize;
 use super::existing;
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::forms::{Errors, ask_first, by_api};
-use crate::frame::{Frame, Section};
-use crate::members::{assignable_roles, find_role, page_of, quoted};
-use crate::page::Page;
 use crate::api::names::given;
 use crate::app::Failure;
 use crate::app::permit::ReadServices;
@@ -18,7 +14,11 @@ use crate::auth::mint::ApiKeyForm;
 use crate::domain::authority::permission;
 use crate::domain::service::{self, ApiKey, ServiceAccount};
 use crate::domain::{Action, ApiKeyId, Label, Lifetime, Rejection, RoleName, ServiceId, UserName};
+use crate::forms::{Errors, ask_first, by_api};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::{assignable_roles, find_role, page_of, quoted};
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "service_form.html", config = "pages/askama.toml")]
@@ -131,10 +131,7 @@ pub(super) async fn add_key(page: &Page<'_>) -> Answer {
 }
 
 /// Creates the key that the form describes.
-pub(crate) async fn mint_key(
-    page: &Page<'_>,
-    service: ServiceId,
-) -> Result<MintedKey, Problem> {
+pub(crate) async fn mint_key(page: &Page<'_>, service: ServiceId) -> Result<MintedKey, Problem> {
     let request = page.request()?;
     let KeyInput { label, expires_in, days } = page.form()?;
     let label = given(label.as_deref(), Label::parse)?;

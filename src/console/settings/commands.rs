@@ -6,13 +6,10 @@ use serde_json::{Map, Value};
 
 use super::list::{DAY_S, MINUTE_S};
 use super::parts::{Known, Part};
-use crate::controls::{Input, ON, Rejected, Values, words};
-use crate::members::{find_role, quoted};
-use crate::numbers::grouped;
-use crate::page::Page;
 use crate::api::names::domain;
 use crate::api::native::{openid_changes, openid_json};
 use crate::auth::passkey::RelyingParty;
+use crate::controls::{Input, ON, Rejected, Values, words};
 use crate::domain::delegation::DelegationCommand;
 use crate::domain::lockout::Lockout;
 use crate::domain::openid::settings::OpenIdSetting;
@@ -24,6 +21,9 @@ use crate::domain::status_list::StatusListCommand;
 use crate::domain::user::deletion::DeletionCommand;
 use crate::domain::{Action, Label, Lifetime, RoleName, level};
 use crate::http::problem::Problem;
+use crate::members::{find_role, quoted};
+use crate::numbers::grouped;
+use crate::page::Page;
 
 /// The values of a form, and the settings that they replace.
 pub(super) struct Form<'f> {

@@ -3,16 +3,16 @@
 use conclave_cluster::state::View;
 
 use crate::api::Answer;
-use crate::forms::{ask_first, by_api};
-use crate::frame::{Frame, Section};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::app::openid::keys::MAX_ACCESS_SECS;
 use crate::app::{Failure, Request};
 use crate::domain::key::{self, KeyState};
 use crate::domain::openid::key as openid_key;
 use crate::domain::openid::key::Algorithm;
 use crate::domain::{AccountId, Lifetime, Rejection, Timestamp};
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
+use crate::page::Page;
+use crate::time::Moment;
 
 pub(super) struct KeyRow {
     /// The key ID, as in the headers of tokens.

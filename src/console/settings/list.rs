@@ -1,9 +1,7 @@
 //! All settings of an account as form fields, each with the function that reads its stored value.
 
 use super::parts::Known;
-use crate::controls::Input::{
-    self, Choice, Code, Language, Lines, Number, Roles, Switch, Text,
-};
+use crate::controls::Input::{self, Choice, Code, Language, Lines, Number, Roles, Switch, Text};
 use crate::controls::{FLAG, Field, ON};
 use crate::domain::settings::{PasswordRule, Registration};
 use crate::domain::sign_in::Kind;

@@ -4,8 +4,8 @@ use conclave_cluster::state::View;
 use serde_json::Value;
 
 use super::list::{self, Setting};
-use crate::controls::{Field, Input, Values};
 use crate::api::native::openid_json;
+use crate::controls::{Field, Input, Values};
 use crate::domain::openid::settings::OpenIdSettings;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::self_service::{self, SelfService};

@@ -4,14 +4,14 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::tile::share;
-use crate::audit::{self, capitalized, phrases};
-use crate::numbers::grouped;
-use crate::page::Page;
 use crate::app::statistics::Statistics;
+use crate::audit::{self, capitalized, phrases};
 use crate::domain::authority::permission;
 use crate::domain::federation;
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use crate::numbers::grouped;
+use crate::page::Page;
 
 pub(super) struct Ranking {
     pub(super) title: &'static str,

@@ -1,8 +1,8 @@
 //! Tiles: the total of a period, and how it has changed.
 
 use super::chart::Line;
-use crate::numbers::grouped;
 use crate::app::statistics::{Counts, Statistics, Totals, shares};
+use crate::numbers::grouped;
 
 pub(crate) struct Tile {
     pub(crate) label: &'static str,

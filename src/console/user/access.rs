@@ -1,14 +1,14 @@
 //! The roles, groups and applications of a user, each with the paths by which the user has it.
 
 use super::About;
-use crate::bindings::{Assignment, Assignments, SHOWN};
-use crate::effective_access::{Paths, name_of, open_reader, page_of};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::app::effective_access::Holding;
+use crate::bindings::{Assignment, Assignments, SHOWN};
 use crate::domain::binding::Target;
 use crate::domain::effective::Protocol;
+use crate::effective_access::{Paths, name_of, open_reader, page_of};
 use crate::http::problem::Problem;
+use crate::page::Page;
+use crate::time::Moment;
 
 #[derive(Default)]
 pub(super) struct Access {

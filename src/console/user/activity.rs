@@ -5,16 +5,16 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::About;
-use crate::audit::{self as log_page, Sentence};
-use crate::members::Names;
-use crate::time::Moment;
 use crate::app::Permit;
 use crate::app::permit::ReadAudit;
+use crate::audit::{self as log_page, Sentence};
 use crate::domain::audit::search::{Found, NotHere, Order, Pattern, Records, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::session::Session;
 use crate::domain::{Actor, Lifetime, Origin, Principal, Timestamp};
 use crate::http::problem::Problem;
+use crate::members::Names;
+use crate::time::Moment;
 
 /// An audit record in a list.
 pub(super) struct Act {

@@ -2,15 +2,15 @@
 
 use super::{About, tab_of};
 use crate::api::Answer;
-use crate::forms::{ask_first, by_api};
-use crate::frame::{Frame, Section};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::api::native::app_passwords::{Pause, revocation};
 use crate::domain::Action;
 use crate::domain::ldap::LdapCommand;
 use crate::domain::ldap::app_password::{self, AppPassword};
+use crate::forms::{ask_first, by_api};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::page::Page;
+use crate::time::Moment;
 
 pub(super) struct AppPasswordRow {
     pub(super) password: AppPassword,

@@ -7,14 +7,14 @@ use serde::Deserialize;
 use super::{About, page_of, permit_for, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::page::Page;
-use crate::time::Moment;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::openid::{OpenIdCommand, consent};
 use crate::domain::{Action, Label, Principal};
 use crate::http::problem::Problem;
+use crate::page::Page;
+use crate::time::Moment;
 
 pub(super) struct Applications {
     pub(super) list: Vec<Connected>,

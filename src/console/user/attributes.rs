@@ -6,14 +6,14 @@ use serde::Deserialize;
 use super::About;
 use crate::api::Answer;
 use crate::attribute_rows::{AttributeRows, list_of};
-use crate::forms::{Change, undo_of};
-use crate::frame::{Frame, Section};
-use crate::members::called;
-use crate::page::{Page, Saved};
 use crate::domain::user::UserCommand;
 use crate::domain::user::attributes::{self, Attributes};
 use crate::domain::{Action, Reply, Resource, UserId, directory};
+use crate::forms::{Change, undo_of};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::called;
+use crate::page::{Page, Saved};
 
 pub(super) struct AttributeList {
     /// Names and values. A value that is not a string is shown as JSON.

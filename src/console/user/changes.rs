@@ -3,16 +3,16 @@
 use super::{page_of, tab_of, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::frame::Undo;
-use crate::offboarding::landing_page;
-use crate::page::Page;
-use crate::undo::{Reversible, seen};
 use crate::domain::authority::permission;
 use crate::domain::factor::FactorCommand;
 use crate::domain::user::{UserStatus, deletion};
 use crate::domain::{Action, Principal, Resource};
+use crate::frame::Undo;
 use crate::http::problem::Problem;
 use crate::http::query;
+use crate::offboarding::landing_page;
+use crate::page::Page;
+use crate::undo::{Reversible, seen};
 
 pub(super) async fn disable(page: &Page<'_>) -> Answer {
     let message = "The user was disabled and signed out of Conclave.";

@@ -6,17 +6,17 @@ use serde::Deserialize;
 use super::{About, tab_of};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::forms::{Errors, rule};
-use crate::frame::{Frame, Section};
-use crate::members::called;
-use crate::page::Page;
 use crate::app::Failure;
 use crate::app::passwords::WantedPassword;
 use crate::domain::factor::{self, Factor, FactorCommand};
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::{Action, FactorId, Label, Rejection, UserId, sign_in};
+use crate::forms::{Errors, rule};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::called;
+use crate::page::Page;
 use crate::secret::Secret;
 
 #[derive(Template)]

@@ -9,13 +9,6 @@ use warp::http::StatusCode;
 use super::end::{self, EndChange};
 use super::{About, language};
 use crate::api::Answer;
-use crate::end_field::{self, EndField};
-use crate::forms::Errors;
-use crate::frame::{Frame, Section, Undo};
-use crate::members::{called, quoted};
-use crate::own_names::Limits;
-use crate::page::{Page, is_conflict};
-use crate::undo::offered;
 use crate::api::names::NamePatch;
 use crate::app::passwords::WantedPassword;
 use crate::app::users::NameChanges;
@@ -23,7 +16,14 @@ use crate::app::{Done, Failure, Request};
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::{User, UserChanges};
 use crate::domain::{Action, Email, Expectation, Label, Rejection, Resource, UserId, readable, sign_in};
+use crate::end_field::{self, EndField};
+use crate::forms::Errors;
+use crate::frame::{Frame, Section, Undo};
+use crate::members::{called, quoted};
+use crate::own_names::Limits;
+use crate::page::{Page, is_conflict};
 use crate::secret::Secret;
+use crate::undo::offered;
 
 #[derive(Template)]
 #[template(path = "user_edit.html", config = "pages/askama.toml")]

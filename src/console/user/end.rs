@@ -1,10 +1,10 @@
 //! The field for a user's end date, on the form that edits the user.
 
 use super::About;
-use crate::end_field::{self, End, EndField, EndTexts};
 use crate::app::Failure;
 use crate::domain::end_date::{self, EndDateCommand};
 use crate::domain::{Action, Rejection, Timestamp, level};
+use crate::end_field::{self, End, EndField, EndTexts};
 use crate::http::problem::Problem;
 
 /// A date that the form sets or removes. Both times are those of the log.

@@ -2,14 +2,14 @@
 
 use super::About;
 use crate::api::Answer;
-use crate::page::Page;
-use crate::time::Moment;
 use crate::api::native::export_failures;
 use crate::app::Failure;
 use crate::app::sign_in_failures::{SignInFailure, SignInFailures};
 use crate::domain::Rejection;
 use crate::domain::sign_in::failures::LDAP_BIND;
 use crate::http::problem::Problem;
+use crate::page::Page;
+use crate::time::Moment;
 
 pub(super) struct Failures {
     pub(super) list: Vec<FailureRow>,

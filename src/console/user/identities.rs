@@ -6,11 +6,6 @@ use serde::Deserialize;
 use super::{About, tab_of};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::forms::{Errors, ask_first, by_api};
-use crate::frame::{Frame, Section};
-use crate::members::quoted;
-use crate::page::Page;
-use crate::time::Moment;
 use crate::api::native::identities::existing;
 use crate::api::ui::icons;
 use crate::app::Failure;
@@ -18,7 +13,12 @@ use crate::app::permit::ReadUsers;
 use crate::domain::authority::permission;
 use crate::domain::federation::{FederationCommand, Identity, Provider, exclusive, identity, provider};
 use crate::domain::{Action, IdentityId, Rejection, UserId};
+use crate::forms::{Errors, ask_first, by_api};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::page::Page;
+use crate::time::Moment;
 
 pub(super) struct Identities {
     pub(super) list: Vec<IdentityRow>,

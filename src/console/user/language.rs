@@ -4,11 +4,11 @@ use warp::reply::Response;
 
 use super::About;
 use crate::api::Answer;
-use crate::page::Page;
 use crate::api::openid::named_languages;
 use crate::api::openid::visit::{LANGUAGE, set_cookie};
 use crate::domain::{Label, Rejection, language, level};
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 /// The value for no language. Forms treat an empty value like a missing field, which keeps the language.
 const NONE: &str = "none";

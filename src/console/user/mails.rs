@@ -7,16 +7,16 @@ use super::parts::Button;
 use super::{About, edit, page_of, tab_of, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::frame::{Frame, Section};
-use crate::members::called;
-use crate::page::Page;
-use crate::time::Moment;
 use crate::domain::authority::permission;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::{self, ItemId, outbox};
 use crate::domain::{Action, UserId, openid, user};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::called;
+use crate::page::Page;
 use crate::secret::Secret;
+use crate::time::Moment;
 
 #[derive(Template)]
 #[template(path = "user_link.html", config = "pages/askama.toml")]

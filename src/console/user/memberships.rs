@@ -3,21 +3,21 @@
 use super::{About, InvalidInput, page_of, show_user, user_in};
 use crate::api::Answer;
 use crate::api::call::{Call, bad_id};
-use crate::frame::{Section, Undo};
-use crate::groups::groups_of;
-use crate::groups::member::{self, Membership, StartPage};
-use crate::members::{FieldInput, Names, find_role, quoted};
-use crate::page::Page;
-use crate::picker::{self, Picker, find_group};
-use crate::preview::Question;
-use crate::undo::Reversible;
 use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::{
     Action, GroupId, Principal, Resource, RoleName, UserId, directory, end_date, membership,
 };
+use crate::frame::{Section, Undo};
+use crate::groups::groups_of;
+use crate::groups::member::{self, Membership, StartPage};
 use crate::http::problem::Problem;
 use crate::http::query;
+use crate::members::{FieldInput, Names, find_role, quoted};
+use crate::page::Page;
+use crate::picker::{self, Picker, find_group};
+use crate::preview::Question;
+use crate::undo::Reversible;
 
 pub(super) struct Groups {
     /// The user's groups whose members a directory sets.

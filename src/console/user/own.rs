@@ -1,13 +1,13 @@
 //! The audit records of the signed-in user, for `/me`. Users may read all records about themselves.
 
 use super::{About, activity};
-use crate::page::Page;
 use crate::app::Permit;
 use crate::app::permit::ReadAudit;
 use crate::domain::Origin;
 use crate::domain::audit::search::Found;
 use crate::domain::session::Session;
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 /// A page of records, newest first. It starts after the record `after`.
 pub(crate) async fn records(page: &Page<'_>, after: Option<u64>) -> Result<Found, Problem> {
@@ -15,10 +15,7 @@ pub(crate) async fn records(page: &Page<'_>, after: Option<u64>) -> Result<Found
 }
 
 /// Where the first of these sessions were opened, in their order.
-pub(crate) async fn origins(
-    page: &Page<'_>,
-    sessions: &[Session],
-) -> Result<Vec<Origin>, Problem> {
+pub(crate) async fn origins(page: &Page<'_>, sessions: &[Session]) -> Result<Vec<Origin>, Problem> {
     activity::origins(&About::new(page)?, &permit(page)?, sessions, page.deadline).await
 }
 

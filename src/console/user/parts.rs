@@ -5,8 +5,6 @@ use warp::http::header::USER_AGENT;
 use warp::http::{HeaderMap, HeaderValue};
 
 use super::{About, activity};
-use crate::end_field;
-use crate::time::Moment;
 use crate::api::openid::{named_languages, suggested_name};
 use crate::app::Permit;
 use crate::app::permit::{ReadAudit, ReadSessions};
@@ -18,7 +16,9 @@ use crate::domain::user::{self, UserStatus};
 use crate::domain::{
     Action, DeviceId, FactorId, Origin, SessionId, UserId, end_date, level, lockout, mail, openid,
 };
+use crate::end_field;
 use crate::http::problem::Problem;
+use crate::time::Moment;
 
 /// A command that runs at once: the last part of the form's URL, and the label of the button.
 pub(super) struct Button {

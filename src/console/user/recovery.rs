@@ -5,16 +5,16 @@ use serde::Deserialize;
 
 use super::{About, activity, page_of};
 use crate::api::Answer;
-use crate::forms::{Errors, rule};
-use crate::frame::{Frame, Section};
-use crate::members::{called, quoted};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::api::names::given;
 use crate::app::recovery::{Credentials, NextStep, PasswordState, bare_recovery};
 use crate::domain::credential::{origin, recovery};
 use crate::domain::{Email, UserId, authority, mail, readable};
+use crate::forms::{Errors, rule};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::{called, quoted};
+use crate::page::Page;
+use crate::time::Moment;
 
 /// The administrators without `*` who have set a credential of the user.
 pub(super) struct CredentialAuthors {

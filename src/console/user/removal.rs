@@ -7,21 +7,21 @@ use warp::http::StatusCode;
 use super::{About, activity, credentials, page_of, tab_of, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
+use crate::app::console::bulk::{restoring, revision_for_restoring};
 use crate::assets;
+use crate::domain::console::ConsoleCommand;
+use crate::domain::factor::{self, FactorCommand};
+use crate::domain::user::{self, UserStatus, deleted_logins, deletion};
+use crate::domain::{AccountId, Action, FactorId, Resource, UserId};
 use crate::forms::{ask_first, by_api};
 use crate::frame::{Frame, Section, Undo, html};
+use crate::http::problem::Problem;
+use crate::http::query;
 use crate::members::{called, quoted};
 use crate::offboarding::landing_page;
 use crate::page::Page;
 use crate::time::Moment;
 use crate::undo::{Irreversible, Reversible};
-use crate::app::console::bulk::{restoring, revision_for_restoring};
-use crate::domain::console::ConsoleCommand;
-use crate::domain::factor::{self, FactorCommand};
-use crate::domain::user::{self, UserStatus, deleted_logins, deletion};
-use crate::domain::{AccountId, Action, FactorId, Resource, UserId};
-use crate::http::problem::Problem;
-use crate::http::query;
 
 /// The factor in a form or in a query.
 #[derive(Deserialize)]

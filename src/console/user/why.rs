@@ -2,11 +2,11 @@
 
 use super::parts::{Button, password_button};
 use super::{About, activity};
-use crate::time::Moment;
 use crate::app::console::access::Obstacle;
 use crate::domain::user::UserStatus;
 use crate::domain::{Action, Timestamp, directory};
 use crate::http::problem::Problem;
+use crate::time::Moment;
 
 /// The sentence consists of `what`, `by`, `more` and `at`.
 pub(super) struct Why {

@@ -2,14 +2,14 @@
 
 use conclave_cluster::state::View;
 
-use crate::members::{assignable_roles, find, find_role};
-use crate::page::Page;
-use crate::picker;
 use crate::api::openid::named_languages;
 use crate::domain::authority::permission;
 use crate::domain::{Label, Rejection, RoleName, membership};
 use crate::http::problem::Problem;
 use crate::http::query;
+use crate::members::{assignable_roles, find, find_role};
+use crate::page::Page;
+use crate::picker;
 
 /// The part of a form that assigns roles.
 pub(crate) struct RoleFields {

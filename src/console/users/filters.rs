@@ -3,15 +3,15 @@
 use serde::Deserialize;
 
 use super::with;
-use crate::members::quoted;
-use crate::page::Page;
-use crate::picker::{self, Pick};
 use crate::api::native::references;
 use crate::app::user_list::{State, Wanted};
 use crate::domain::authority::permission;
 use crate::domain::search::Search;
 use crate::domain::{GroupId, Rejection, RoleName, Timestamp, group};
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::page::Page;
+use crate::picker::{self, Pick};
 
 /// All filters are optional.
 #[derive(Clone, Debug, Default, Deserialize)]

@@ -1,13 +1,13 @@
 //! The part of a form that chooses groups: for a new user, for invitations and for provisioning.
 
+use crate::api::native::references;
+use crate::domain::GroupId;
 use crate::groups::GroupLink;
+use crate::http::problem::Problem;
+use crate::http::query;
 use crate::members::quoted;
 use crate::page::Page;
 use crate::picker::{self, Pick};
-use crate::api::native::references;
-use crate::domain::GroupId;
-use crate::http::problem::Problem;
-use crate::http::query;
 
 pub(crate) struct GroupFields {
     pub(crate) offered: Vec<Pick>,
@@ -34,11 +34,7 @@ impl GroupFields {
 
     /// Like [`GroupFields::new`], but managed groups are offered too. So are all of `stored`: saving must not drop one that is
     /// past the end of the list, or that the user may not read.
-    pub(crate) fn among_all(
-        page: &Page<'_>,
-        text: &str,
-        stored: &[GroupId],
-    ) -> Result<Self, Problem> {
+    pub(crate) fn among_all(page: &Page<'_>, text: &str, stored: &[GroupId]) -> Result<Self, Problem> {
         let mut offered = picker::groups(page)?;
         for id in stored {
             let value = id.to_string();
@@ -54,10 +50,7 @@ impl GroupFields {
     }
 
     /// The selection of [`GroupFields::among_all`]. If a typed name is unknown, keeps the error and returns `None`.
-    pub(crate) fn resolve_among_all(
-        &mut self,
-        page: &Page<'_>,
-    ) -> Result<Option<Vec<GroupId>>, Problem> {
+    pub(crate) fn resolve_among_all(&mut self, page: &Page<'_>) -> Result<Option<Vec<GroupId>>, Problem> {
         let mut groups = Vec::new();
         for text in &self.chosen {
             // Whether a selected ID exists is for the command to decide: a restored backup may lack a stored one.

@@ -5,23 +5,23 @@ use serde::Deserialize;
 
 use super::{GroupFields, LanguageField, RoleFields};
 use crate::api::Answer;
-use crate::attribute_rows::AttributeRows;
-use crate::end_field::{self, EndField, EndTexts};
-use crate::forms::{Errors, rule};
-use crate::frame::{Frame, Section};
-use crate::members::{called, quoted};
-use crate::page::Page;
 use crate::api::names::given;
 use crate::api::native::new_user::{FirstPassword, Newcomer};
 use crate::app::passwords::WantedPassword;
 use crate::app::{Failure, Request};
+use crate::attribute_rows::AttributeRows;
 use crate::auth::phc;
 use crate::domain::authority::permission;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::{self, UserChanges};
 use crate::domain::{Email, Label, UserId, UserName, level, mail, sign_in};
+use crate::end_field::{self, EndField, EndTexts};
+use crate::forms::{Errors, rule};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::http::{form, query};
+use crate::members::{called, quoted};
+use crate::page::Page;
 use crate::secret::Secret;
 
 #[derive(Template)]

@@ -1,12 +1,12 @@
 //! A user in a list: name, status, groups, roles, MFA and last sign-in.
 
-use crate::members::{called, email_or_login};
-use crate::time::Moment;
 use crate::app::user_list::locked_until;
 use crate::domain::factor::{self, Factor};
 use crate::domain::user::{User, deletion};
 use crate::domain::{AccountId, Principal, Read, Timestamp, UserId, effective, group, lockout, membership};
 use crate::http::problem::Problem;
+use crate::members::{called, email_or_login};
+use crate::time::Moment;
 
 pub(crate) struct Row {
     pub(crate) id: UserId,

@@ -6,21 +6,21 @@ use serde::Deserialize;
 
 use super::{existing, page_of, show_secret};
 use crate::api::call::Call;
-use crate::controls::{field_error, words};
-use crate::forms::Errors;
-use crate::frame::{Frame, Section};
-use crate::page::{Page, Saved};
-use crate::settings::rule_of;
 use crate::api::{Answer, event_types};
 use crate::app::Failure;
 use crate::app::webhooks::{NewHeader, as_action};
+use crate::controls::{field_error, words};
 use crate::domain::authority::permission;
 use crate::domain::webhook::{self, Webhook, WebhookChanges, WebhookCommand, WebhookUrl};
 use crate::domain::{Label, Rejection, Reply, Resource, Stored, WebhookId, level};
+use crate::forms::Errors;
+use crate::frame::{Frame, Section};
 use crate::http::form;
 use crate::http::problem::Problem;
 use crate::http::query::split_off;
+use crate::page::{Page, Saved};
 use crate::secret::Secret;
+use crate::settings::rule_of;
 
 #[derive(Template)]
 #[template(path = "webhook_form.html", config = "pages/askama.toml")]

@@ -7,12 +7,6 @@ use utoipa::openapi::{Array, Object, RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 use crate::Api;
-use crate::native::bindings::{self, NewBinding};
-use crate::native::client_options::AccessBody;
-use crate::native::clients::client_id;
-use crate::native::references::{self, Names};
-use crate::native::roles::{NewRole, RolePatch, role_name};
-use crate::native::transactions::{add_group_member, named, remove_group_member, schema};
 use crate::app::Caller;
 use crate::app::permit::{ReadClients, ReadServices};
 use crate::domain::group::{GroupCommand, MAX_MEMBERS_AT_ONCE};
@@ -22,6 +16,12 @@ use crate::domain::openid::options::ClientOption;
 use crate::domain::{Action, Rejection};
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::native::bindings::{self, NewBinding};
+use crate::native::client_options::AccessBody;
+use crate::native::clients::client_id;
+use crate::native::references::{self, Names};
+use crate::native::roles::{NewRole, RolePatch, role_name};
+use crate::native::transactions::{add_group_member, named, remove_group_member, schema};
 
 #[derive(Deserialize)]
 #[serde(tag = "action", rename_all = "snake_case", deny_unknown_fields)]

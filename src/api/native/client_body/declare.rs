@@ -4,10 +4,10 @@
 use std::borrow::Borrow;
 use std::ops::RangeInclusive;
 
-use crate::native::references::Names;
 use crate::domain::openid::client::{ClientSetting, MAX_ENTRIES};
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::native::references::Names;
 
 /// Declares `ClientRequest` and `ClientPatch`. The members in the two structs are those that differ between them. All others
 /// are in one of three sections:

@@ -12,16 +12,16 @@ use super::declare::{Bounds, Context, Member, Shape, client_fields};
 use super::values::{
     backchannel, home_page, lifetime, name, prefixes, resource, resources, scopes, service, unchanged, uris,
 };
-use crate::native::client_options::{
-    AccessBody, ApiAccessPatch, ClaimBody, KeycloakPatch, LauncherPatch, LdapBody, ProxyBody, SamlPatch,
-    SharedGroupsBody, SubjectClaim, TokenFormat,
-};
-use crate::native::federated_credentials::body::CredentialBody;
 use crate::app::openid::keys::MAX_ACCESS_SECS;
 use crate::domain::openid::client::{ClientSetting, ClientType};
 use crate::domain::openid::options::ClientOption;
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::native::client_options::{
+    AccessBody, ApiAccessPatch, ClaimBody, KeycloakPatch, LauncherPatch, LdapBody, ProxyBody, SamlPatch,
+    SharedGroupsBody, SubjectClaim, TokenFormat,
+};
+use crate::native::federated_credentials::body::CredentialBody;
 use crate::secret::Secret;
 
 /// The longest lifetime of refresh tokens that the configuration of a node allows.

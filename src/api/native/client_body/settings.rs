@@ -7,13 +7,13 @@ use super::ClientPatch;
 use super::choices::GrantRequest;
 use super::declare::Context;
 use super::values::https;
-use crate::native::client_options::{CompatibilityPatch, OptionsPatch};
-use crate::native::references::Names;
 use crate::auth::jwks;
 use crate::domain::Rejection;
 use crate::domain::openid::client::{ClientKeys, ClientSetting, parse_name};
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::native::client_options::{CompatibilityPatch, OptionsPatch};
+use crate::native::references::Names;
 
 pub(in crate::native) fn parse_settings(
     mut patch: ClientPatch,

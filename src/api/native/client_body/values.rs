@@ -1,12 +1,12 @@
 //! The parsers that `fields.rs` names: for the lifetimes, scopes and URIs of a client.
 
 use super::declare::Member;
-use crate::native::client_options::{each, label};
-use crate::permissions::must_exist;
 use crate::domain::openid::prefix;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::{Label, Lifetime, Permission, Rejection, ServiceId};
 use crate::http::problem::Problem;
+use crate::native::client_options::{each, label};
+use crate::permissions::must_exist;
 
 #[expect(clippy::unnecessary_wraps, reason = "the signature of a parser")]
 pub(super) const fn unchanged<T: Copy>(value: &T, _: &Member<'_>) -> Result<T, Problem> {

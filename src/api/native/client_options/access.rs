@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{each, invalid, texts};
-use crate::native::references::{self, Names};
 use crate::domain::openid::access::{Access, AccessChanges};
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::options::SharedGroups;
 use crate::http::problem::Problem;
+use crate::native::references::{self, Names};
 
 /// Who may use an application. One match is enough, and empty lists admit nobody. A response has all members.
 #[derive(Default, PartialEq, Eq, Deserialize, Serialize, ToSchema)]

@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{changed, texts};
-use crate::native::client_body::permissions;
 use crate::domain::openid::api_access::ApiAccess;
 use crate::domain::openid::options::ClientOption;
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::native::client_body::permissions;
 
 /// Which of a client's tokens this API accepts, if they were requested with the scope `conclave`.
 #[derive(Deserialize, ToSchema)]

@@ -5,9 +5,9 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::{invalid, label};
-use crate::native::references::{self, Names};
 use crate::domain::openid::mapping::{Destination, Mapping, Source};
 use crate::http::problem::Problem;
+use crate::native::references::{self, Names};
 
 /// A claim mapping. It has either `from` or `value`.
 #[derive(Deserialize, Serialize, ToSchema)]

@@ -7,7 +7,6 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::{changed, each, invalid, texts};
-use crate::native::references::Names;
 use crate::app::App;
 use crate::app::saml::pem;
 use crate::domain::saml::application::{Saml, SamlSetting};
@@ -15,6 +14,7 @@ use crate::domain::{AccountId, Lifetime};
 use crate::http::Patch;
 use crate::http::json;
 use crate::http::problem::Problem;
+use crate::native::references::Names;
 use values::{
     AttributeBody, BindingName, NameIdName, SignName, certificates, encryption_certificate, from_metadata,
     url,
@@ -227,11 +227,7 @@ impl SamlPatch {
 }
 
 /// [`SamlPatch::fetch_metadata`] for the JSON of a client, as the console builds it.
-pub async fn fetch_saml_metadata(
-    app: &App,
-    account: AccountId,
-    client: &mut Value,
-) -> Result<(), Problem> {
+pub async fn fetch_saml_metadata(app: &App, account: AccountId, client: &mut Value) -> Result<(), Problem> {
     let Some(members) = client.get_mut("saml").and_then(Value::as_object_mut) else { return Ok(()) };
     let mut patch: SamlPatch = json::from_members(members)?;
     patch.fetch_metadata(app, account).await?;

@@ -8,9 +8,9 @@ use tokio::time::Instant;
 use crate::Api;
 use crate::access::{Access, Authorized, Need};
 use crate::call::Call;
-use crate::signed::Signed;
 use crate::http::json;
 use crate::http::problem::Problem;
+use crate::signed::Signed;
 
 /// A caller, and its request with the whole body.
 pub(super) struct Uploaded {

@@ -9,7 +9,6 @@ use super::change::Change;
 use super::entry::{Entries, Entry, Item};
 use super::guesses::ListedSecret;
 use super::schema::Schema;
-use crate::native::references::Names;
 use crate::app::{App, Failure};
 use crate::auth::mint::Mint;
 use crate::domain::configuration::{self, Object};
@@ -17,6 +16,7 @@ use crate::domain::{
     AccountId, Action, GroupId, Label, Principal, Read, Rejection, RoleName, Timestamp, group, role,
 };
 use crate::http::problem::Problem;
+use crate::native::references::Names;
 
 pub(super) trait Kind: Sync {
     fn section(&self) -> Section;

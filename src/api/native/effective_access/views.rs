@@ -3,9 +3,9 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::reply::time;
 use crate::app::effective_access::{GrantedBy, Holding, ListedUser, Path, Profile, Step, UserAccess};
 use crate::domain::effective::Protocol;
+use crate::reply::time;
 
 /// A user, with the paths by which the user has access.
 #[derive(Serialize, ToSchema)]

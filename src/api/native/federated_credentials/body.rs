@@ -50,7 +50,7 @@ pub(crate) enum ClaimValues {
 }
 
 impl CredentialBody {
-    pub fn new(trust: &Trust) -> Self {
+    pub(crate) fn new(trust: &Trust) -> Self {
         let (jwks_uri, jwks) = match &trust.keys {
             IssuerKeys::Discovery => (None, None),
             IssuerKeys::At(url) => (Some(url.as_str().to_owned()), None),
@@ -72,7 +72,7 @@ impl CredentialBody {
     }
 
     /// Checks all rules that do not depend on the rows.
-    pub fn parse(self) -> Result<Trust, Rejection> {
+    pub(crate) fn parse(self) -> Result<Trust, Rejection> {
         let trust = Trust {
             label: parse_label(self.label.trim(), "label")?,
             issuer: ProviderUrl::parse("issuer", &self.issuer)?,

@@ -14,8 +14,8 @@ use warp::http::StatusCode;
 use warp::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 
 use crate::Api;
-use crate::call::Call;
 use crate::app::imports::Slot;
+use crate::call::Call;
 use crate::domain::AccountId;
 use crate::http::problem::Problem;
 

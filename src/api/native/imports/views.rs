@@ -7,11 +7,11 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::Api;
-use crate::reply::time;
 use crate::app::imports::wording;
 use crate::domain::import::report::{self, Line};
 use crate::domain::import::{Import, State};
 use crate::domain::{AccountId, Rejection};
+use crate::reply::time;
 
 /// An import, or a dry run. The counts of a dry run are those that the import would have.
 #[derive(Serialize, ToSchema)]
@@ -99,12 +99,7 @@ pub struct LineView {
 }
 
 impl ImportView {
-    pub fn new(
-        api: &Api,
-        rows: &View,
-        account: AccountId,
-        import: &Import,
-    ) -> Result<Self, Rejection> {
+    pub fn new(api: &Api, rows: &View, account: AccountId, import: &Import) -> Result<Self, Rejection> {
         let state = import.state_at(rows, account, api.app.now(rows));
         let (plan, tally) = (import.plan.clone(), import.tally.clone());
         Ok(Self {

@@ -1,12 +1,12 @@
 //! The keys with which we sign requests to a SAML provider, and decrypt its assertions.
 
 use super::existing;
-use crate::native::saml_keys::{self, KeyView};
-use crate::native::{Answer, Api, Call, Operation, route};
-use crate::signed::{Reader, WriteProviders, Writer};
 use crate::app::permit::ReadSettings;
 use crate::domain::saml::key::Owner;
 use crate::http::problem::Problem;
+use crate::native::saml_keys::{self, KeyView};
+use crate::native::{Answer, Api, Call, Operation, route};
+use crate::signed::{Reader, WriteProviders, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

@@ -334,10 +334,7 @@ impl Parsed {
     }
 
     /// Fields that never change may be sent back.
-    pub(in crate::native) fn into_changes(
-        self,
-        before: &Provider,
-    ) -> Result<ProviderChanges, Rejection> {
+    pub(in crate::native) fn into_changes(self, before: &Provider) -> Result<ProviderChanges, Rejection> {
         if self.id.is_some_and(|id| id != before.id) {
             return Err(fixed("id"));
         }

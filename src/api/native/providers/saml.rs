@@ -54,11 +54,7 @@ impl ProviderRequest {
 }
 
 /// The document at this URL, if it is the metadata of an identity provider.
-pub async fn fetch_metadata(
-    app: &App,
-    account: AccountId,
-    url: &str,
-) -> Result<String, Problem> {
+pub async fn fetch_metadata(app: &App, account: AccountId, url: &str) -> Result<String, Problem> {
     let url = ProviderUrl::parse_with_query(METADATA_URL, url.trim())?;
     let xml = app.fetch_saml_metadata(account, url.as_str(), METADATA_URL).await?;
     ProviderMetadata::parse(METADATA_URL, &xml)?;

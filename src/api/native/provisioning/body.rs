@@ -5,8 +5,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::native::client_options::claims::{source, source_name};
-use crate::native::references::Names;
 use crate::app::provisioning::settings::{NewToken, SettingsUpdate};
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::mapping::Source;
@@ -16,6 +14,8 @@ use crate::domain::provisioning::{
 use crate::domain::{AccountId, GroupId, Label, Read, Rejection};
 use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::native::client_options::claims::{source, source_name};
+use crate::native::references::Names;
 use crate::secret::Secret;
 
 /// The provisioning settings of an application.
@@ -101,7 +101,7 @@ impl From<ProvisioningRequest> for ProvisioningPatch {
 
 impl ProvisioningPatch {
     /// The input of `App::set_provisioning`.
-    pub fn parse(
+    pub(crate) fn parse(
         self,
         rows: &dyn Read,
         account: AccountId,
@@ -125,7 +125,7 @@ impl ProvisioningPatch {
 }
 
 impl AttributeBody {
-    pub fn new(mapping: &AttributeMapping) -> Self {
+    pub(crate) fn new(mapping: &AttributeMapping) -> Self {
         let constant = if let Source::Value(json) = &mapping.source { Some(json) } else { None };
         Self {
             name: mapping.name.to_string(),

@@ -5,16 +5,16 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::readable_rows;
-use crate::native::clients::client_id;
-use crate::native::{Answer, Api, Call, Operation, find_user, route};
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteClients, Writer, signed_command};
 use crate::app::permit::ReadClients;
 use crate::app::provisioning::listing::{
     LinkState, ProvisionedGroup, ProvisionedUser, list_provisioned_groups,
 };
 use crate::domain::provisioning::ProvisioningCommand;
 use crate::domain::{Action, GroupId, UserId};
+use crate::native::clients::client_id;
+use crate::native::{Answer, Api, Call, Operation, find_user, route};
+use crate::reply::{self, Page, PageQuery, time};
+use crate::signed::{Reader, WriteClients, Writer, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -170,7 +170,7 @@ async fn list_groups(_: &Api, call: &Call, by: &Reader<ReadClients>, client: &st
 }
 
 async fn forget_user(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str, user: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let client = client_id(client)?;
     let rows = api.app.rows_for(request).await?;
     // A link outlives its user.

@@ -4,11 +4,11 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use warp::http::StatusCode;
 
+use crate::app::provisioning::preview::{ProvisioningPreview, Tally};
 use crate::native::clients::client_id;
 use crate::native::{Answer, Api, Call, Operation, route};
 use crate::reply;
 use crate::signed::{WriteClients, Writer};
-use crate::app::provisioning::preview::{ProvisioningPreview, Tally};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -104,7 +104,7 @@ impl From<Tally> for TallyView {
 }
 
 async fn preview(api: &Api, _: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let Writer { caller, request, .. } = by;
+    let crate::signed::AnyWriter { caller, request, .. } = &**by;
     let client = client_id(client)?;
     let rows = api.app.rows_for(request).await?;
 

@@ -3,11 +3,11 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::native::references;
 use crate::domain::delegation::{Manages, Template};
 use crate::domain::{GroupId, Rejection};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::native::references;
 
 /// The roles and groups that the holders of a role manage: they can assign them without having the application permissions
 /// in them.

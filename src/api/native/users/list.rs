@@ -5,14 +5,14 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::UserView;
-use crate::native::{Answer, Api, Call, references};
-use crate::reply::{self, Page, PageQuery};
-use crate::signed::Reader;
 use crate::app::permit::{ReadGroups, ReadUsers};
 use crate::app::user_list::{Part, State, Wanted};
 use crate::app::{App, Permit};
 use crate::domain::search::Search;
 use crate::domain::{Rejection, Stored, Timestamp, UserId, user};
+use crate::native::{Answer, Api, Call, references};
+use crate::reply::{self, Page, PageQuery};
+use crate::signed::Reader;
 
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]

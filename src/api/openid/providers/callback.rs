@@ -7,25 +7,23 @@ use super::cookies::{self, BROWSER};
 use super::notice::Setback;
 use super::start::{Errand, begin, is_step_up};
 use super::{identities, pending_link, saml};
-use crate::call::Call;
-use crate::openid::authorize::{InvalidRequest, invalid_request_page};
-use crate::openid::factor::{PendingSignIn, ask_factor};
-use crate::openid::pending::{PendingRequest, Purpose, pending_request};
-use crate::openid::remembered::or_on_device;
-use crate::openid::sign_in::{
-    SignInInput, browser_terms, complete_sign_in, in_time, refusal, sign_in_page,
-};
-use crate::openid::visit::Visit;
-use crate::openid::{issuer_urls, redirect, with_query};
-use crate::{Answer, Api};
 use crate::app::Failure;
 use crate::app::federation::{Attempt, AuthorizationResponse, Callback, ProviderResponse, find_entra_code};
 use crate::app::openid::assurance::Assurance;
+use crate::call::Call;
 use crate::domain::Rejection;
 use crate::domain::federation::{Assertion, Denial, Provider, Wanted};
 use crate::http::problem::Problem;
 use crate::http::query;
+use crate::openid::authorize::{InvalidRequest, invalid_request_page};
+use crate::openid::factor::{PendingSignIn, ask_factor};
+use crate::openid::pending::{PendingRequest, Purpose, pending_request};
+use crate::openid::remembered::or_on_device;
+use crate::openid::sign_in::{SignInInput, browser_terms, complete_sign_in, in_time, refusal, sign_in_page};
+use crate::openid::visit::Visit;
+use crate::openid::{issuer_urls, redirect, with_query};
 use crate::replica::Consistency;
+use crate::{Answer, Api};
 
 #[derive(Default, Deserialize)]
 struct Parameters {

@@ -2,11 +2,11 @@
 
 use warp::reply::Response;
 
-use crate::openid::visit::{Visit, all_cookies, cookie, cookie_name, is_secure, set_cookie};
 use crate::app::federation::{Attempt, CarriedRequest};
 use crate::auth::token;
 use crate::domain::federation::provider;
 use crate::http::problem::Problem;
+use crate::openid::visit::{Visit, all_cookies, cookie, cookie_name, is_secure, set_cookie};
 
 /// A random value that binds `state` to this browser. All tabs share it.
 pub(super) const BROWSER: &str = "provider";
@@ -107,18 +107,12 @@ pub(super) fn forget_request(
 }
 
 /// Deletes what was meant for the sign-in that has just happened.
-pub(in crate::openid) fn note_sign_in(
-    visit: &Visit<'_>,
-    response: &mut Response,
-) -> Result<(), Problem> {
+pub(in crate::openid) fn note_sign_in(visit: &Visit<'_>, response: &mut Response) -> Result<(), Problem> {
     [LINK, OTHER_ACCOUNT].into_iter().try_for_each(|name| delete(visit, response, name))
 }
 
 /// Prepares the next sign-in, if the account has providers.
-pub(in crate::openid) fn note_sign_out(
-    visit: &Visit<'_>,
-    response: &mut Response,
-) -> Result<(), Problem> {
+pub(in crate::openid) fn note_sign_out(visit: &Visit<'_>, response: &mut Response) -> Result<(), Problem> {
     if provider::list(&visit.view, visit.account)?.is_empty() {
         return Ok(());
     }

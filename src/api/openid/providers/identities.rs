@@ -8,7 +8,12 @@ use super::callback::{Return, setback_of};
 use super::notice::{Notice, Setback};
 use super::start::{Errand, go_to_provider};
 use super::{ask_for_provider_mfa, enabled, required_for_step_up};
+use crate::app::federation::{Callback, Prompt};
+use crate::app::{Caller, Failure};
 use crate::call::Call;
+use crate::domain::federation::{FederationCommand, check_connect, exclusive, identity, provider};
+use crate::domain::{AccountId, Action, Principal, Read, Rejection, UserId, user};
+use crate::http::problem::Problem;
 use crate::openid::authorize::signed_in_as;
 use crate::openid::factors::day;
 use crate::openid::pages::{Frame, Question};
@@ -18,11 +23,6 @@ use crate::openid::visit::Visit;
 use crate::openid::{redirect, way_back};
 use crate::ui::icons;
 use crate::{Answer, Api};
-use crate::app::federation::{Callback, Prompt};
-use crate::app::{Caller, Failure};
-use crate::domain::federation::{FederationCommand, check_connect, exclusive, identity, provider};
-use crate::domain::{AccountId, Action, Principal, Read, Rejection, UserId, user};
-use crate::http::problem::Problem;
 
 #[derive(Template)]
 #[template(path = "identities.html", config = "openid/pages/askama.toml")]
@@ -52,11 +52,7 @@ struct Form {
 }
 
 /// The user's identities, then the providers that the user can connect.
-pub fn connections(
-    rows: &dyn Read,
-    account: AccountId,
-    id: UserId,
-) -> Result<Vec<Connection>, Rejection> {
+pub fn connections(rows: &dyn Read, account: AccountId, id: UserId) -> Result<Vec<Connection>, Rejection> {
     let mut own = identity::of_user(rows, account, id)?;
     own.retain(|(_, at)| at.has_sign_in_page());
     let is_root = user::find(rows, account, id)?.is_none_or(|row| row.value.is_root);

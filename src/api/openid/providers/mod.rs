@@ -23,11 +23,11 @@ use super::pending::PendingRequest;
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
 use super::with_query;
-use crate::ui::icons;
 use crate::app::openid::request::AuthorizationRequest;
 use crate::domain::federation::{Provider, ProviderId, exclusive, provider, sessions};
 use crate::domain::{Principal, Rejection, factor};
 use crate::http::problem::Problem;
+use crate::ui::icons;
 
 /// A link on the sign-in form.
 pub(super) struct ProviderButton {

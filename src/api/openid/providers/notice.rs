@@ -3,13 +3,13 @@
 use serde::Deserialize;
 
 use crate::Answer;
+use crate::domain::federation::{ProviderId, provider};
+use crate::http::problem::Problem;
+use crate::http::query;
 use crate::openid::pending::PendingRequest;
 use crate::openid::texts::fill;
 use crate::openid::visit::Visit;
 use crate::openid::{redirect, with_query};
-use crate::domain::federation::{ProviderId, provider};
-use crate::http::problem::Problem;
-use crate::http::query;
 
 /// A box above the form.
 pub(in crate::openid) struct Notice {

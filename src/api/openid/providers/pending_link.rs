@@ -14,16 +14,16 @@ use warp::reply::Response;
 use super::cookies::{self, LINK};
 use super::notice::Notice;
 use crate::Answer;
-use crate::openid::pending::PendingRequest;
-use crate::openid::texts::fill;
-use crate::openid::visit::{MessagePage, Visit};
-use crate::openid::{redirect, with_query};
 use crate::app::Failure;
 use crate::app::federation::{Attempt, PendingLink};
 use crate::domain::federation::{Assertion, Denial, provider};
 use crate::domain::{Label, Rejection, readable};
 use crate::http::problem::Problem;
 use crate::http::query;
+use crate::openid::pending::PendingRequest;
+use crate::openid::texts::fill;
+use crate::openid::visit::{MessagePage, Visit};
+use crate::openid::{redirect, with_query};
 
 /// An announced link that the sign-in has not made.
 pub(in crate::openid) struct FailedLink {
@@ -84,10 +84,7 @@ pub(in crate::openid) fn announced(visit: &Visit<'_>) -> Option<(&'static str, S
 }
 
 /// Forgets the identity if the user has followed the link "Cancel".
-pub(in crate::openid) fn cancel_if_asked(
-    visit: &Visit<'_>,
-    response: &mut Response,
-) -> Result<(), Problem> {
+pub(in crate::openid) fn cancel_if_asked(visit: &Visit<'_>, response: &mut Response) -> Result<(), Problem> {
     if is_cancelled(visit) { cookies::delete(visit, response, LINK) } else { Ok(()) }
 }
 

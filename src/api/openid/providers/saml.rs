@@ -12,18 +12,18 @@ use super::callback::go_on;
 use super::cookies;
 use super::start::{Errand, begin};
 use crate::Answer;
-use crate::openid::authorize::{InvalidRequest, invalid_request_page};
-use crate::openid::pending::PendingRequest;
-use crate::openid::redirect;
-use crate::openid::saml::post;
-use crate::openid::texts::fill;
-use crate::openid::visit::{MessagePage, Visit};
 use crate::app::federation::saml::{SamlOutcome, SamlResponse, is_denied_at_provider};
 use crate::app::federation::{Attempt, ProviderResponse};
 use crate::domain::federation::failure::RejectedResponse;
 use crate::domain::federation::{Provider, Saml, provider};
 use crate::domain::{Lifetime, Timestamp, session};
 use crate::http::problem::Problem;
+use crate::openid::authorize::{InvalidRequest, invalid_request_page};
+use crate::openid::pending::PendingRequest;
+use crate::openid::redirect;
+use crate::openid::saml::post;
+use crate::openid::texts::fill;
+use crate::openid::visit::{MessagePage, Visit};
 
 const COOKIE: &str = "provider-saml";
 /// The oldest attempts are dropped beyond this. Proxies commonly reject a header of more than 8 KiB.

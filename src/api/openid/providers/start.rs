@@ -5,17 +5,17 @@ use warp::reply::Response;
 use super::cookies::{self, BROWSER, OTHER_ACCOUNT};
 use super::notice::Setback;
 use super::{enabled, pending_link, saml};
-use crate::call::Call;
-use crate::openid::pending::{OwnPage, PendingRequest, pending_request};
-use crate::openid::redirect;
-use crate::openid::visit::Visit;
-use crate::{Answer, Api};
 use crate::app::federation::{Attempt, Prompt};
 use crate::app::openid::request::{AuthorizationRequest, Parameters};
+use crate::call::Call;
 use crate::domain::SessionId;
 use crate::domain::federation::Provider;
 use crate::http::problem::Problem;
 use crate::http::query::{self, encode};
+use crate::openid::pending::{OwnPage, PendingRequest, pending_request};
+use crate::openid::redirect;
+use crate::openid::visit::Visit;
+use crate::{Answer, Api};
 
 /// Why a browser goes to a provider.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -8,15 +8,15 @@ use warp::http::header::{CONTENT_SECURITY_POLICY, HeaderValue, X_FRAME_OPTIONS};
 use warp::reply::Response;
 
 use super::{arrive, incoming, is_post, post, rejection_page, unknown_page};
+use crate::app::Failure;
+use crate::app::saml::logout::{Logout, Received, Then};
 use crate::call::Call;
+use crate::domain::SessionId;
+use crate::http::problem::Problem;
 use crate::openid::pages::Frame;
 use crate::openid::redirect;
 use crate::openid::visit::{MessagePage, Visit, host_of};
 use crate::{Answer, Api};
-use crate::app::Failure;
-use crate::app::saml::logout::{Logout, Received, Then};
-use crate::domain::SessionId;
-use crate::http::problem::Problem;
 
 /// Calls the applications in frames, and goes on when all have responded, or after 3 seconds.
 #[derive(Template)]

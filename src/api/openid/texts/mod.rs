@@ -190,7 +190,7 @@ pub struct Texts {
     pub(crate) registration_closed: &'static str,
     pub registered: &'static str,
     pub(crate) wait_for_approval: &'static str,
-    pub(crate) user_name: &'static str,
+    pub user_name: &'static str,
     pub first_name: &'static str,
     pub last_name: &'static str,
     pub(crate) optional: &'static str,

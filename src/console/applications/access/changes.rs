@@ -12,18 +12,18 @@ use crate::api::call::bad_id;
 use crate::applications::edit::done;
 use crate::applications::tab::Tab;
 use crate::applications::{existing, page_of, shared_groups};
-use crate::frame::{Frame, Section};
-use crate::members::{FieldInput, quoted};
-use crate::page::Page;
-use crate::picker::Picker;
-use crate::preview::{Question, Review, ask_if_access_changes};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::access::{self, Access, AccessChanges};
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::client::{Client, ClientSetting};
 use crate::domain::openid::options::ClientOption;
 use crate::domain::{Action, Rejection, Resource, Stored};
+use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::members::{FieldInput, quoted};
+use crate::page::Page;
+use crate::picker::Picker;
+use crate::preview::{Question, Review, ask_if_access_changes};
 
 /// The picker on a page of its own: after an error, and as the source of the picks for a typed text.
 #[derive(Template)]

@@ -4,9 +4,6 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::members::{Names, Somebody};
-use crate::page::Page;
-use crate::time::Moment;
 use crate::app::openid::admission::DENIAL_EVENT;
 use crate::app::permit::ReadAudit;
 use crate::app::sign_in_failures::describe_denial;
@@ -17,6 +14,9 @@ use crate::domain::authority::permission;
 use crate::domain::openid::client::ClientId;
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use crate::members::{Names, Somebody};
+use crate::page::Page;
+use crate::time::Moment;
 
 pub(super) struct Denials {
     /// The newest comes first.

@@ -1,17 +1,17 @@
 //! The groups, roles and users of an access rule: as rows, as picks, and from what was typed into the picker.
 
-use crate::effective_access::Count;
-use crate::groups::GroupLink;
-use crate::members::{FieldInput, Names, Somebody, quoted};
-use crate::page::Page;
-use crate::picker::{self, Pick, Picker, Texts};
-use crate::search::users_named;
 use crate::domain::authority::permission;
 use crate::domain::effective::Entitlement;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::openid::access::{Access, AccessChanges};
 use crate::domain::{GroupId, Principal, RoleName, UserId, group, role};
+use crate::effective_access::Count;
+use crate::groups::GroupLink;
 use crate::http::problem::Problem;
+use crate::members::{FieldInput, Names, Somebody, quoted};
+use crate::page::Page;
+use crate::picker::{self, Pick, Picker, Texts};
+use crate::search::users_named;
 
 /// Whom an application is assigned to.
 #[derive(Clone, Debug, PartialEq, Eq)]

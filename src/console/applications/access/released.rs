@@ -6,20 +6,20 @@ use serde_json::{Map, Value, json};
 
 use super::changes::stale;
 use crate::api::Answer;
+use crate::api::native::client_settings;
 use crate::applications::edit::{done, moved_from_access};
 use crate::applications::existing;
 use crate::applications::tab::Tab;
 use crate::controls::Input::{Lines, Text};
 use crate::controls::{Field, ON, Values, words};
-use crate::forms::Change;
-use crate::page::Page;
-use crate::api::native::client_settings;
 use crate::domain::authority::permission;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::access::Access;
 use crate::domain::openid::options::{self, Options};
 use crate::domain::{Action, GroupId, Rejection, Resource, group, user};
+use crate::forms::Change;
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 const FIELDS: [Field; 5] = [
     Field::new("everyone", "", Text(""), ""),

@@ -1,13 +1,13 @@
 //! What a change of an access rule does besides allowing and denying users, in sentences.
 
-use crate::groups::GroupLink;
-use crate::members::quoted;
-use crate::page::Page;
 use crate::domain::GroupId;
 use crate::domain::openid::access::Access;
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::options::SharedGroups;
+use crate::groups::GroupLink;
 use crate::http::problem::Problem;
+use crate::members::quoted;
+use crate::page::Page;
 
 const REMEDY: &str = "To prevent this, first set which of a user’s groups it gets.";
 

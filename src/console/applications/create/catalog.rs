@@ -3,12 +3,12 @@
 use askama::Template;
 
 use crate::api::Answer;
-use crate::applications::kind::Kind;
-use crate::frame::{Frame, Section};
-use crate::page::Page;
 use crate::api::recipes::{Category, Recipe};
+use crate::applications::kind::Kind;
 use crate::domain::level;
 use crate::domain::search::Search;
+use crate::frame::{Frame, Section};
+use crate::page::Page;
 
 #[derive(Template)]
 #[template(path = "application_catalog.html", config = "pages/askama.toml")]

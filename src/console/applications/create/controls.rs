@@ -6,11 +6,11 @@ use askama::filters::HtmlSafe;
 use crate::applications::fields::{ALLOW_HTTP, AUTHENTICATION, CLIENT_SECRET, ID};
 use crate::applications::{first_rule, proxy};
 use crate::controls::{Controls, Field, Rejected, Values};
+use crate::domain::level;
+use crate::http::problem::Problem;
 use crate::members::all_assignable_roles;
 use crate::page::Page;
 use crate::picker;
-use crate::domain::level;
-use crate::http::problem::Problem;
 
 #[derive(Template)]
 #[template(path = "application_new_controls.html", config = "pages/askama.toml")]

@@ -6,15 +6,15 @@ use serde::Deserialize;
 use super::platform::{About, LABEL, Platform};
 use crate::api::Answer;
 use crate::api::call::bad_id;
+use crate::app::Failure;
 use crate::applications::create::controls::NewControls;
 use crate::applications::{existing, page_of};
 use crate::controls::{Rejected, Values};
+use crate::domain::Rejection;
+use crate::domain::openid::client::Client;
 use crate::frame::{Frame, Section};
 use crate::members::quoted;
 use crate::page::Page;
-use crate::app::Failure;
-use crate::domain::Rejection;
-use crate::domain::openid::client::Client;
 
 #[derive(Template)]
 #[template(path = "federated_credential_form.html", config = "pages/askama.toml")]

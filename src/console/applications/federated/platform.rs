@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use crate::app::openid::workload::parse_issuer_keys;
 use crate::controls::Input::{Block, Code, Json, Lines, Text};
 use crate::controls::{FLAG, Field, ON, Rejected, Values, entries, field_error};
-use crate::members::quoted;
-use crate::app::openid::workload::parse_issuer_keys;
 use crate::domain::federation::ProviderUrl;
 use crate::domain::openid::federated::{Trust, is_numeric_id};
 use crate::domain::{Label, Rejection};
+use crate::members::quoted;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Platform {

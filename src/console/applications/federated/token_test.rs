@@ -4,13 +4,13 @@ use askama::Template;
 use serde::Deserialize;
 
 use crate::api::Answer;
+use crate::app::openid::workload::{Rule, Verdict};
 use crate::applications::existing;
+use crate::domain::openid::client::Client;
 use crate::forms::Errors;
 use crate::frame::{Frame, Section};
-use crate::page::Page;
-use crate::app::openid::workload::{Rule, Verdict};
-use crate::domain::openid::client::Client;
 use crate::http::problem::Problem;
+use crate::page::Page;
 use crate::secret::Secret;
 
 #[derive(Template)]

@@ -4,13 +4,13 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
+use crate::app::saml::Preview;
 use crate::applications::detail::Context;
 use crate::applications::user_picker::UserPicker;
 use crate::controls::field_error;
-use crate::users::with;
-use crate::app::saml::Preview;
 use crate::domain::UserId;
 use crate::http::problem::Problem;
+use crate::users::with;
 
 #[derive(Template)]
 #[template(path = "application_saml_preview.html", config = "pages/askama.toml")]

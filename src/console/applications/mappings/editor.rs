@@ -7,18 +7,18 @@ use serde::Deserialize;
 use super::entry::{self, MappingInput};
 use super::{Outcome, Protocol, STALE, name_group};
 use crate::api::Answer;
+use crate::api::native::references;
 use crate::applications::{existing, page_of};
 use crate::controls::{Options, field_error};
+use crate::domain::openid::client::Client;
+use crate::domain::{RoleName, Stored, role};
 use crate::forms::{Change, Errors};
 use crate::frame::{Frame, Section};
+use crate::http::problem::Problem;
+use crate::http::{form, query};
 use crate::members::quoted;
 use crate::page::Page;
 use crate::picker::{self, Pick};
-use crate::api::native::references;
-use crate::domain::openid::client::Client;
-use crate::domain::{RoleName, Stored, role};
-use crate::http::problem::Problem;
-use crate::http::{form, query};
 
 #[derive(Template)]
 #[template(path = "application_mapping.html", config = "pages/askama.toml")]

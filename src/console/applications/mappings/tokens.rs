@@ -5,14 +5,14 @@ use askama::filters::HtmlSafe;
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::app::openid::preview::{Preview, PreviewRequest};
 use crate::applications::detail::Context;
 use crate::applications::user_picker::UserPicker;
 use crate::controls::field_error;
-use crate::users::with;
-use crate::app::openid::preview::{Preview, PreviewRequest};
 use crate::domain::UserId;
 use crate::domain::openid::mapping::{self, Destination, Mapping};
 use crate::http::problem::Problem;
+use crate::users::with;
 
 #[derive(Template)]
 #[template(path = "application_tokens.html", config = "pages/askama.toml")]

@@ -7,21 +7,21 @@ use serde::Deserialize;
 use super::mappings::MappingRows;
 use super::{Target, label_of};
 use crate::api::Answer;
-use crate::controls::field_error;
-use crate::forms::Errors;
-use crate::frame::{Frame, Section};
-use crate::page::{Page, Saved};
-use crate::settings::rule_of;
-use crate::users::GroupFields;
 use crate::app::Failure;
 use crate::app::provisioning::settings::{NewToken, SettingsUpdate};
+use crate::controls::field_error;
 use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::{self, Profile, Provisioning, ProvisioningChanges, ProvisioningUrl};
 use crate::domain::{Rejection, Reply};
+use crate::forms::Errors;
+use crate::frame::{Frame, Section};
 use crate::http::form;
 use crate::http::problem::Problem;
 use crate::http::query::split_off;
+use crate::page::{Page, Saved};
 use crate::secret::Secret;
+use crate::settings::rule_of;
+use crate::users::GroupFields;
 
 #[derive(Template)]
 #[template(path = "provisioning_form.html", config = "pages/askama.toml")]

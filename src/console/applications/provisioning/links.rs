@@ -7,20 +7,20 @@ use serde::Deserialize;
 use super::Target;
 use crate::api::Answer;
 use crate::api::call::bad_id;
+use crate::app::provisioning::listing::{
+    LinkState, ProvisionedGroup, ProvisionedUser, UserCounts, list_provisioned_groups,
+};
 use crate::applications::detail::Context;
+use crate::domain::provisioning::{self, Fault, ProvisioningCommand};
+use crate::domain::{Action, Principal, UserId};
 use crate::forms::{ask_first, by_api};
 use crate::frame::{Frame, Section};
 use crate::groups::GroupLink;
+use crate::http::problem::Problem;
 use crate::members::{Names, Somebody, quoted};
 use crate::numbers::grouped;
 use crate::page::Page;
 use crate::time::Moment;
-use crate::app::provisioning::listing::{
-    LinkState, ProvisionedGroup, ProvisionedUser, UserCounts, list_provisioned_groups,
-};
-use crate::domain::provisioning::{self, Fault, ProvisioningCommand};
-use crate::domain::{Action, Principal, UserId};
-use crate::http::problem::Problem;
 
 #[derive(Template)]
 #[template(path = "provisioning_links.html", config = "pages/askama.toml")]

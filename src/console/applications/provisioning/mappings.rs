@@ -5,11 +5,11 @@ use askama::filters::HtmlSafe;
 use conclave_scim::outbound::attribute_name;
 use serde_json::Value;
 
-use crate::forms::{self, SPARE_ROWS, rule};
-use crate::members::quoted;
 use crate::domain::Label;
 use crate::domain::openid::mapping::Source;
 use crate::domain::provisioning::AttributeMapping;
+use crate::forms::{self, SPARE_ROWS, rule};
+use crate::members::quoted;
 
 #[derive(Template)]
 #[template(path = "provisioning_mappings.html", config = "pages/askama.toml")]

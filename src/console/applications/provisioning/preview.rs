@@ -4,13 +4,13 @@ use askama::Template;
 
 use super::{Target, users};
 use crate::api::Answer;
+use crate::app::provisioning::preview::{ProvisioningPreview, Tally};
 use crate::applications::page_of;
+use crate::domain::openid::client::ClientId;
+use crate::domain::provisioning::State;
 use crate::frame::{Frame, Section};
 use crate::numbers::grouped;
 use crate::page::Page;
-use crate::app::provisioning::preview::{ProvisioningPreview, Tally};
-use crate::domain::openid::client::ClientId;
-use crate::domain::provisioning::State;
 
 #[derive(Template)]
 #[template(path = "provisioning_preview.html", config = "pages/askama.toml")]

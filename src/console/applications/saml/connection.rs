@@ -6,6 +6,8 @@ use serde_json::{Map, Value, json};
 use super::settings::{ACS_URLS, ENTITY_ID, METADATA_URL};
 use super::{Submitted, json_of};
 use crate::api::Answer;
+use crate::api::native::client_settings;
+use crate::app::Failure;
 use crate::applications::detail::show;
 use crate::applications::fields::{HOME_PAGE, ID, NAME};
 use crate::applications::first_rule::{ALLOW, ALLOWED_GROUPS, Rule};
@@ -14,17 +16,15 @@ use crate::applications::tab::Tab;
 use crate::applications::{create, existing, page_of};
 use crate::controls::Input::{Block, Choice, File};
 use crate::controls::{Field, Rejected, Values};
+use crate::domain::openid::client::{ClientId, ClientSetting, NewClient};
+use crate::domain::openid::options::ClientOption;
+use crate::domain::openid::{OpenIdCommand, access};
+use crate::domain::{Action, Rejection};
 use crate::forms::{ask_first, by_api};
 use crate::frame::{Frame, Section};
 use crate::members::quoted;
 use crate::page::Page;
 use crate::upload::METADATA_FILE;
-use crate::api::native::client_settings;
-use crate::app::Failure;
-use crate::domain::openid::client::{ClientId, ClientSetting, NewClient};
-use crate::domain::openid::options::ClientOption;
-use crate::domain::openid::{OpenIdCommand, access};
-use crate::domain::{Action, Rejection};
 
 const SOURCE: Field = Field::new(
     "source",

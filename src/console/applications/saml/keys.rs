@@ -3,11 +3,11 @@
 use crate::api::Answer;
 use crate::applications::tab::Tab;
 use crate::applications::{existing, page_of};
-use crate::page::Page;
-use crate::saml_keys::Keys;
 use crate::domain::openid::client::ClientId;
 use crate::domain::saml::key::Owner;
 use crate::http::problem::Problem;
+use crate::page::Page;
+use crate::saml_keys::Keys;
 
 pub(in crate::applications) fn of(page: &Page<'_>, client: &ClientId) -> Keys {
     let here = page_of(page.account, client);

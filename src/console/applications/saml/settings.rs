@@ -8,15 +8,15 @@ use serde_json::{Map, Value, json};
 
 use super::{Submitted, json_of};
 use crate::api::Answer;
+use crate::api::native::client_settings;
 use crate::applications::detail::{Context, show};
 use crate::applications::existing;
 use crate::applications::tab::Tab;
 use crate::controls::Input::{Certificate, Certificates, Choice, Code, Duration, Lines};
 use crate::controls::{Controls, FLAG, Field, Values};
-use crate::page::Page;
-use crate::api::native::client_settings;
 use crate::domain::openid::client::Client;
 use crate::http::problem::Problem;
+use crate::page::Page;
 
 pub(super) const ENTITY_ID: Field = Field::new(
     "entity_id",

@@ -5,9 +5,7 @@ use serde_json::{Map, Value, json};
 use crate::controls::Input::{Block, Certificates, Choice, Code, File, Lines};
 use crate::controls::{FLAG, Field};
 use crate::providers::attribute_names::AttributeNames;
-use crate::providers::fields::{
-    About, CREATE, EXCLUSIVE, LINK, MAP, NAME, TRUST_MFA, UPDATE_PROFILE,
-};
+use crate::providers::fields::{About, CREATE, EXCLUSIVE, LINK, MAP, NAME, TRUST_MFA, UPDATE_PROFILE};
 use crate::upload::METADATA_FILE;
 
 pub(in crate::providers) const ABOUT: About = About {

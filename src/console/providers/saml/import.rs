@@ -5,16 +5,16 @@ use askama::Template;
 use super::fields::{FILE, MANUAL, METADATA, METADATA_URL, SOURCE, SSO_BINDING};
 use crate::api::Answer;
 use crate::api::call::bad_id;
+use crate::api::native::providers::fetch_metadata;
 use crate::controls::Input::Choice;
 use crate::controls::{Controls, Field, Rejected, Values, field_error};
+use crate::domain::Action;
+use crate::domain::federation::{FederationCommand, Provider, ProviderUrl};
 use crate::frame::{Frame, Section};
+use crate::http::problem::Problem;
 use crate::page::Page;
 use crate::providers::form::{parse, rejected_by};
 use crate::providers::{existing, page_of};
-use crate::api::native::providers::fetch_metadata;
-use crate::domain::Action;
-use crate::domain::federation::{FederationCommand, Provider, ProviderUrl};
-use crate::http::problem::Problem;
 
 #[derive(Template)]
 #[template(path = "provider_saml_import.html", config = "pages/askama.toml")]
@@ -39,10 +39,7 @@ const FIELDS: [Field; 4] = [
 ];
 
 /// The typed values with the XML of the chosen source in `metadata`. The fields of the other sources are hidden, and become empty.
-pub(in crate::providers) async fn with_metadata(
-    page: &Page<'_>,
-    typed: &Values,
-) -> Result<Values, Rejected> {
+pub(in crate::providers) async fn with_metadata(page: &Page<'_>, typed: &Values) -> Result<Values, Rejected> {
     let (mut values, source) = (typed.clone(), typed.text(SOURCE.name));
     let missing = |field: Field| typed.invalid(field.name, "This field is required.");
     let filled = |field: Field| Some(typed.text(field.name).trim()).filter(|text| !text.is_empty());

@@ -1,12 +1,12 @@
 //! The routes for our keys for a SAML provider.
 
 use crate::api::Answer;
-use crate::page::Page;
-use crate::providers::{existing, page_of};
-use crate::saml_keys::Keys;
 use crate::domain::federation::Provider;
 use crate::domain::saml::key::Owner;
 use crate::http::problem::Problem;
+use crate::page::Page;
+use crate::providers::{existing, page_of};
+use crate::saml_keys::Keys;
 
 pub(super) fn of(page: &Page<'_>, provider: &Provider) -> Keys {
     let here = page_of(page, &provider.id);

@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::native::client_options::claims::{source, source_name};
-use crate::native::client_options::{each, invalid, label};
-use crate::native::references::Names;
 use crate::app::saml::split_certificates;
 use crate::domain::openid::mapping::Source;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::saml::Certificate;
 use crate::domain::saml::application::{Attribute, Binding, NameIdFormat, SamlSetting, SignedPart};
 use crate::http::problem::Problem;
+use crate::native::client_options::claims::{source, source_name};
+use crate::native::client_options::{each, invalid, label};
+use crate::native::references::Names;
 
 /// Declares the keywords for an enum of the domain, with the conversions in both directions.
 macro_rules! keywords {

@@ -8,17 +8,6 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
-use crate::native::client_body::{ClientPatch, TypeRequest, parse_settings};
-use crate::native::client_view::ClientView;
-use crate::native::config::change::{Change, Verb};
-use crate::native::config::entry::{
-    Entry, Fields, Item, into_fields, member, parse, patch, remove_defaults, without,
-};
-use crate::native::config::guesses::ListedSecret;
-use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed};
-use crate::native::config::schema::Schema;
-use crate::native::federated_credentials::body::CredentialBody;
-use crate::native::references::unknown;
 use crate::app::saml::check_encryption;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
@@ -31,6 +20,17 @@ use crate::domain::saml::application::Saml;
 use crate::domain::{Action, GroupId, Label, Principal, Rejection, UserId, service};
 use crate::http::json::set;
 use crate::http::problem::Problem;
+use crate::native::client_body::{ClientPatch, TypeRequest, parse_settings};
+use crate::native::client_view::ClientView;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{
+    Entry, Fields, Item, into_fields, member, parse, patch, remove_defaults, without,
+};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed};
+use crate::native::config::schema::Schema;
+use crate::native::federated_credentials::body::CredentialBody;
+use crate::native::references::unknown;
 use secrets::ClientSecrets;
 
 pub(super) struct Clients;

@@ -2,11 +2,6 @@
 
 use serde_json::json;
 
-use crate::native::config::change::{Change, Verb};
-use crate::native::config::entry::{Entry, Item, parse};
-use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
-use crate::native::config::schema::Schema;
-use crate::native::directories::NewDirectory;
 use crate::app::directories::{DirectorySettings, provider_id};
 use crate::app::users::unused_api_key;
 use crate::auth::mint::Mint;
@@ -15,6 +10,11 @@ use crate::domain::configuration::Object;
 use crate::domain::directory::{self, DirectoryChanges, DirectoryCommand};
 use crate::domain::{Action, ServiceId};
 use crate::http::problem::Problem;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item, parse};
+use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
+use crate::native::config::schema::Schema;
+use crate::native::directories::NewDirectory;
 
 pub(super) struct Directories;
 

@@ -2,10 +2,6 @@
 
 use serde_json::{Value, json};
 
-use crate::native::config::entry::{Entry, Item};
-use crate::native::config::kind::{Kind, Scope, Section, Steps};
-use crate::native::config::schema::Schema;
-use crate::native::mail_texts::{NewMailText, named};
 use crate::app::mail::languages;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
@@ -13,6 +9,10 @@ use crate::domain::mail::outbox::MailCommand;
 use crate::domain::mail::text::{self, MailText, TextKind};
 use crate::domain::{Action, Label};
 use crate::http::problem::Problem;
+use crate::native::config::entry::{Entry, Item};
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+use crate::native::mail_texts::{NewMailText, named};
 
 pub(super) struct EmailTemplates;
 

@@ -10,14 +10,14 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
-use crate::native::config::entry::Entry;
-use crate::native::config::kind::{Scope, Steps};
-use crate::native::references;
 use crate::domain::Rejection;
 use crate::domain::binding::{self, BindingKey, Filter, Grantee, Target};
 use crate::domain::configuration::Object;
 use crate::http::json::set;
 use crate::http::problem::Problem;
+use crate::native::config::entry::Entry;
+use crate::native::config::kind::{Scope, Steps};
+use crate::native::references;
 
 type RolesByTarget = BTreeMap<String, Vec<String>>;
 

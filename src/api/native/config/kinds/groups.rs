@@ -7,17 +7,17 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::grants::{COUNTED, Grants, counted};
-use crate::names::given;
-use crate::native::config::change::{Change, Verb};
-use crate::native::config::entry::{Entry, Item};
-use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed, new_id};
-use crate::native::config::schema::Schema;
 use crate::domain::authority::permission;
 use crate::domain::binding::Grantee;
 use crate::domain::configuration::Object;
 use crate::domain::group::{self, GroupChanges, GroupCommand, NewGroup, nested};
 use crate::domain::{Action, GroupId, Label, Noun, Rejection, directory};
 use crate::http::problem::Problem;
+use crate::names::given;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item};
+use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed, new_id};
+use crate::native::config::schema::Schema;
 
 pub(super) struct Groups;
 

@@ -2,16 +2,16 @@
 
 use serde_json::json;
 
-use crate::native::config::entry::{Entry, Item, is_same_secret};
-use crate::native::config::kind::{Kind, Scope, Section, Steps};
-use crate::native::config::schema::Schema;
-use crate::native::password_source::NewPasswordSource;
-use crate::reply::time;
 use crate::domain::authority::permission;
 use crate::domain::credential::CredentialCommand;
 use crate::domain::password_source::{self, DEFAULT_LIFETIME};
 use crate::domain::{Action, Rejection, Sealed};
 use crate::http::problem::Problem;
+use crate::native::config::entry::{Entry, Item, is_same_secret};
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+use crate::native::password_source::NewPasswordSource;
+use crate::reply::time;
 
 pub(super) struct PasswordSource;
 

@@ -2,13 +2,6 @@
 
 use serde_json::{Value, json};
 
-use crate::native::config::change::{Change, Verb};
-use crate::native::config::entry::{Entry, Item, into_fields, is_same, parse, remove_defaults, without};
-use crate::native::config::guesses::ListedSecret;
-use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
-use crate::native::config::schema::Schema;
-use crate::native::providers::ProviderView;
-use crate::native::providers::request::{DEFAULT_CLAIM, ProviderRequest};
 use crate::app::federation::saml::ProviderMetadata;
 use crate::auth::token;
 use crate::domain::authority::permission;
@@ -20,6 +13,13 @@ use crate::domain::federation::{
 };
 use crate::domain::{Action, ProviderUid, Rejection, Sealed};
 use crate::http::problem::Problem;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item, into_fields, is_same, parse, remove_defaults, without};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
+use crate::native::config::schema::Schema;
+use crate::native::providers::ProviderView;
+use crate::native::providers::request::{DEFAULT_CLAIM, ProviderRequest};
 use crate::secret::Secret;
 
 pub(super) struct Providers;

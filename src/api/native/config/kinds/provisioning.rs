@@ -4,12 +4,6 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::native::config::change::{Change, Verb};
-use crate::native::config::entry::{Entry, Item, parse};
-use crate::native::config::guesses::ListedSecret;
-use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
-use crate::native::config::schema::Schema;
-use crate::native::provisioning::body::{AttributeBody, ProvisioningPatch, ProvisioningRequest};
 use crate::app::provisioning::settings::{NewToken, SettingsUpdate};
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
@@ -17,6 +11,12 @@ use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::{self, Provisioning, State};
 use crate::domain::{GroupId, ProvisioningId, group};
 use crate::http::problem::Problem;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item, parse};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
+use crate::native::config::schema::Schema;
+use crate::native::provisioning::body::{AttributeBody, ProvisioningPatch, ProvisioningRequest};
 use crate::secret::Secret;
 
 pub(super) struct ProvisionedClients;

@@ -3,17 +3,17 @@
 use serde_json::{Value, json};
 
 use super::grants::{COUNTED, counted};
-use crate::native::config::change::{Change, Verb};
-use crate::native::config::entry::{Entry, Fields, Item, into_fields, parse, remove_defaults, without};
-use crate::native::config::kind::{Kind, Scope, Section, Steps};
-use crate::native::config::schema::Schema;
-use crate::native::roles::NewRole;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
 use crate::domain::delegation::{self, DelegationCommand, Manages};
 use crate::domain::role::{self, RoleChanges};
 use crate::domain::{Action, Label, RoleName, effective};
 use crate::http::problem::Problem;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Fields, Item, into_fields, parse, remove_defaults, without};
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+use crate::native::roles::NewRole;
 
 pub(super) struct Roles;
 

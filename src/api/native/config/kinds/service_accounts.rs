@@ -5,10 +5,6 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::grants::Grants;
-use crate::native::config::change::{Change, Verb};
-use crate::native::config::entry::{Entry, Item};
-use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed, new_id};
-use crate::native::config::schema::Schema;
 use crate::app::users::unused_api_key;
 use crate::auth::mint::Mint;
 use crate::domain::authority::permission;
@@ -18,6 +14,10 @@ use crate::domain::openid::client;
 use crate::domain::service::{self, NewServiceAccount};
 use crate::domain::{Action, Principal, Rejection, ServiceId, UserName, directory};
 use crate::http::problem::Problem;
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item};
+use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed, new_id};
+use crate::native::config::schema::Schema;
 
 pub(super) struct ServiceAccounts;
 

@@ -2,12 +2,6 @@
 
 use serde_json::{Value, json};
 
-use crate::native::config::entry::{
-    Entry, Fields, Item, as_set, into_fields, member, parse, patch, remove_defaults, without,
-};
-use crate::native::config::kind::{Kind, Scope, Section, Steps};
-use crate::native::config::schema::Schema;
-use crate::native::{openid, openid_changes, openid_json, passwords, settings};
 use crate::domain::authority::{Caller, permission};
 use crate::domain::configuration::Draft;
 use crate::domain::delegation::DelegationCommand;
@@ -15,6 +9,12 @@ use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::settings::{self as openid_settings, OpenIdSettings};
 use crate::domain::{AccountId, Action, Rejection};
 use crate::http::problem::Problem;
+use crate::native::config::entry::{
+    Entry, Fields, Item, as_set, into_fields, member, parse, patch, remove_defaults, without,
+};
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+use crate::native::{openid, openid_changes, openid_json, passwords, settings};
 
 pub(super) struct Settings;
 pub(super) struct OpenId;

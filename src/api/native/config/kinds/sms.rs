@@ -2,17 +2,17 @@
 
 use serde_json::{Value, json};
 
-use crate::native::config::entry::{Entry, Item, is_same_secret};
-use crate::native::config::guesses::ListedSecret;
-use crate::native::config::kind::{Kind, Scope, Section, Steps};
-use crate::native::config::schema::Schema;
-use crate::native::sms::{GatewayRequest, GatewayView, action_of, view_of};
 use crate::app::sms::TWILIO_URL;
 use crate::auth::token;
 use crate::domain::authority::permission;
 use crate::domain::sms::{self, DEFAULT_DAILY_LIMIT, Protocol, SmsCommand};
 use crate::domain::{Action, Sealed};
 use crate::http::problem::Problem;
+use crate::native::config::entry::{Entry, Item, is_same_secret};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+use crate::native::sms::{GatewayRequest, GatewayView, action_of, view_of};
 
 pub(super) struct Sms;
 

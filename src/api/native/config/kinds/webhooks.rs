@@ -6,19 +6,19 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
-use crate::event_types;
-use crate::native::config::entry::{Entry, Item};
-use crate::native::config::guesses::ListedSecret;
-use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
-use crate::native::config::schema::Schema;
-use crate::native::webhooks::{WantedState, action, labels};
 use crate::app::webhooks::NewHeader;
 use crate::auth::mint::Mint;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
 use crate::domain::webhook::{self, NewWebhook, WebhookChanges, WebhookCommand, WebhookStatus, WebhookUrl};
 use crate::domain::{Rejection, WebhookId};
+use crate::event_types;
 use crate::http::problem::Problem;
+use crate::native::config::entry::{Entry, Item};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
+use crate::native::config::schema::Schema;
+use crate::native::webhooks::{WantedState, action, labels};
 use crate::secret::Secret;
 
 pub(super) struct Webhooks;

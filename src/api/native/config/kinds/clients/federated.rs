@@ -6,13 +6,13 @@
 use serde_json::{Value, json};
 
 use super::secrets::private_key_warning;
-use crate::native::config::kind::{Scope, new_id};
-use crate::native::federated_credentials::body::{CredentialBody, parse_all};
 use crate::domain::Rejection;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::federated::{self, FederatedCredentialId, NewFederatedCredential, Trust};
 use crate::http::problem::Problem;
+use crate::native::config::kind::{Scope, new_id};
+use crate::native::federated_credentials::body::{CredentialBody, parse_all};
 
 /// What makes a client have exactly the listed credentials.
 #[derive(Default)]

@@ -5,12 +5,12 @@
 
 use serde_json::{Value, json};
 
-use crate::native::config::entry::{Fields, member};
-use crate::native::config::kind::{Scope, Steps};
 use crate::app::saml::pem;
 use crate::domain::Rejection;
 use crate::domain::openid::client::ClientId;
 use crate::domain::saml::application;
+use crate::native::config::entry::{Fields, member};
+use crate::native::config::kind::{Scope, Steps};
 
 /// Only for an export: a plan must show every change of them.
 pub(super) fn hide_published_certificates(client: &mut Fields) {

@@ -4,8 +4,6 @@ use serde::Deserialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::native::config::guesses::ListedSecret;
-use crate::native::config::kind::{Scope, new_id};
 use crate::app::Failure;
 use crate::app::openid::clients::check_chosen;
 use crate::auth::{jwks, token};
@@ -13,6 +11,8 @@ use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret};
 use crate::domain::{Action, Rejection, SecretHash};
+use crate::native::config::guesses::ListedSecret;
+use crate::native::config::kind::{Scope, new_id};
 use crate::secret::Secret;
 
 #[derive(Deserialize, ToSchema)]
