@@ -12,9 +12,8 @@ use conclave_cluster::state::View;
 use serde::Serialize;
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, location, route};
+use super::{Api, Call, Operation, location, route};
 use crate::app::App;
 use crate::app::federation::redirect_uri;
 use crate::app::federation::saml::ServiceProviderUrls;
@@ -24,9 +23,10 @@ use crate::domain::federation::{
     FederationCommand, Protocol, Provider, ProviderId, ProviderOptions, failure, options, provider,
 };
 use crate::domain::{AccountId, Action, Label, ProviderUid, Read, Resource, Stored, group};
+use crate::handler::{Created, Json, Listed, NoContent, Shown, Tagged};
 use crate::http::problem::Problem;
-use crate::reply::{self, Page, time};
-use crate::signed::{Reader, WriteProviders, Writer, signed_command};
+use crate::reply::time;
+use crate::signed::{Reader, WriteProviders, Writer};
 use request::{GroupClaim, NewProviderRequest, ProviderRequest};
 pub use saml::fetch_metadata;
 
@@ -36,40 +36,35 @@ pub(super) fn operations() -> Vec<Operation> {
         "client_id": "1234.apps.googleusercontent.com", "client_secret": "the secret from Google",
     });
     let own = vec![
-        route!(GET "/v1/accounts/{account}/identity-providers", Reader<ReadSettings> => list)
-            .read("listIdentityProviders", "Lists the identity providers")
-            .lists::<ProviderView>(),
-        route!(POST "/v1/accounts/{account}/identity-providers", Writer<WriteProviders> => create)
+        route!(GET "/v1/accounts/{account}/identity-providers" => list)
+            .read("listIdentityProviders", "Lists the identity providers"),
+        route!(POST "/v1/accounts/{account}/identity-providers" => create)
             .write("createIdentityProvider", "Creates an identity provider")
             .about(
                 "Whoever controls a provider can sign in as its users, so this requires the permission `*`. Register the \
                  `redirect_uri` of the response at the provider, or for SAML its `service_provider`. No request is sent to the \
                  provider, except to read `metadata_url`.",
             )
-            .takes::<NewProviderRequest>(new)
-            .creates::<ProviderView>()
+            .example(new)
             .refuses(&[409]),
-        route!(GET "/v1/accounts/{account}/identity-providers/{provider}", Reader<ReadSettings> => show, provider)
-            .read("getIdentityProvider", "Shows an identity provider")
-            .gives_tagged::<ProviderView>(),
-        route!(PATCH "/v1/accounts/{account}/identity-providers/{provider}", Writer<WriteProviders> => change, provider)
+        route!(GET "/v1/accounts/{account}/identity-providers/{provider}" => show, provider)
+            .read("getIdentityProvider", "Shows an identity provider"),
+        route!(PATCH "/v1/accounts/{account}/identity-providers/{provider}" => change, provider)
             .write("updateIdentityProvider", "Changes, disables or enables an identity provider")
             .about("Disabling a provider ends all sessions that it opened. `id`, `kind`, `issuer`, `api_url`, `entity_id` and \
                     `subject_attribute` cannot change.")
             .guarded()
-            .takes::<ProviderRequest>(json!({"create": true}))
-            .gives_tagged::<ProviderView>()
+            .example(json!({"create": true}))
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/identity-providers/{provider}", Writer<WriteProviders> => remove, provider)
+        route!(DELETE "/v1/accounts/{account}/identity-providers/{provider}" => remove, provider)
             .write("deleteIdentityProvider", "Deletes an identity provider and its identities")
             .about("The sessions that it opened end. Its users stay. A new provider with the same ID inherits nothing.")
             .guarded(),
-        route!(POST "/v1/accounts/{account}/identity-providers/{provider}/test", Reader<ReadSettings> => test, provider)
+        route!(POST "/v1/accounts/{account}/identity-providers/{provider}/test" => test, provider)
             .read("testIdentityProvider", "Tests the connection to an identity provider")
             .about("With OAuth, this reads the discovery document and the signing keys; only a sign-in verifies the client credentials \
                  and the redirect URI. With LDAP, it binds and searches at each URL, and names the step that fails. \
-                 With SAML, it reads the metadata URL.")
-            .gives::<TestResult>(),
+                 With SAML, it reads the metadata URL."),
     ];
     own.into_iter().chain(keys::operations()).collect()
 }
@@ -331,75 +326,86 @@ fn group_claim(
     Ok((!map.is_empty()).then(|| GroupClaim { claim: Some(mapping.claim.to_string()), map, structured }))
 }
 
-async fn list(api: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
+async fn list(by: Reader<ReadSettings>, api: &Api) -> Result<Listed<ProviderView>, Problem> {
     let (rows, account) = (&by.signed.rows, by.permit.account());
     let all = provider::list(by.permit.rows(), account)?;
     let items = all.iter().map(|row| ProviderView::new(&api.app, rows, account, &row.value));
-    let page = Page { items: items.collect::<Result<Vec<_>, _>>()?, next: None };
-    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::whole(rows.revision(), items.collect::<Result<_, _>>()?))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<WriteProviders>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let (NewProviderRequest(mut body), account) = (call.json()?, caller.account());
-    let (kind, uid) = (body.kind()?, ProviderUid::new(api.app.draw_id(request)?));
-    body.fetch_metadata(&api.app, account, kind).await?;
-    let parsed = body.parse(&api.app, account, kind, uid)?;
+async fn create(
+    by: Writer<WriteProviders>,
+    body: Json<'_, NewProviderRequest>,
+) -> Result<Created<ProviderView>, Problem> {
+    let NewProviderRequest(mut body) = body.parse()?;
+    let account = by.account();
+    let kind = body.kind()?;
+    let uid = ProviderUid::new(by.app.draw_id(&by.request)?);
+    body.fetch_metadata(&by.app, account, kind).await?;
+    let parsed = body.parse(&by.app, account, kind, uid)?;
     let options = parsed.new_options();
     let new = parsed.into_new()?;
 
     let id = new.id.clone();
     let action = Action::Federation(FederationCommand::create_provider(new, options));
-    let command = signed_command(call, caller, request, None, action)?;
-    let done = api.app.execute(&command, request).await?;
-    api.app.complete_saml(account, &command.action, request).await;
+    let command = by.build_command(None, action)?;
+    let done = by.app.execute(&command, &by.request).await?;
+    by.app.complete_saml(account, &command.action, &by.request).await;
+
     let stored = existing(&done.view, account, id.as_str())?;
-    let body = ProviderView::new(&api.app, &done.view, account, &stored.value)?;
-    Ok(reply::created(done.revision, stored.revision, &location(account, "identity-providers", &id), &body))
+    let body = ProviderView::new(&by.app, &done.view, account, &stored.value)?;
+    Ok(Created::new(done.revision, stored.revision, &location(account, "identity-providers", &id), &body))
 }
 
-async fn show(api: &Api, _: &Call, by: &Reader<ReadSettings>, id: &str) -> Answer {
+async fn show(by: Reader<ReadSettings>, api: &Api, id: &str) -> Result<Tagged<ProviderView>, Problem> {
     let (rows, account) = (&by.signed.rows, by.permit.account());
     let stored = existing(by.permit.rows(), account, id)?;
     let body = ProviderView::new(&api.app, rows, account, &stored.value)?;
-    Ok(reply::tagged(rows.revision(), stored.revision, StatusCode::OK, &body))
+    Ok(Tagged::new(rows.revision(), stored.revision, &body))
 }
 
-async fn change(api: &Api, call: &Call, by: &Writer<WriteProviders>, id: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let (mut body, account): (ProviderRequest, _) = (call.json()?, caller.account());
-    let rows = api.app.rows_for(request).await?;
+async fn change(
+    by: Writer<WriteProviders>,
+    id: &str,
+    body: Json<'_, ProviderRequest>,
+) -> Result<Tagged<ProviderView>, Problem> {
+    let mut body = body.parse()?;
+    let account = by.account();
+    let rows = by.read_rows().await?;
     let before = existing(&rows, account, id)?.value;
-    body.fetch_metadata(&api.app, account, before.kind()).await?;
-    let parsed = body.parse(&api.app, account, before.kind(), before.uid)?;
+    body.fetch_metadata(&by.app, account, before.kind()).await?;
+    let parsed = body.parse(&by.app, account, before.kind(), before.uid)?;
     let options = parsed.changed_options(&rows, account)?;
     let changes = parsed.into_changes(&before)?;
 
     let action = Action::Federation(FederationCommand::update_provider(before.reference(), changes, options));
-    let command = signed_command(call, caller, request, Some(Resource::Provider(before.id)), action)?;
-    let done = api.app.execute(&command, request).await?;
+    let done = by.execute_on(Resource::Provider(before.id), action).await?;
     let stored = existing(&done.view, account, id)?;
-    let body = ProviderView::new(&api.app, &done.view, account, &stored.value)?;
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
+    let body = ProviderView::new(&by.app, &done.view, account, &stored.value)?;
+    Ok(Tagged::new(done.revision, stored.revision, &body))
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteProviders>, id: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let found = existing(&api.app.rows_for(request).await?, caller.account(), id)?.value;
+async fn remove(by: Writer<WriteProviders>, id: &str) -> Result<NoContent, Problem> {
+    let found = existing(&by.read_rows().await?, by.account(), id)?.value;
     let action = Action::Federation(FederationCommand::DeleteProvider { provider: found.reference() });
-    let command = signed_command(call, caller, request, Some(Resource::Provider(found.id)), action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    let done = by.execute_on(Resource::Provider(found.id), action).await?;
+    Ok(NoContent(done.revision))
 }
 
 /// It needs no more than the permission to read: the start of a sign-in sends the same requests.
-async fn test(api: &Api, call: &Call, by: &Reader<ReadSettings>, id: &str) -> Answer {
+async fn test(
+    by: Reader<ReadSettings>,
+    api: &Api,
+    call: &Call,
+    id: &str,
+) -> Result<Shown<TestResult>, Problem> {
     let (rows, account) = (&by.signed.now, by.permit.account());
     let found = existing(rows, account, id)?.value;
     let body = match api.app.test_provider(account, &found, call.context.deadline).await? {
         Ok(detail) => TestResult { ok: true, detail },
         Err(detail) => TestResult { ok: false, detail },
     };
-    Ok(reply::at(rows.revision(), StatusCode::OK, &body))
+    Ok(Shown::new(rows.revision(), &body))
 }
 
 /// The provider with this ID. An invalid ID counts as a provider that does not exist.

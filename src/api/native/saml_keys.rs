@@ -3,18 +3,17 @@
 use conclave_cluster::state::View;
 use serde::Serialize;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call};
+use super::{Api, Call};
 use crate::app::saml::pem;
-use crate::app::{Caller, Done, Request};
 use crate::call::bad_id;
 use crate::domain::saml::SamlCommand;
 use crate::domain::saml::key::{self, Owner, SamlKey};
 use crate::domain::{AccountId, Action, SamlKeyId};
+use crate::handler::{Issued, Listed, NoContent, Shown};
 use crate::http::problem::Problem;
-use crate::reply::{self, Page, time};
-use crate::signed::{Signed, signed_command};
+use crate::reply::time;
+use crate::signed::{AnyWriter, Signed};
 
 /// A key that signs SAML messages.
 #[derive(Serialize, ToSchema)]
@@ -48,46 +47,40 @@ impl From<SamlKey> for KeyView {
 }
 
 /// `rows` are those that the caller may read.
-pub(super) async fn list(api: &Api, call: &Call, (signed, rows): (&Signed, &View), owner: Owner) -> Answer {
+pub(super) async fn list(
+    api: &Api,
+    call: &Call,
+    (signed, rows): (&Signed, &View),
+    owner: Owner,
+) -> Result<Listed<KeyView>, Problem> {
     let keys = api.app.saml_keys(rows, signed.caller.account(), &owner, &call.request_once()).await?;
     let items = keys.into_iter().map(KeyView::from).collect();
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
-pub(super) async fn add(api: &Api, (caller, request): (&Caller, &Request), owner: Owner) -> Answer {
-    let (key, done) = api.app.add_saml_key(caller, owner.clone(), request).await?;
-    show(StatusCode::CREATED, &done, caller.account(), &owner, key)
+pub(super) async fn add(by: &AnyWriter, owner: Owner) -> Result<Issued<KeyView>, Problem> {
+    let (key, done) = by.app.add_saml_key(&by.caller, owner.clone(), &by.request).await?;
+    Ok(Issued::new(done.revision, &read_key(&done.view, by.account(), &owner, key)?))
 }
 
-pub(super) async fn activate(
-    api: &Api,
-    call: &Call,
-    (caller, request): (&Caller, &Request),
-    owner: Owner,
-) -> Answer {
-    let key = key_id(call)?;
+pub(super) async fn activate(by: &AnyWriter, owner: Owner, key: &str) -> Result<Shown<KeyView>, Problem> {
+    let key = key_id(key)?;
     let action = Action::Saml(SamlCommand::ActivateKey { owner: owner.clone(), key });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    show(StatusCode::OK, &done, caller.account(), &owner, key)
+    let done = by.execute(action).await?;
+    Ok(Shown::new(done.revision, &read_key(&done.view, by.account(), &owner, key)?))
 }
 
-pub(super) async fn delete(
-    api: &Api,
-    call: &Call,
-    (caller, request): (&Caller, &Request),
-    owner: Owner,
-) -> Answer {
-    let action = Action::Saml(SamlCommand::DeleteKey { owner, key: key_id(call)? });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    Ok(reply::empty(done.revision))
+pub(super) async fn delete(by: &AnyWriter, owner: Owner, key: &str) -> Result<NoContent, Problem> {
+    let action = Action::Saml(SamlCommand::DeleteKey { owner, key: key_id(key)? });
+    let done = by.execute(action).await?;
+    Ok(NoContent(done.revision))
 }
 
-fn key_id(call: &Call) -> Result<SamlKeyId, Problem> {
-    call.parameter("key").parse().map_err(|_| bad_id())
+fn key_id(text: &str) -> Result<SamlKeyId, Problem> {
+    text.parse().map_err(|_| bad_id())
 }
 
-fn show(status: StatusCode, done: &Done, account: AccountId, owner: &Owner, id: SamlKeyId) -> Answer {
-    let key =
-        key::list(&done.view, account, owner)?.into_iter().find(|key| key.id == id).ok_or_else(bad_id)?;
-    Ok(reply::at(done.revision, status, &KeyView::from(key)))
+fn read_key(rows: &View, account: AccountId, owner: &Owner, id: SamlKeyId) -> Result<KeyView, Problem> {
+    let key = key::list(rows, account, owner)?.into_iter().find(|key| key.id == id);
+    key.map(KeyView::from).ok_or_else(bad_id)
 }
