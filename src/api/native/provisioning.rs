@@ -8,18 +8,18 @@ use conclave_cluster::state::View;
 use serde::Serialize;
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::clients::client_id;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Operation, route};
 use crate::app::permit::{ReadClients, ReadUsers};
 use crate::app::provisioning::settings::SettingsUpdate;
 use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::{self, Provisioning, ProvisioningCommand};
 use crate::domain::{AccountId, Action, Noun, ProvisioningId, Rejection, Resource, Stored};
+use crate::handler::{Accepted, Json, NoContent, Tagged};
 use crate::http::problem::Problem;
-use crate::reply::{self, time};
-use crate::signed::{Reader, WriteClients, Writer, signed_command};
+use crate::reply::time;
+use crate::signed::{Reader, WriteClients, Writer};
 use body::{AttributeBody, ProvisioningPatch, ProvisioningRequest};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -31,11 +31,10 @@ pub(super) fn operations() -> Vec<Operation> {
         "attributes": [{"name": "title", "from": "attributes.title"}],
     });
     let settings = vec![
-        route!(GET "/v1/accounts/{account}/clients/{client}/provisioning", Reader<ReadClients> => show, client)
+        route!(GET "/v1/accounts/{account}/clients/{client}/provisioning" => show, client)
             .read("getProvisioning", "Shows the provisioning settings of an application, and their status")
-            .about("The caller also needs `iam:users:read`.")
-            .gives_tagged::<ProvisioningView>(),
-        route!(PUT "/v1/accounts/{account}/clients/{client}/provisioning", Writer<WriteClients> => replace, client)
+            .about("The caller also needs `iam:users:read`."),
+        route!(PUT "/v1/accounts/{account}/clients/{client}/provisioning" => replace, client)
             .write("setProvisioning", "Sets up or replaces SCIM provisioning to an application")
             .about(
                 "The application gets the active users whom its access rule admits; linked users who lose access are \
@@ -44,21 +43,18 @@ pub(super) fn operations() -> Vec<Operation> {
                  and `*` or a role that manages all roles and groups.",
             )
             .guarded()
-            .takes::<ProvisioningRequest>(new)
-            .gives_tagged::<ProvisioningView>(),
-        route!(PATCH "/v1/accounts/{account}/clients/{client}/provisioning", Writer<WriteClients> => change, client)
+            .example(new),
+        route!(PATCH "/v1/accounts/{account}/clients/{client}/provisioning" => change, client)
             .write("updateProvisioning", "Changes, pauses or resumes the provisioning of an application")
             .guarded()
-            .takes::<ProvisioningPatch>(json!({"state": "active"}))
-            .gives_tagged::<ProvisioningView>(),
-        route!(DELETE "/v1/accounts/{account}/clients/{client}/provisioning", Writer<WriteClients> => remove, client)
+            .example(json!({"state": "active"})),
+        route!(DELETE "/v1/accounts/{account}/clients/{client}/provisioning" => remove, client)
             .write("deleteProvisioning", "Ends the provisioning of an application, and forgets its links")
             .about("Nothing is sent: users who are active in the application stay active there.")
             .guarded(),
-        route!(POST "/v1/accounts/{account}/clients/{client}/provisioning/sync", Writer<WriteClients> => sync, client)
+        route!(POST "/v1/accounts/{account}/clients/{client}/provisioning/sync" => sync, client)
             .write("syncProvisioning", "Retries failures, and compares all links with the application")
-            .about("It has finished when `sync_pending` is `false`. A sync also runs daily, but never while paused.")
-            .accepts::<ProvisioningView>(),
+            .about("It has finished when `sync_pending` is `false`. A sync also runs daily, but never while paused."),
     ];
     [settings, preview::operations(), links::operations()].concat()
 }
@@ -128,72 +124,79 @@ impl ProvisioningView {
     }
 }
 
-async fn show(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let rows = readable_rows(by)?;
+async fn show(by: Reader<ReadClients>, client: &str) -> Result<Tagged<ProvisioningView>, Problem> {
+    let rows = readable_rows(&by)?;
     reply_with_settings(rows, by.permit.account(), &client_id(client)?, rows.revision())
 }
 
-async fn replace(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let body: ProvisioningRequest = call.json()?;
+async fn replace(
+    by: Writer<WriteClients>,
+    client: &str,
+    body: Json<'_, ProvisioningRequest>,
+) -> Result<Tagged<ProvisioningView>, Problem> {
+    let body = body.parse()?;
     let client = client_id(client)?;
-    let rows = api.app.rows_for(&by.request).await?;
-    let update = ProvisioningPatch::from(body).parse(&rows, by.caller.account(), &client)?;
+    let rows = by.read_rows().await?;
+    let update = ProvisioningPatch::from(body).parse(&rows, by.account(), &client)?;
 
-    save(api, call, by, (&rows, &client), update).await
+    save(&by, &rows, &client, update).await
 }
 
-async fn change(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let body: ProvisioningPatch = call.json()?;
+async fn change(
+    by: Writer<WriteClients>,
+    client: &str,
+    body: Json<'_, ProvisioningPatch>,
+) -> Result<Tagged<ProvisioningView>, Problem> {
+    let body = body.parse()?;
     let client = client_id(client)?;
-    let rows = api.app.rows_for(&by.request).await?;
-    let update = body.parse(&rows, by.caller.account(), &client)?;
+    let rows = by.read_rows().await?;
+    let update = body.parse(&rows, by.account(), &client)?;
 
-    existing(&rows, by.caller.account(), &client)?;
-    save(api, call, by, (&rows, &client), update).await
+    existing(&rows, by.account(), &client)?;
+    save(&by, &rows, &client, update).await
 }
 
 async fn save(
-    api: &Api,
-    call: &Call,
     by: &Writer<WriteClients>,
-    (rows, client): (&View, &ClientId),
+    rows: &View,
+    client: &ClientId,
     update: SettingsUpdate,
-) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let account = caller.account();
-    let id = ProvisioningId::new(api.app.draw_id(request)?);
-    let action = api.app.set_provisioning(rows, account, client, id, update)?;
+) -> Result<Tagged<ProvisioningView>, Problem> {
+    let account = by.account();
+    let id = ProvisioningId::new(by.app.draw_id(&by.request)?);
+    let action = by.app.set_provisioning(rows, account, client, id, update)?;
 
-    let command =
-        signed_command(call, caller, request, Some(Resource::Provisioning(client.clone())), action)?;
-    let done = api.app.execute(&command, request).await?;
+    let done = by.execute_on(Resource::Provisioning(client.clone()), action).await?;
     reply_with_settings(&done.view, account, client, done.revision)
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn remove(by: Writer<WriteClients>, client: &str) -> Result<NoContent, Problem> {
     let client = client_id(client)?;
     let action = Action::Provisioning(ProvisioningCommand::Delete { client: client.clone() });
 
-    let command = signed_command(call, caller, request, Some(Resource::Provisioning(client)), action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    let done = by.execute_on(Resource::Provisioning(client), action).await?;
+    Ok(NoContent(done.revision))
 }
 
-async fn sync(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn sync(by: Writer<WriteClients>, client: &str) -> Result<Accepted<ProvisioningView>, Problem> {
     let client = client_id(client)?;
     let action = Action::Provisioning(ProvisioningCommand::Sync { client: client.clone() });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
+    let done = by.execute(action).await?;
 
-    let stored = existing(&done.view, caller.account(), &client)?;
-    let body = ProvisioningView::new(&done.view, caller.account(), &client, &stored.value)?;
-    Ok(reply::at(done.revision, StatusCode::ACCEPTED, &body))
+    let stored = existing(&done.view, by.account(), &client)?;
+    let body = ProvisioningView::new(&done.view, by.account(), &client, &stored.value)?;
+    Ok(Accepted::new(done.revision, &body))
 }
 
-fn reply_with_settings(rows: &View, account: AccountId, client: &ClientId, revision: u64) -> Answer {
+fn reply_with_settings(
+    rows: &View,
+    account: AccountId,
+    client: &ClientId,
+    revision: u64,
+) -> Result<Tagged<ProvisioningView>, Problem> {
     let stored = existing(rows, account, client)?;
     let body = ProvisioningView::new(rows, account, client, &stored.value)?;
-    Ok(reply::tagged(revision, stored.revision, StatusCode::OK, &body))
+    Ok(Tagged::new(revision, stored.revision, &body))
 }
 
 /// Links and errors describe users, so reading requires the permission for those too.

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
 use super::readable_rows;
 use crate::app::permit::ReadClients;
@@ -11,29 +10,27 @@ use crate::app::provisioning::listing::{
 };
 use crate::domain::provisioning::ProvisioningCommand;
 use crate::domain::{Action, GroupId, UserId};
+use crate::handler::{Listed, NoContent, Query};
+use crate::http::problem::Problem;
 use crate::native::clients::client_id;
-use crate::native::{Answer, Api, Call, Operation, find_user, route};
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteClients, Writer, signed_command};
+use crate::native::{Api, Operation, find_user, route};
+use crate::reply::{Page, PageQuery, time};
+use crate::signed::{Reader, WriteClients, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/clients/{client}/provisioning/users", Reader<ReadClients> => list_users, client)
+        route!(GET "/v1/accounts/{account}/clients/{client}/provisioning/users" => list_users, client)
             .read("listProvisionedUsers", "Lists the users of a provisioned application")
-            .about("Those whom it should have, and those who were ever sent. The caller also needs `iam:users:read`.")
-            .query::<UserQuery>()
-            .lists::<UserView>(),
-        route!(DELETE "/v1/accounts/{account}/clients/{client}/provisioning/users/{user}", Writer<WriteClients> => forget_user, client, user)
+            .about("Those whom it should have, and those who were ever sent. The caller also needs `iam:users:read`."),
+        route!(DELETE "/v1/accounts/{account}/clients/{client}/provisioning/users/{user}" => forget_user, client, user)
             .write("forgetProvisionedUser", "Forgets the link of a user to an account in the application")
             .about(
                 "Nothing is sent, and the account there is no longer changed or deactivated. A user who has access is \
                  searched and linked again. Name a deleted user by ID.",
             ),
-        route!(GET "/v1/accounts/{account}/clients/{client}/provisioning/groups", Reader<ReadClients> => list_groups, client)
+        route!(GET "/v1/accounts/{account}/clients/{client}/provisioning/groups" => list_groups, client)
             .read("listProvisionedGroups", "Lists the groups of a provisioned application")
-            .about("The caller also needs `iam:users:read`.")
-            .query::<PageQuery>()
-            .lists::<GroupView>(),
+            .about("The caller also needs `iam:users:read`."),
     ]
 }
 
@@ -143,9 +140,14 @@ impl From<ProvisionedGroup> for GroupView {
     }
 }
 
-async fn list_users(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let rows = readable_rows(by)?;
-    let UserQuery { state, limit, cursor } = call.query()?;
+async fn list_users(
+    by: Reader<ReadClients>,
+    api: &Api,
+    client: &str,
+    query: Query<'_, UserQuery>,
+) -> Result<Listed<UserView>, Problem> {
+    let rows = readable_rows(&by)?;
+    let UserQuery { state, limit, cursor } = query.parse()?;
     let state = state.as_deref().map(LinkState::parse).transpose()?;
     let query = PageQuery { limit, cursor };
     let limit = query.limit()?;
@@ -154,29 +156,32 @@ async fn list_users(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &s
 
     let users = api.app.list_provisioned_users(rows, by.permit.account(), &client, state, range).await?;
     let page = Page::new(users, limit, |user| user.id.to_string(), UserView::from);
-    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(rows.revision(), &page))
 }
 
-async fn list_groups(_: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let rows = readable_rows(by)?;
-    let query: PageQuery = call.query()?;
+async fn list_groups(
+    by: Reader<ReadClients>,
+    client: &str,
+    query: Query<'_, PageQuery>,
+) -> Result<Listed<GroupView>, Problem> {
+    let rows = readable_rows(&by)?;
+    let query = query.parse()?;
     let limit = query.limit()?;
     let after: Option<GroupId> = query.after()?;
 
     let mut groups = list_provisioned_groups(rows, by.permit.account(), &client_id(client)?)?;
     groups.retain(|group| Some(group.id) > after);
     let page = Page::new(groups, limit, |group| group.id.to_string(), GroupView::from);
-    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(rows.revision(), &page))
 }
 
-async fn forget_user(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str, user: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn forget_user(by: Writer<WriteClients>, client: &str, user: &str) -> Result<NoContent, Problem> {
     let client = client_id(client)?;
-    let rows = api.app.rows_for(request).await?;
+    let rows = by.read_rows().await?;
     // A link outlives its user.
-    let user = user.parse::<UserId>().or_else(|_| find_user(&rows, caller, user))?;
+    let user = user.parse::<UserId>().or_else(|_| find_user(&rows, &by.caller, user))?;
 
     let action = Action::Provisioning(ProvisioningCommand::ForgetUser { client, user });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    Ok(reply::empty(done.revision))
+    let done = by.execute(action).await?;
+    Ok(NoContent(done.revision))
 }

@@ -2,20 +2,19 @@
 
 use serde::Serialize;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use crate::app::provisioning::preview::{ProvisioningPreview, Tally};
+use crate::handler::Shown;
+use crate::http::problem::Problem;
 use crate::native::clients::client_id;
-use crate::native::{Answer, Api, Call, Operation, route};
-use crate::reply;
+use crate::native::{Operation, route};
 use crate::signed::{WriteClients, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(POST "/v1/accounts/{account}/clients/{client}/provisioning/preview", Writer<WriteClients> => preview, client)
+        route!(POST "/v1/accounts/{account}/clients/{client}/provisioning/preview" => preview, client)
             .write("previewProvisioning", "Tests the token, and counts what active provisioning would send")
-            .about("It works while provisioning is paused, and changes nothing, neither here nor in the application.")
-            .gives::<PreviewView>(),
+            .about("It works while provisioning is paused, and changes nothing, neither here nor in the application."),
     ]
 }
 
@@ -103,11 +102,10 @@ impl From<Tally> for TallyView {
     }
 }
 
-async fn preview(api: &Api, _: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn preview(by: Writer<WriteClients>, client: &str) -> Result<Shown<PreviewView>, Problem> {
     let client = client_id(client)?;
-    let rows = api.app.rows_for(request).await?;
+    let rows = by.read_rows().await?;
 
-    let found = api.app.preview_provisioning(caller, &rows, &client).await?;
-    Ok(reply::at(rows.revision(), StatusCode::OK, &PreviewView::from(found)))
+    let found = by.app.preview_provisioning(&by.caller, &rows, &client).await?;
+    Ok(Shown::new(rows.revision(), &PreviewView::from(found)))
 }
