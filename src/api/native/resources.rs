@@ -6,31 +6,28 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, route, user_attributes};
+use super::{Operation, route, user_attributes};
 use crate::app::permit::ReadResources;
 use crate::domain::binding::Target;
 use crate::domain::resource::{self, Registered, ResourceCommand};
 use crate::domain::{AccountId, Action, Noun, Rejection, Resource, Stored};
+use crate::handler::{Json, Listed, NoContent, Query, Tagged};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteResources, Writer, signed_command};
+use crate::reply::{Page, PageQuery, time};
+use crate::signed::{Reader, WriteResources, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     let example = json!({"parents": [{"type": "folder", "id": "7"}], "attributes": {"status": "draft"}});
     vec![
-        route!(GET "/v1/accounts/{account}/resources/{type}", Reader<ReadResources> => list)
+        route!(GET "/v1/accounts/{account}/resources/{type}" => list, type)
             .read("listResources", "Lists the registered resources of a type")
-            .about("They are ordered by ID.")
-            .query::<ResourceQuery>()
-            .lists::<ResourceView>(),
-        route!(GET "/v1/accounts/{account}/resources/{type}/{id}", Reader<ReadResources> => show)
+            .about("They are ordered by ID."),
+        route!(GET "/v1/accounts/{account}/resources/{type}/{id}" => show, type, id)
             .read("getResource", "Shows a registered resource")
-            .about("For an ID that no path carries (see `setResource`), use the filter `id` of `listResources`.")
-            .gives_tagged::<ResourceView>(),
-        route!(PUT "/v1/accounts/{account}/resources/{type}/{id}", Writer<WriteResources> => replace)
+            .about("For an ID that no path carries (see `setResource`), use the filter `id` of `listResources`."),
+        route!(PUT "/v1/accounts/{account}/resources/{type}/{id}" => replace, type, id)
             .write("setResource", "Registers a resource, or replaces its parents and attributes")
             .about(
                 "A role on a parent also applies to the resource, so this also requires all permissions of its type, \
@@ -41,10 +38,9 @@ pub(super) fn operations() -> Vec<Operation> {
                  Use the action `set_resource` of a transaction for it.",
             )
             .guarded()
-            .takes::<ResourceRequest>(example)
-            .gives_tagged::<ResourceView>()
+            .example(example)
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/resources/{type}/{id}", Writer<WriteResources> => remove)
+        route!(DELETE "/v1/accounts/{account}/resources/{type}/{id}" => remove, type, id)
             .write("deleteResource", "Deletes a registered resource")
             .about(
                 "It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is \
@@ -209,10 +205,13 @@ impl ResourceFilter<'_> {
     }
 }
 
-async fn list(_: &Api, call: &Call, by: &Reader<ReadResources>) -> Answer {
+async fn list(
+    by: Reader<ReadResources>,
+    kind: &str,
+    query: Query<'_, ResourceQuery>,
+) -> Result<Listed<ResourceView>, Problem> {
     let (rows, account) = (by.permit.rows(), by.permit.account());
-    let ResourceQuery { id, parent, limit, cursor } = call.query()?;
-    let kind = call.parameter("type");
+    let ResourceQuery { id, parent, limit, cursor } = query.parse()?;
     parse_target(kind, "*", ["type"; 2])?;
 
     let page = PageQuery { limit, cursor };
@@ -225,7 +224,7 @@ async fn list(_: &Api, call: &Call, by: &Reader<ReadResources>) -> Answer {
     };
 
     // A script with an unset variable must not get all resources, and then delete them.
-    let found = if call.leaves_empty("id") || call.leaves_empty("parent") {
+    let found = if query.leaves_empty("id") || query.leaves_empty("parent") {
         Vec::new()
     } else {
         filter.list(rows, account, after.as_ref(), limit + 1)?
@@ -234,41 +233,44 @@ async fn list(_: &Api, call: &Call, by: &Reader<ReadResources>) -> Answer {
     let views = views.collect::<Result<Vec<_>, _>>()?;
 
     let page = Page::new(views, limit, |view| format!("{}/{}", view.kind, view.id), |view| view);
-    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(rows.revision(), &page))
 }
 
-async fn show(_: &Api, call: &Call, by: &Reader<ReadResources>) -> Answer {
+async fn show(by: Reader<ReadResources>, kind: &str, id: &str) -> Result<Tagged<ResourceView>, Problem> {
     let rows = by.permit.rows();
-    respond(rows, by.permit.account(), &parse_path(call)?, rows.revision())
+    respond(rows, by.permit.account(), &parse_resource(kind, id)?, rows.revision())
 }
 
-async fn replace(api: &Api, call: &Call, by: &Writer<WriteResources>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let target = parse_path(call)?;
-    let action = call.json::<ResourceRequest>()?.parse(target.clone())?;
+async fn replace(
+    by: Writer<WriteResources>,
+    kind: &str,
+    id: &str,
+    body: Json<'_, ResourceRequest>,
+) -> Result<Tagged<ResourceView>, Problem> {
+    let target = parse_resource(kind, id)?;
+    let action = body.parse()?.parse(target.clone())?;
 
-    let command = signed_command(call, caller, request, Some(Resource::Registered(target.clone())), action)?;
-    let done = api.app.execute(&command, request).await?;
-    respond(&done.view, caller.account(), &target, done.revision)
+    let done = by.execute_on(Resource::Registered(target.clone()), action).await?;
+    respond(&done.view, by.account(), &target, done.revision)
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteResources>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let target = parse_path(call)?;
+async fn remove(by: Writer<WriteResources>, kind: &str, id: &str) -> Result<NoContent, Problem> {
+    let target = parse_resource(kind, id)?;
     let action = Action::Resource(ResourceCommand::Delete { resource: target.clone() });
 
-    let command = signed_command(call, caller, request, Some(Resource::Registered(target)), action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    let done = by.execute_on(Resource::Registered(target), action).await?;
+    Ok(NoContent(done.revision))
 }
 
-fn respond(rows: &View, account: AccountId, target: &Target, revision: u64) -> Answer {
+fn respond(
+    rows: &View,
+    account: AccountId,
+    target: &Target,
+    revision: u64,
+) -> Result<Tagged<ResourceView>, Problem> {
     let stored = resource::find(rows, account, target)?.ok_or(Rejection::NotFound(Noun::Resource))?;
     let view = ResourceView::new(rows, account, target, &stored.value)?;
-    Ok(reply::tagged(revision, stored.revision, StatusCode::OK, &view))
-}
-
-fn parse_path(call: &Call) -> Result<Target, Rejection> {
-    parse_resource(call.parameter("type"), call.parameter("id"))
+    Ok(Tagged::new(revision, stored.revision, &view))
 }
 
 fn parse_cursor(kind: &str, text: &str) -> Result<Target, Problem> {

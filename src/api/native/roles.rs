@@ -8,21 +8,21 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, location, route};
+use super::{Api, Operation, location, route};
 use crate::app::permit::ReadRoles;
 use crate::call::bad_id;
 use crate::domain::delegation::{self, DelegationCommand, Template};
 use crate::domain::role::{self, Role, RoleChanges};
 use crate::domain::{AccountId, Action, Label, Permission, Rejection, Resource, RoleName, level};
+use crate::handler::{Created, Json, Listed, NoContent, Query, Tagged};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::names::given;
 use crate::permissions::must_exist;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Lister, Reader, WriteRoles, Writer, atomically, signed_command};
+use crate::reply::{Page, PageQuery, time};
+use crate::signed::{Lister, Reader, WriteRoles, Writer, atomically};
 use manages::{ManagesField, TemplateName};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -33,36 +33,30 @@ pub(super) fn operations() -> Vec<Operation> {
     });
     let role_patch = json!({"add_permissions": ["orders:write"], "remove_permissions": ["carts:*"]});
     vec![
-        route!(GET "/v1/accounts/{account}/roles", Lister<ReadRoles> => list)
+        route!(GET "/v1/accounts/{account}/roles" => list)
             .read("listRoles", "Lists the roles")
-            .about("Without the permission, a manager of named roles gets those roles.")
-            .query::<RolesQuery>()
-            .lists::<RoleView>(),
-        route!(POST "/v1/accounts/{account}/roles", Writer<WriteRoles> => create)
+            .about("Without the permission, a manager of named roles gets those roles."),
+        route!(POST "/v1/accounts/{account}/roles" => create)
             .write("createRole", "Creates a role")
             .about(
                 "You can only grant permissions that you have yourself. If you manage all roles, this applies only to \
                  `*` and to permissions that start with `iam:` or `admin:`.",
             )
-            .takes::<NewRole>(new_role)
-            .creates::<RoleView>()
+            .example(new_role)
             .refuses(&[409]),
-        route!(GET "/v1/accounts/{account}/roles/{role}", Reader<ReadRoles> => show, role)
-            .read("getRole", "Shows a role")
-            .gives_tagged::<RoleView>(),
-        route!(PATCH "/v1/accounts/{account}/roles/{role}", Writer<WriteRoles> => change, role)
+        route!(GET "/v1/accounts/{account}/roles/{role}" => show, role)
+            .read("getRole", "Shows a role"),
+        route!(PATCH "/v1/accounts/{account}/roles/{role}" => change, role)
             .write("updateRole", "Changes a role")
             .guarded()
-            .takes::<RolePatch>(role_patch)
-            .gives_tagged::<RoleView>(),
-        route!(DELETE "/v1/accounts/{account}/roles/{role}", Writer<WriteRoles> => remove, role)
+            .example(role_patch),
+        route!(DELETE "/v1/accounts/{account}/roles/{role}" => remove, role)
             .write("deleteRole", "Deletes a role and removes it from all its members")
             .guarded(),
-        route!(DELETE "/v1/accounts/{account}/roles", Writer<WriteRoles> => remove_named)
+        route!(DELETE "/v1/accounts/{account}/roles" => remove_named)
             .write("deleteRoleByName", "Deletes a role by a name that cannot be in a path")
             .about("For the names `.` and `..`, which earlier releases allowed.")
-            .guarded()
-            .query::<RoleQuery>(),
+            .guarded(),
     ]
 }
 
@@ -204,9 +198,9 @@ struct RolesQuery {
     cursor: Option<String>,
 }
 
-async fn list(_: &Api, call: &Call, by: &Lister<ReadRoles>) -> Answer {
-    let Lister { signed, listing } = by;
-    let RolesQuery { assignable, limit, cursor } = call.query()?;
+async fn list(by: Lister<ReadRoles>, query: Query<'_, RolesQuery>) -> Result<Listed<RoleView>, Problem> {
+    let Lister { signed, listing } = &by;
+    let RolesQuery { assignable, limit, cursor } = query.parse()?;
     let page = PageQuery { limit, cursor };
     let limit = page.limit()?;
     let after = page.after::<String>()?.map(|name| role_name(&name)).transpose()?;
@@ -219,38 +213,44 @@ async fn list(_: &Api, call: &Call, by: &Lister<ReadRoles>) -> Answer {
     let permit = listing.permit();
     let items = items.iter().map(|row| RoleView::new(permit.rows(), permit.account(), &row.value));
     let items: Vec<RoleView> = items.collect::<Result<_, _>>()?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next }))
+    Ok(Listed::new(signed.rows.revision(), &Page { items, next }))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<WriteRoles>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let new: NewRole = call.json()?;
-    let command = signed_command(call, caller, request, None, atomically(new.parse()?))?;
+async fn create(by: Writer<WriteRoles>, body: Json<'_, NewRole>) -> Result<Created<RoleView>, Problem> {
+    let new = body.parse()?;
+    let command = by.build_command(None, atomically(new.parse()?))?;
     let name = role_name(&new.name)?;
-    let done = api.app.execute(&command, request).await?;
-    let stored = role::find(&done.view, caller.account(), &name)?.ok_or_else(bad_id)?;
-    let location = location(caller.account(), "roles", &name);
-    let body = RoleView::new(&done.view, caller.account(), &stored.value)?;
-    Ok(reply::created(done.revision, stored.revision, &location, &body))
+
+    let done = by.app.execute(&command, &by.request).await?;
+
+    let stored = role::find(&done.view, by.account(), &name)?.ok_or_else(bad_id)?;
+    let location = location(by.account(), "roles", &name);
+    let body = RoleView::new(&done.view, by.account(), &stored.value)?;
+    Ok(Created::new(done.revision, stored.revision, &location, &body))
 }
 
-async fn show(_: &Api, _: &Call, by: &Reader<ReadRoles>, text: &str) -> Answer {
-    let Reader { signed, permit } = by;
+async fn show(by: Reader<ReadRoles>, text: &str) -> Result<Tagged<RoleView>, Problem> {
+    let Reader { signed, permit } = &by;
     let stored = role::find(permit.rows(), permit.account(), &role_name(text)?)?.ok_or_else(bad_id)?;
     let body = RoleView::new(permit.rows(), permit.account(), &stored.value)?;
-    Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
+    Ok(Tagged::new(signed.rows.revision(), stored.revision, &body))
 }
 
-async fn change(api: &Api, call: &Call, by: &Writer<WriteRoles>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let actions = call.json::<RolePatch>()?.parse(api, text)?;
+async fn change(
+    by: Writer<WriteRoles>,
+    api: &Api,
+    text: &str,
+    body: Json<'_, RolePatch>,
+) -> Result<Tagged<RoleView>, Problem> {
+    let actions = body.parse()?.parse(api, text)?;
     let role = role_name(text)?;
-    let about = Some(Resource::Role(role.clone()));
-    let command = signed_command(call, caller, request, about, atomically(actions))?;
-    let done = api.app.execute(&command, request).await?;
-    let stored = role::find(&done.view, caller.account(), &role)?.ok_or_else(bad_id)?;
-    let body = RoleView::new(&done.view, caller.account(), &stored.value)?;
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
+
+    let resource = Resource::Role(role.clone());
+    let done = by.execute_on(resource, atomically(actions)).await?;
+
+    let stored = role::find(&done.view, by.account(), &role)?.ok_or_else(bad_id)?;
+    let body = RoleView::new(&done.view, by.account(), &stored.value)?;
+    Ok(Tagged::new(done.revision, stored.revision, &body))
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -261,15 +261,14 @@ struct RoleQuery {
     name: String,
 }
 
-async fn remove_named(api: &Api, call: &Call, by: &Writer<WriteRoles>) -> Answer {
-    let query: RoleQuery = call.query()?;
-    remove(api, call, by, &query.name).await
+async fn remove_named(by: Writer<WriteRoles>, query: Query<'_, RoleQuery>) -> Result<NoContent, Problem> {
+    let query = query.parse()?;
+    remove(by, &query.name).await
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteRoles>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn remove(by: Writer<WriteRoles>, text: &str) -> Result<NoContent, Problem> {
     let role = role_name(text)?;
-    let about = Some(Resource::Role(role.clone()));
-    let command = signed_command(call, caller, request, about, Action::DeleteRole { role })?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    let resource = Resource::Role(role.clone());
+    let done = by.execute_on(resource, Action::DeleteRole { role }).await?;
+    Ok(NoContent(done.revision))
 }
