@@ -6,14 +6,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
-use warp::http::StatusCode;
 
 use super::bindings::{self, NewBinding};
 use super::new_user::NewUser;
 use super::resources::{self, SetResource};
 use super::roles::{NewRole, RolePatch, role_name};
 use super::users::UserPatch;
-use super::{Answer, Api, Call, Operation, find_principal, find_user, references, route};
+use super::{Api, Operation, find_principal, find_user, references, route};
 use crate::app::{Caller, Request};
 use crate::call::bad_id;
 use crate::domain::authority::permission;
@@ -22,9 +21,9 @@ use crate::domain::group::GroupCommand;
 use crate::domain::resource::ResourceCommand;
 use crate::domain::user::{UserCommand, UserStatus};
 use crate::domain::{Action, Expectation, MAX_TRANSACTION, Principal, Rejection, Resource, UserId};
+use crate::handler::{Json, Shown};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
-use crate::reply;
 use crate::signed::{Varied, Writer};
 use conclave_cluster::state::View;
 
@@ -38,14 +37,13 @@ pub(super) fn operations() -> Vec<Operation> {
         ],
     });
     vec![
-        route!(POST "/v1/accounts/{account}/transactions", Writer<Varied> => commit)
+        route!(POST "/v1/accounts/{account}/transactions" => commit)
             .write("commitTransaction", "Applies several actions atomically")
             .about(
                 "1 to 100 actions, each evaluated after the previous ones. `preconditions` list the revisions \
                  that resources must still have; 0 means that the resource must not exist.",
             )
-            .takes::<Transaction>(transaction)
-            .gives::<Committed>()
+            .example(transaction)
             .refuses(&[403, 409, 412]),
     ]
 }
@@ -126,9 +124,12 @@ struct Committed {
     results: Vec<StepView>,
 }
 
-async fn commit(api: &Api, call: &Call, by: &Writer<Varied>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: Transaction = call.json()?;
+async fn commit(
+    by: Writer<Varied>,
+    api: &Api,
+    body: Json<'_, Transaction>,
+) -> Result<Shown<Committed>, Problem> {
+    let body = body.parse()?;
     if body.actions.is_empty() || body.actions.len() > MAX_TRANSACTION {
         return Err(Problem::bad_request(
             "invalid_value",
@@ -136,22 +137,22 @@ async fn commit(api: &Api, call: &Call, by: &Writer<Varied>) -> Answer {
         ));
     }
     // All names are resolved with the same rows.
-    let rows = api.app.rows_for(request).await?;
+    let rows = by.read_rows().await?;
     // A retry gets its first reply, even if the rows of the first attempt are no longer available.
     let is_forgotten =
-        api.app.was_decided(&rows, request) && api.app.rows_found_first(&rows, request).is_none();
+        by.app.was_decided(&rows, &by.request) && by.app.rows_found_first(&rows, &by.request).is_none();
     if !is_forgotten {
-        must_be_allowed(&rows, caller, &body)?;
+        must_be_allowed(&rows, &by.caller, &body)?;
     }
     let mut expect = Vec::with_capacity(body.preconditions.len());
     for precondition in &body.preconditions {
-        let resource = resource(&rows, caller, &precondition.resource)?;
+        let resource = resource(&rows, &by.caller, &precondition.resource)?;
         expect.push(Expectation { resource, revision: precondition.revision });
     }
-    let mut ids = api.app.draw_ids(request, body.actions.len())?.into_iter().map(UserId::new);
+    let mut ids = by.app.draw_ids(&by.request, body.actions.len())?.into_iter().map(UserId::new);
     let (mut actions, mut results) = (Vec::<Action>::new(), Vec::new());
     for step in body.actions {
-        let step = step.parse(api, &rows, caller, request, &actions, &mut ids).await?;
+        let step = step.parse(api, &rows, &by.caller, &by.request, &actions, &mut ids).await?;
         let id = match step.first() {
             Some(Action::CreateUser(new)) => Some(new.id.to_string()),
             Some(Action::User(UserCommand::CreatePasswordless(new))) => Some(new.id.to_string()),
@@ -160,9 +161,10 @@ async fn commit(api: &Api, call: &Call, by: &Writer<Varied>) -> Answer {
         results.push(StepView { id });
         actions.extend(step);
     }
-    let done =
-        api.app.execute(&caller.command(request, expect, Action::Transaction(actions)), request).await?;
-    Ok(reply::at(done.revision, StatusCode::OK, &Committed { revision: done.revision, results }))
+
+    let command = by.caller.command(&by.request, expect, Action::Transaction(actions));
+    let done = by.app.execute(&command, &by.request).await?;
+    Ok(Shown::new(done.revision, &Committed { revision: done.revision, results }))
 }
 
 /// A list of permissions of which one is enough. An empty list requires none.

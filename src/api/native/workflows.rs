@@ -3,33 +3,30 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::checks::about;
 use super::memberships::PrincipalView;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
 use crate::app::permit::Check;
 use crate::domain::Permission;
 use crate::domain::workflow::Steps;
+use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
-use crate::reply;
 use crate::signed::{Asker, Reader};
 
 pub(super) fn operations() -> Vec<Operation> {
     let steps = json!(["orders:read", "orders:approve"]);
     vec![
-        route!(POST "/v1/accounts/{account}/workflows/who", Reader<Check> => who)
+        route!(POST "/v1/accounts/{account}/workflows/who" => who)
             .read("whoCanRun", "Lists who may do every step of a workflow")
             .about(
                 "At most 1000 users and service accounts. The root user, who may do everything, is not listed.",
             )
-            .takes::<Workflow>(json!({"steps": steps}))
-            .gives::<Runners>(),
-        route!(POST "/v1/accounts/{account}/workflows/check", Asker<Check> => check)
+            .example(json!({"steps": steps})),
+        route!(POST "/v1/accounts/{account}/workflows/check" => check)
             .read("checkWorkflow", "Checks whether a user or service account may do every step")
             .about("By default, the check is about the caller.")
-            .takes::<Question>(json!({"user": "dev@example.com", "steps": steps}))
-            .gives::<Run>(),
+            .example(json!({"user": "dev@example.com", "steps": steps})),
     ]
 }
 
@@ -71,9 +68,14 @@ struct Run {
     stopped_by: Option<String>,
 }
 
-async fn who(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
-    let Reader { signed, permit } = by;
-    let body: Workflow = call.json()?;
+async fn who(
+    by: Reader<Check>,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, Workflow>,
+) -> Result<Shown<Runners>, Problem> {
+    let Reader { signed, permit } = &by;
+    let body = body.parse()?;
     let steps = parse(&body.steps)?;
     let now = api.app.now(&signed.rows);
     let shown = steps.shown();
@@ -84,11 +86,17 @@ async fn who(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
     let items: Vec<_> = found.principals.iter().map(PrincipalView::new).collect();
     api.saw(call, signed.caller.asks(), "check.workflow-who", shown, !items.is_empty());
     let runners = Runners { items, truncated: found.is_cut };
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &runners))
+    Ok(Shown::new(signed.rows.revision(), &runners))
 }
 
-async fn check(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>) -> Answer {
-    let body: Question = call.json()?;
+async fn check(
+    by: Asker<Check>,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, Question>,
+) -> Result<Shown<Run>, Problem> {
+    let signed = &by.signed;
+    let body = body.parse()?;
     let about = about(api, signed, body.user.as_deref(), body.service_account.as_deref())?;
     let steps = parse(&body.steps)?;
     let now = api.app.now(&signed.rows);
@@ -101,7 +109,7 @@ async fn check(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>) -> A
     let target = format!("{} for {whom}", steps.shown());
     api.saw(call, signed.caller.asks(), "check.workflow", target, stop.is_none());
     let run = Run { can_run: stop.is_none(), stopped_by: stop.map(ToString::to_string) };
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &run))
+    Ok(Shown::new(signed.rows.revision(), &run))
 }
 
 fn parse(texts: &[String]) -> Result<Steps, Problem> {
