@@ -3,10 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, find_for_writing, location, route};
-use crate::app::Caller;
+use super::{Api, Operation, location, route};
 use crate::app::permit::ReadServices;
 use crate::auth::mint::ApiKeyForm;
 use crate::call::bad_id;
@@ -15,50 +13,43 @@ use crate::domain::{
     AccountId, Action, ApiKeyId, Label, Lifetime, Principal, Read, Resource, RoleName, ServiceId, Timestamp,
     UserName,
 };
+use crate::handler::{Created, Issued, Json, Listed, NoContent, OptionalJson, Query, Tagged};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, ReaderOf, WriteServices, Writer, signed_command};
+use crate::reply::{Page, PageQuery, time};
+use crate::signed::{Reader, ReaderOf, WriteServices, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new_service = json!({"name": "payment-service", "roles": ["developer"]});
     let new_key = json!({"label": "second region", "expires_in": 86400});
     vec![
-        route!(GET "/v1/accounts/{account}/service-accounts", Reader<ReadServices> => list)
-            .read("listServiceAccounts", "Lists the service accounts")
-            .query::<PageQuery>()
-            .lists::<ServiceView>(),
-        route!(POST "/v1/accounts/{account}/service-accounts", Writer<WriteServices> => create)
+        route!(GET "/v1/accounts/{account}/service-accounts" => list)
+            .read("listServiceAccounts", "Lists the service accounts"),
+        route!(POST "/v1/accounts/{account}/service-accounts" => create)
             .write("createServiceAccount", "Creates a service account with an API key")
             .about("The key is shown only in this response.")
-            .takes::<NewService>(new_service)
-            .creates::<Created<'_>>()
+            .example(new_service)
             .refuses(&[409]),
-        route!(GET "/v1/accounts/{account}/service-accounts/{service}", ReaderOf<ReadServices> => show)
-            .read("getServiceAccount", "Shows a service account")
-            .gives_tagged::<ServiceView>(),
-        route!(DELETE "/v1/accounts/{account}/service-accounts/{service}", Writer<WriteServices> => remove, service)
+        route!(GET "/v1/accounts/{account}/service-accounts/{service}" => show)
+            .read("getServiceAccount", "Shows a service account"),
+        route!(DELETE "/v1/accounts/{account}/service-accounts/{service}" => remove, service)
             .write("deleteServiceAccount", "Deletes a service account, its keys and sessions")
             .guarded(),
-        route!(POST "/v1/accounts/{account}/service-accounts/{service}/disable", Writer<WriteServices> => disable_service, service)
+        route!(POST "/v1/accounts/{account}/service-accounts/{service}/disable" => disable_service, service)
             .write("disableServiceAccount", "Disables a service account")
-            .guarded()
-            .gives_tagged::<ServiceView>(),
-        route!(POST "/v1/accounts/{account}/service-accounts/{service}/enable", Writer<WriteServices> => enable_service, service)
+            .guarded(),
+        route!(POST "/v1/accounts/{account}/service-accounts/{service}/enable" => enable_service, service)
             .write("enableServiceAccount", "Enables a service account again")
-            .guarded()
-            .gives_tagged::<ServiceView>(),
-        route!(GET "/v1/accounts/{account}/service-accounts/{service}/keys", ReaderOf<ReadServices> => list_keys)
+            .guarded(),
+        route!(GET "/v1/accounts/{account}/service-accounts/{service}/keys" => list_keys)
             .read("listApiKeys", "Lists the API keys of a service account")
-            .about("The keys themselves cannot be shown again.")
-            .lists::<KeyView>(),
-        route!(POST "/v1/accounts/{account}/service-accounts/{service}/keys", Writer<WriteServices> => add_key, service)
+            .about("The keys themselves cannot be shown again."),
+        route!(POST "/v1/accounts/{account}/service-accounts/{service}/keys" => add_key, service)
             .write("createApiKey", "Creates another API key")
             .about("The key is shown only in this response.")
-            .may_take::<NewKey>(new_key)
-            .hands_out::<NewKeyView<'_>>(),
-        route!(DELETE "/v1/accounts/{account}/service-accounts/{service}/keys/{key}", Writer<WriteServices> => revoke_key, service, key)
+            .example(new_key),
+        route!(DELETE "/v1/accounts/{account}/service-accounts/{service}/keys/{key}" => revoke_key, service, key)
             .write("revokeApiKey", "Revokes an API key, and ends its sessions"),
     ]
 }
@@ -160,7 +151,7 @@ impl<'k> NewKeyView<'k> {
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = NewServiceAccountWithKey)]
-struct Created<'k> {
+struct CreatedServiceView<'k> {
     #[serde(flatten)]
     service: ServiceView,
     #[serde(flatten)]
@@ -189,73 +180,81 @@ enum KeyForm {
     Uuid,
 }
 
-async fn list(_: &Api, call: &Call, by: &Reader<ReadServices>) -> Answer {
-    let Reader { signed, permit } = by;
-    let page: PageQuery = call.query()?;
+async fn list(by: Reader<ReadServices>, query: Query<'_, PageQuery>) -> Result<Listed<ServiceView>, Problem> {
+    let Reader { signed, permit } = &by;
+    let page = query.parse()?;
     let (limit, after) = (page.limit()?, page.after()?);
     let rows = service::list(permit.rows(), permit.account(), after, limit + 1)?;
     let page = Page::new(rows, limit, |row| row.value.id.to_string(), |row| ServiceView::new(&row.value));
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<WriteServices>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: NewService = call.json()?;
+async fn create(
+    by: Writer<WriteServices>,
+    body: Json<'_, NewService>,
+) -> Result<Created<CreatedServiceView<'static>>, Problem> {
+    let body = body.parse()?;
     let name = UserName::parse(&body.name)?;
     let roles = body.roles.iter().map(|role| RoleName::parse(role)).collect::<Result<_, _>>()?;
     let form = match body.key_form {
         None | Some(KeyForm::Prefixed) => ApiKeyForm::Prefixed,
         Some(KeyForm::Uuid) => ApiKeyForm::Uuid4,
     };
-    let (id, minted, done) = api.app.create_service_account(caller, name, roles, form, None, request).await?;
-    let stored = service::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
-    let key = NewKeyView::new(&done.view, caller.account(), id, minted.id, minted.key.expose())?;
-    let body = Created { service: ServiceView::new(&stored.value), key };
-    let location = location(caller.account(), "service-accounts", &id);
-    Ok(reply::created(done.revision, stored.revision, &location, &body))
+
+    let (id, minted, done) =
+        by.app.create_service_account(&by.caller, name, roles, form, None, &by.request).await?;
+
+    let stored = service::find(&done.view, by.account(), id)?.ok_or_else(bad_id)?;
+    let key = NewKeyView::new(&done.view, by.account(), id, minted.id, minted.key.expose())?;
+    let body = CreatedServiceView { service: ServiceView::new(&stored.value), key };
+    let location = location(by.account(), "service-accounts", &id);
+    Ok(Created::new(done.revision, stored.revision, &location, &body))
 }
 
-async fn show(_: &Api, _: &Call, by: &ReaderOf<ReadServices>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn show(by: ReaderOf<ReadServices>) -> Result<Tagged<ServiceView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::Service(id) = about else { return Err(bad_id()) };
     let stored = service::find(permit.rows(), permit.account(), *id)?.ok_or_else(bad_id)?;
     let body = ServiceView::new(&stored.value);
-    Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
+    Ok(Tagged::new(signed.rows.revision(), stored.revision, &body))
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let service = named(api, call, caller, text).await?;
-    let about = Some(Resource::ServiceAccount(service));
-    let command = signed_command(call, caller, request, about, Action::DeleteServiceAccount { service })?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+async fn remove(by: Writer<WriteServices>, text: &str) -> Result<NoContent, Problem> {
+    let service = named(&by, text).await?;
+    let resource = Resource::ServiceAccount(service);
+    let done = by.execute_on(resource, Action::DeleteServiceAccount { service }).await?;
+    Ok(NoContent(done.revision))
 }
 
-async fn disable_service(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str) -> Answer {
-    set_active(api, call, by, text, false).await
+async fn disable_service(by: Writer<WriteServices>, text: &str) -> Result<Tagged<ServiceView>, Problem> {
+    set_active(&by, text, false).await
 }
 
-async fn enable_service(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str) -> Answer {
-    set_active(api, call, by, text, true).await
+async fn enable_service(by: Writer<WriteServices>, text: &str) -> Result<Tagged<ServiceView>, Problem> {
+    set_active(&by, text, true).await
 }
 
-async fn set_active(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str, active: bool) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let service = named(api, call, caller, text).await?;
+async fn set_active(
+    by: &Writer<WriteServices>,
+    text: &str,
+    active: bool,
+) -> Result<Tagged<ServiceView>, Problem> {
+    let service = named(by, text).await?;
+
     let action = Action::SetServiceStatus { service, active };
-    let command = signed_command(call, caller, request, Some(Resource::ServiceAccount(service)), action)?;
-    let done = api.app.execute(&command, request).await?;
-    let stored = service::find(&done.view, caller.account(), service)?.ok_or_else(bad_id)?;
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &ServiceView::new(&stored.value)))
+    let done = by.execute_on(Resource::ServiceAccount(service), action).await?;
+
+    let stored = service::find(&done.view, by.account(), service)?.ok_or_else(bad_id)?;
+    Ok(Tagged::new(done.revision, stored.revision, &ServiceView::new(&stored.value)))
 }
 
-async fn list_keys(api: &Api, _: &Call, by: &ReaderOf<ReadServices>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn list_keys(by: ReaderOf<ReadServices>, api: &Api) -> Result<Listed<KeyView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::Service(id) = about else { return Err(bad_id()) };
     let now = api.app.now(&signed.rows);
     let keys = service::list_keys(permit.rows(), permit.account(), *id)?;
     let items = keys.iter().map(|row| KeyView::new(&row.value, now)).collect();
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
 /// A new API key.
@@ -277,27 +276,31 @@ pub(super) fn lifetime(body: &NewKey) -> Result<Option<Lifetime>, Problem> {
     Ok(body.expires_in.map(Lifetime::from_secs))
 }
 
-async fn add_key(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: NewKey = call.json_or_default()?;
+async fn add_key(
+    by: Writer<WriteServices>,
+    text: &str,
+    body: OptionalJson<'_, NewKey>,
+) -> Result<Issued<NewKeyView<'static>>, Problem> {
+    let body = body.parse()?;
     let label = given(body.label.as_deref(), Label::parse)?;
     let lifetime = lifetime(&body)?;
-    let service = named(api, call, caller, text).await?;
-    let (minted, done) = api.app.add_api_key(caller, service, label, lifetime, request).await?;
-    let body = NewKeyView::new(&done.view, caller.account(), service, minted.id, minted.key.expose())?;
-    Ok(reply::at(done.revision, StatusCode::CREATED, &body))
+    let service = named(&by, text).await?;
+
+    let (minted, done) = by.app.add_api_key(&by.caller, service, label, lifetime, &by.request).await?;
+
+    let body = NewKeyView::new(&done.view, by.account(), service, minted.id, minted.key.expose())?;
+    Ok(Issued::new(done.revision, &body))
 }
 
-async fn revoke_key(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str, key: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn revoke_key(by: Writer<WriteServices>, text: &str, key: &str) -> Result<NoContent, Problem> {
     let key: ApiKeyId = key.parse().map_err(|_| bad_id())?;
-    let service = named(api, call, caller, text).await?;
-    let command = signed_command(call, caller, request, None, Action::RevokeApiKey { service, key })?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    let service = named(&by, text).await?;
+    let done = by.execute(Action::RevokeApiKey { service, key }).await?;
+    Ok(NoContent(done.revision))
 }
 
-async fn named(api: &Api, call: &Call, caller: &Caller, text: &str) -> Result<ServiceId, Problem> {
-    match find_for_writing(api, call, caller, "service-accounts", text).await? {
+async fn named(by: &Writer<WriteServices>, text: &str) -> Result<ServiceId, Problem> {
+    match by.resolve_principal("service-accounts", text).await? {
         Principal::Service(id) => Ok(id),
         Principal::User(_) | Principal::Subject(_) => Err(bad_id()),
     }
