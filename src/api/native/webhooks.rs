@@ -3,9 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, location, route};
+use super::{Operation, location, route};
 use crate::app::permit::ReadWebhooks;
 use crate::app::webhooks::{NewHeader, as_action};
 use crate::call::bad_id;
@@ -15,20 +14,20 @@ use crate::domain::webhook::{
 };
 use crate::domain::{AccountId, Action, Label, Read, Rejection, Resource, WebhookId, level};
 use crate::event_types;
+use crate::handler::{Accepted, Created, Issued, Json, Listed, NoContent, Query, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
-use crate::reply::{self, Page, PageQuery, time};
+use crate::reply::{Page, PageQuery, time};
 use crate::secret::Secret;
-use crate::signed::{Reader, WriteWebhooks, Writer, signed_command};
+use crate::signed::{Reader, WriteWebhooks, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"url": "https://shop.example/hooks", "types": ["user.*", "role.assign"]});
     vec![
-        route!(GET "/v1/accounts/{account}/webhooks", Reader<ReadWebhooks> => list)
-            .read("listWebhooks", "Lists the webhooks")
-            .lists::<WebhookView>(),
-        route!(POST "/v1/accounts/{account}/webhooks", Writer<WriteWebhooks> => create)
+        route!(GET "/v1/accounts/{account}/webhooks" => list)
+            .read("listWebhooks", "Lists the webhooks"),
+        route!(POST "/v1/accounts/{account}/webhooks" => create)
             .write("createWebhook", "Creates a webhook: a URL that receives the account's events")
             .about(
                 "An event is a new record of the audit log, so the caller also needs `iam:audit:read`. `types` \
@@ -37,12 +36,10 @@ pub(super) fn operations() -> Vec<Operation> {
                  `nearest` one. Events are signed with the `secret` (Standard Webhooks), which is shown only in \
                  this response.",
             )
-            .takes::<WebhookRequest>(new)
-            .creates::<NewWebhookView<'_>>(),
-        route!(GET "/v1/accounts/{account}/webhooks/{webhook}", Reader<ReadWebhooks> => show, webhook)
-            .read("getWebhook", "Shows a webhook")
-            .gives_tagged::<WebhookView>(),
-        route!(PATCH "/v1/accounts/{account}/webhooks/{webhook}", Writer<WriteWebhooks> => change, webhook)
+            .example(new),
+        route!(GET "/v1/accounts/{account}/webhooks/{webhook}" => show, webhook)
+            .read("getWebhook", "Shows a webhook"),
+        route!(PATCH "/v1/accounts/{account}/webhooks/{webhook}" => change, webhook)
             .write("updateWebhook", "Changes, pauses or resumes a webhook")
             .about(
                 "While it is `paused`, its events wait in the audit log. `active` resumes delivery, also if the \
@@ -50,32 +47,26 @@ pub(super) fn operations() -> Vec<Operation> {
                  `types`, the caller also needs `iam:audit:read`.",
             )
             .guarded()
-            .takes::<WebhookPatch>(json!({"state": "paused"}))
-            .gives_tagged::<WebhookView>(),
-        route!(DELETE "/v1/accounts/{account}/webhooks/{webhook}", Writer<WriteWebhooks> => remove, webhook)
+            .example(json!({"state": "paused"})),
+        route!(DELETE "/v1/accounts/{account}/webhooks/{webhook}" => remove, webhook)
             .write("deleteWebhook", "Deletes a webhook")
             .guarded(),
-        route!(POST "/v1/accounts/{account}/webhooks/{webhook}/secret", Writer<WriteWebhooks> => replace_secret, webhook)
+        route!(POST "/v1/accounts/{account}/webhooks/{webhook}/secret" => replace_secret, webhook)
             .write("replaceWebhookSecret", "Rotates a webhook's signing secret")
-            .about("For 24 hours, events are also signed with the old one.")
-            .hands_out::<SecretView<'_>>(),
-        route!(POST "/v1/accounts/{account}/webhooks/{webhook}/test", Writer<WriteWebhooks> => test, webhook)
-            .write("testWebhook", "Sends the event `webhook.test`, and shows the receiver's response")
-            .gives::<TriedView>(),
-        route!(GET "/v1/accounts/{account}/webhooks/{webhook}/dead-letters", Reader<ReadWebhooks> => list_dead_letters, webhook)
+            .about("For 24 hours, events are also signed with the old one."),
+        route!(POST "/v1/accounts/{account}/webhooks/{webhook}/test" => test, webhook)
+            .write("testWebhook", "Sends the event `webhook.test`, and shows the receiver's response"),
+        route!(GET "/v1/accounts/{account}/webhooks/{webhook}/dead-letters" => list_dead_letters, webhook)
             .read("listDeadLetters", "Lists the dead letters: events that the receiver rejected four times")
-            .about("The oldest first. The last 1000 are kept.")
-            .query::<PageQuery>()
-            .lists::<DeadLetterView>(),
-        route!(POST "/v1/accounts/{account}/webhooks/{webhook}/replay", Writer<WriteWebhooks> => replay, webhook)
+            .about("The oldest first. The last 1000 are kept."),
+        route!(POST "/v1/accounts/{account}/webhooks/{webhook}/replay" => replay, webhook)
             .write("replayWebhook", "Replays a range of the audit log")
             .about(
                 "All events from the record `from` to the record `to` (`sequence` in the audit log), or to the \
                  newest. They have the same IDs as before, and are sent when no new events are waiting. The \
                  caller also needs `iam:audit:read`.",
             )
-            .takes::<ReplayRequest>(json!({"from": 1, "to": 100}))
-            .accepts::<WebhookView>(),
+            .example(json!({"from": 1, "to": 100})),
     ]
 }
 
@@ -261,39 +252,47 @@ struct ReplayRequest {
     to: Option<u64>,
 }
 
-async fn list(_: &Api, _: &Call, by: &Reader<ReadWebhooks>) -> Answer {
-    let Reader { signed, permit } = by;
+async fn list(by: Reader<ReadWebhooks>) -> Result<Listed<WebhookView>, Problem> {
+    let Reader { signed, permit } = &by;
     let (rows, account) = (permit.rows(), permit.account());
     let found = webhook::list(rows, account)?.into_iter();
     let items =
         found.map(|row| WebhookView::new(rows, account, &row.value)).collect::<Result<Vec<_>, _>>()?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<WriteWebhooks>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: WebhookRequest = call.json()?;
-    let (url, types) = (WebhookUrl::parse(&body.url)?, labels(&body.types)?);
+async fn create(
+    by: Writer<WriteWebhooks>,
+    body: Json<'_, WebhookRequest>,
+) -> Result<Created<NewWebhookView<'static>>, Problem> {
+    let body = body.parse()?;
+    let url = WebhookUrl::parse(&body.url)?;
+    let types = labels(&body.types)?;
     event_types::must_exist(&types, &[])?;
     let header = body.header.map(HeaderRequest::parse).transpose()?;
-    let (id, secret, done) = api.app.create_webhook(caller, url, types, header, request).await?;
-    let stored = webhook::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
-    let webhook = WebhookView::new(&done.view, caller.account(), &stored.value)?;
-    let location = location(caller.account(), "webhooks", &id);
+
+    let (id, secret, done) = by.app.create_webhook(&by.caller, url, types, header, &by.request).await?;
+
+    let stored = webhook::find(&done.view, by.account(), id)?.ok_or_else(bad_id)?;
+    let webhook = WebhookView::new(&done.view, by.account(), &stored.value)?;
+    let location = location(by.account(), "webhooks", &id);
     let body = NewWebhookView { webhook, secret: secret.expose() };
-    Ok(reply::created(done.revision, stored.revision, &location, &body))
+    Ok(Created::new(done.revision, stored.revision, &location, &body))
 }
 
-async fn show(_: &Api, _: &Call, by: &Reader<ReadWebhooks>, webhook: &str) -> Answer {
-    let Reader { signed, permit } = by;
+async fn show(by: Reader<ReadWebhooks>, webhook: &str) -> Result<Tagged<WebhookView>, Problem> {
+    let Reader { signed, permit } = &by;
     let stored = webhook::find(permit.rows(), permit.account(), id(webhook)?)?.ok_or_else(bad_id)?;
     let body = WebhookView::new(permit.rows(), permit.account(), &stored.value)?;
-    Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
+    Ok(Tagged::new(signed.rows.revision(), stored.revision, &body))
 }
 
-async fn change(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: WebhookPatch = call.json()?;
+async fn change(
+    by: Writer<WriteWebhooks>,
+    webhook: &str,
+    body: Json<'_, WebhookPatch>,
+) -> Result<Tagged<WebhookView>, Problem> {
+    let body = body.parse()?;
     let webhook = id(webhook)?;
     let changes = WebhookChanges {
         url: body.url.kept("url")?.as_deref().map(WebhookUrl::parse).transpose()?,
@@ -302,36 +301,31 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &st
     let header = match body.header {
         Patch::Keep => None,
         // During a rolling upgrade, no webhook has a header that could be removed.
-        Patch::Remove if api.app.level()? < level::WEBHOOK_HEADERS => None,
+        Patch::Remove if by.app.level()? < level::WEBHOOK_HEADERS => None,
         Patch::Remove => Some(None),
         Patch::Set(header) => Some(Some(header.parse()?)),
     };
     if changes != WebhookChanges::default() {
-        check_changes(
-            &api.app.rows_for(request).await?,
-            caller.account(),
-            webhook,
-            &changes,
-            header.is_some(),
-        )?;
+        check_changes(&by.read_rows().await?, by.account(), webhook, &changes, header.is_some())?;
     }
     let mut commands = Vec::new();
     if changes != WebhookChanges::default() || body.state.is_none() {
         commands.push(WebhookCommand::Update { webhook, changes });
     }
     if let Some(header) = header {
-        commands.push(api.app.set_webhook_header(caller.account(), webhook, header)?);
+        commands.push(by.app.set_webhook_header(by.account(), webhook, header)?);
     }
     commands.extend(body.state.map(|state| match state {
         WantedState::Active => WebhookCommand::Resume { webhook },
         WantedState::Paused => WebhookCommand::Pause { webhook },
     }));
+
     let action = as_action(commands);
-    let command = signed_command(call, caller, request, Some(Resource::Webhook(webhook)), action)?;
-    let done = api.app.execute(&command, request).await?;
-    let stored = webhook::find(&done.view, caller.account(), webhook)?.ok_or_else(bad_id)?;
-    let body = WebhookView::new(&done.view, caller.account(), &stored.value)?;
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
+    let done = by.execute_on(Resource::Webhook(webhook), action).await?;
+
+    let stored = webhook::find(&done.view, by.account(), webhook)?.ok_or_else(bad_id)?;
+    let body = WebhookView::new(&done.view, by.account(), &stored.value)?;
+    Ok(Tagged::new(done.revision, stored.revision, &body))
 }
 
 /// Rejects new types that match no event, and a new URL that would delete the custom header unnoticed.
@@ -352,47 +346,56 @@ fn check_changes(
     event_types::must_exist(changes.types.as_deref().unwrap_or_default(), &stored.types)
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn remove(by: Writer<WriteWebhooks>, webhook: &str) -> Result<NoContent, Problem> {
     let webhook = id(webhook)?;
     let action = action(WebhookCommand::Delete { webhook });
-    let command = signed_command(call, caller, request, Some(Resource::Webhook(webhook)), action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    let done = by.execute_on(Resource::Webhook(webhook), action).await?;
+    Ok(NoContent(done.revision))
 }
 
-async fn replace_secret(api: &Api, _: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let (secret, done) = api.app.replace_webhook_secret(caller, id(webhook)?, request).await?;
-    Ok(reply::at(done.revision, StatusCode::CREATED, &SecretView { secret: secret.expose() }))
+async fn replace_secret(
+    by: Writer<WriteWebhooks>,
+    webhook: &str,
+) -> Result<Issued<SecretView<'static>>, Problem> {
+    let (secret, done) = by.app.replace_webhook_secret(&by.caller, id(webhook)?, &by.request).await?;
+    Ok(Issued::new(done.revision, &SecretView { secret: secret.expose() }))
 }
 
-async fn test(api: &Api, _: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let (tried, done) = api.app.try_webhook(caller, id(webhook)?, request).await?;
+async fn test(by: Writer<WriteWebhooks>, webhook: &str) -> Result<Shown<TriedView>, Problem> {
+    let (tried, done) = by.app.try_webhook(&by.caller, id(webhook)?, &by.request).await?;
     let body = TriedView { delivered: tried.is_taken, answer: tried.answer.to_string() };
-    Ok(reply::at(done.revision, StatusCode::OK, &body))
+    Ok(Shown::new(done.revision, &body))
 }
 
-async fn list_dead_letters(_: &Api, call: &Call, by: &Reader<ReadWebhooks>, webhook: &str) -> Answer {
-    let Reader { signed, permit } = by;
-    let page: PageQuery = call.query()?;
+async fn list_dead_letters(
+    by: Reader<ReadWebhooks>,
+    webhook: &str,
+    query: Query<'_, PageQuery>,
+) -> Result<Listed<DeadLetterView>, Problem> {
+    let Reader { signed, permit } = &by;
+    let page = query.parse()?;
     let (limit, after) = (page.limit()?, page.after()?);
     let (rows, account, webhook) = (permit.rows(), permit.account(), id(webhook)?);
     webhook::find(rows, account, webhook)?.ok_or_else(bad_id)?;
     let found = dead_letters(rows, account, webhook, after, limit + 1)?;
     let page = Page::new(found, limit, |(sequence, _)| sequence.to_string(), DeadLetterView::new);
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
-async fn replay(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let ReplayRequest { from, to } = call.json()?;
+async fn replay(
+    by: Writer<WriteWebhooks>,
+    webhook: &str,
+    body: Json<'_, ReplayRequest>,
+) -> Result<Accepted<WebhookView>, Problem> {
+    let ReplayRequest { from, to } = body.parse()?;
     let webhook = id(webhook)?;
+
     let action = action(WebhookCommand::Replay { webhook, from, to: to.unwrap_or(u64::MAX) });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    let stored = webhook::find(&done.view, caller.account(), webhook)?.ok_or_else(bad_id)?;
-    let body = WebhookView::new(&done.view, caller.account(), &stored.value)?;
-    Ok(reply::at(done.revision, StatusCode::ACCEPTED, &body))
+    let done = by.execute(action).await?;
+
+    let stored = webhook::find(&done.view, by.account(), webhook)?.ok_or_else(bad_id)?;
+    let body = WebhookView::new(&done.view, by.account(), &stored.value)?;
+    Ok(Accepted::new(done.revision, &body))
 }
 
 pub(super) fn action(command: WebhookCommand) -> Action {
