@@ -2,22 +2,21 @@
 
 use serde::Serialize;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Operator;
 use crate::app::nodes::report::Reported;
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::AccountId;
 use crate::domain::restore::{self, Pending};
-use crate::reply;
+use crate::handler::Shown;
+use crate::http::problem::Problem;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/cluster/reports", operator => reports)
+        route!(GET "/v1/cluster/reports" => reports)
             .local("listReports", "Shows a diagnostic report of each node")
-            .about("Works without a leader too. Members that do not respond within two seconds have none.")
-            .stamped()
-            .gives::<ReportsView>(),
+            .about("Works without a leader too. Members that do not respond within two seconds have none."),
     ]
 }
 
@@ -113,7 +112,7 @@ impl From<Reported> for ReportView {
     }
 }
 
-async fn reports(api: &Api, call: &Call) -> Answer {
+async fn reports(_: Operator, api: &Api, call: &Call) -> Result<Shown<ReportsView>, Problem> {
     let deadline = call.context.deadline;
     let (reports, mut files) =
         tokio::join!(api.app.reports(deadline), api.app.breached_password_files(deadline));
@@ -129,7 +128,7 @@ async fn reports(api: &Api, call: &Call) -> Answer {
         reports: reports.into_iter().map(view_of).collect(),
         pending: find_pending(api).await,
     };
-    Ok(reply::at(status.revision, StatusCode::OK, &view))
+    Ok(Shown::new(status.revision, &view))
 }
 
 async fn find_pending(api: &Api) -> Option<PendingView> {

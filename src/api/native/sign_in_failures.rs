@@ -4,11 +4,10 @@ use conclave_import::export::spreadsheet;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use warp::Reply;
-use warp::http::StatusCode;
 use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::Response;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
 use crate::app::Caller;
 use crate::app::console::access::Obstacle;
 use crate::app::permit::ReadUsers;
@@ -16,21 +15,20 @@ use crate::app::sign_in_failures::SignInFailure;
 use crate::call::{REVISION, bad_id};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::{Noun, Principal, Rejection, Timestamp, UserId, user};
-use crate::reply::{self, time};
+use crate::handler::{JsonOrCsv, Query, Shown};
+use crate::http::problem::Problem;
+use crate::reply::time;
 use crate::sentence::FAILURES_REPORT;
 use crate::signed::ReaderOf;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/users/{user}/sign-in-failures", ReaderOf<ReadUsers> => show)
+        route!(GET "/v1/accounts/{account}/users/{user}/sign-in-failures" => show)
             .read("getSignInFailures", "Shows why a user's recent sign-ins have failed")
             .about(
                 "Failed sign-ins, and denials at applications of every protocol: the newest 10 of each audit event, \
                  from the last 30 days. Requires `iam:audit:read` too, unless you may set the user's password.",
-            )
-            .query::<FailuresQuery>()
-            .gives::<FailuresView>()
-            .or_gives_csv(),
+            ),
     ]
 }
 
@@ -137,10 +135,15 @@ impl From<SignInFailure> for FailureView {
     }
 }
 
-async fn show(api: &Api, call: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn show(
+    by: ReaderOf<ReadUsers>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, FailuresQuery>,
+) -> Result<JsonOrCsv<Shown<FailuresView>>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::User(id) = *about else { return Err(bad_id()) };
-    let FailuresQuery { format } = call.query()?;
+    let FailuresQuery { format } = query.parse()?;
     let failures = api.app.sign_in_failures(&signed.caller, &signed.now, permit, id)?;
     let revision = signed.rows.revision();
 
@@ -149,7 +152,7 @@ async fn show(api: &Api, call: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
         Some("csv") => {
             let mut response = export_failures(api, call, &signed.caller, id, failures.list);
             response.headers_mut().insert(REVISION, HeaderValue::from(revision));
-            return Ok(response);
+            return Ok(JsonOrCsv::Csv(response));
         }
         Some(_) => return Err(Rejection::invalid("format", "must be `json` or `csv`").into()),
     }
@@ -161,7 +164,7 @@ async fn show(api: &Api, call: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
         since: time(Timestamp(api.app.now(&signed.now).0.saturating_sub(failures.period.0))),
         failures: failures.list.into_iter().map(FailureView::from).collect(),
     };
-    Ok(reply::at(revision, StatusCode::OK, &body))
+    Ok(JsonOrCsv::Json(Shown::new(revision, &body)))
 }
 
 /// Audits the export of a user's failures, and responds with their CSV file.

@@ -4,25 +4,24 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
 use crate::app::permit::ReadAudit;
 use crate::app::statistics::{Period, Statistics, shares};
-use crate::reply::{self, time};
+use crate::handler::{Query, Shown};
+use crate::http::problem::Problem;
+use crate::reply::time;
 use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/statistics", Reader<ReadAudit> => show)
+        route!(GET "/v1/accounts/{account}/statistics" => show)
             .read("getStatistics", "Shows sign-in statistics")
             .about(
                 "Computed from the audit log, as far back as the account retains it. The first computation for a \
                  long log can outlast a request: `counted_until` then says how far the node has got. Repeat the \
                  request for the rest.",
-            )
-            .query::<StatisticsQuery>()
-            .gives::<StatisticsView>(),
+            ),
     ]
 }
 
@@ -125,9 +124,14 @@ fn listed(counts: BTreeMap<String, u64>) -> Vec<CountView> {
     counts.into_iter().map(|(what, count)| CountView { what, count }).collect()
 }
 
-async fn show(api: &Api, call: &Call, by: &Reader<ReadAudit>) -> Answer {
-    let Reader { signed, permit } = by;
-    let period = call.query::<StatisticsQuery>()?.period.unwrap_or_default();
+async fn show(
+    by: Reader<ReadAudit>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, StatisticsQuery>,
+) -> Result<Shown<StatisticsView>, Problem> {
+    let Reader { signed, permit } = &by;
+    let period = query.parse()?.period.unwrap_or_default();
     let found = api.app.statistics(permit, period.into(), call.context.deadline).await?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &StatisticsView::new(found)))
+    Ok(Shown::new(signed.rows.revision(), &StatisticsView::new(found)))
 }
