@@ -3,21 +3,21 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, PASSWORDS, find_for_writing, route};
+use super::{Operation, PASSWORDS, route};
 use crate::app::passwords::WantedPassword;
 use crate::app::recovery::{Credentials, NextStep, PasswordState, Recovered};
 use crate::call::bad_id;
 use crate::domain::{Email, Principal};
+use crate::handler::{OptionalJson, Shown};
+use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply;
 use crate::secret::Secret;
-use crate::signed::{WriteUsers, Writer, expected};
+use crate::signed::{WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(POST "/v1/accounts/{account}/users/{user}/recover", Writer<WriteUsers> => recover, user)
+        route!(POST "/v1/accounts/{account}/users/{user}/recover" => recover, user)
             .write("recoverUser", "Recovers a user after a takeover: revokes all credentials")
             .about(
                 "Revokes the password, sessions, tokens, MFA factors, identities, app passwords, remembered browsers, \
@@ -25,8 +25,7 @@ pub(super) fn operations() -> Vec<Operation> {
                  `password`, the owner gets a link by email, if one can be sent. You must have all permissions of the \
                  user. For yourself, ask another administrator.",
             )
-            .may_take::<UserRecovery>(json!({"email": "dev@example.com"}))
-            .gives::<RecoveredUser>()
+            .example(json!({"email": "dev@example.com"}))
             .refuses(&[409]),
     ]
 }
@@ -101,17 +100,20 @@ impl From<Recovered> for RecoveredUser {
     }
 }
 
-async fn recover(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: UserRecovery = call.json_or_default()?;
+async fn recover(
+    by: Writer<WriteUsers>,
+    text: &str,
+    body: OptionalJson<'_, UserRecovery>,
+) -> Result<Shown<RecoveredUser>, Problem> {
+    let body = body.parse()?;
     let email = given(body.email.as_deref(), Email::parse)?;
     let password = body.password.map(|text| WantedPassword::parse(text, PASSWORDS)).transpose()?;
     // Rejects `If-Match`: the user's ETag does not cover the credentials.
-    expected(call, None)?;
-    let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
+    by.expect_revision(None)?;
+    let Principal::User(user) = by.resolve_principal("users", text).await? else {
         return Err(bad_id());
     };
 
-    let recovered = api.app.recover_user(caller, user, email, password, request).await?;
-    Ok(reply::at(recovered.revision, StatusCode::OK, &RecoveredUser::from(recovered)))
+    let recovered = by.app.recover_user(&by.caller, user, email, password, &by.request).await?;
+    Ok(Shown::new(recovered.revision, &RecoveredUser::from(recovered)))
 }

@@ -5,29 +5,29 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::users::UserView;
-use super::{Answer, Api, Call, Operation, PASSWORDS, location, route};
+use super::{Api, Call, Operation, PASSWORDS, location, route};
+use crate::access::Anonymous;
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
 use crate::call::bad_id;
 use crate::domain::hosted::HostedPage;
 use crate::domain::{AccountId, Email, Label, Rejection, UserName, user};
+use crate::handler::{Created, Json};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
     let person = json!({"name": "grace", "email": "grace@example.com", "password": "KettleOnShelf9"});
     vec![
-        route!(POST "/v1/accounts/{account}/register", open => register, account)
+        route!(POST "/v1/accounts/{account}/register" => register, account)
             .write("registerUser", "Registers the caller as a user")
             .about(
                 "The account's setting `registration` must be open; it also lists the roles that the user is \
                  assigned. Otherwise, and if there is no such account, the status is 403 (`registration_closed`). \
                  If the password violates the policy, the error `weak_password` lists the rules in `breaches`.",
             )
-            .takes::<Registration>(person)
-            .creates::<UserView>()
+            .example(person)
             .refuses(&[403, 409]),
     ]
 }
@@ -70,15 +70,23 @@ impl Registration {
     }
 }
 
-async fn register(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: Registration = call.json()?;
+async fn register(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, Registration>,
+) -> Result<Created<UserView>, Problem> {
+    let body = body.parse()?;
     let language = given(body.language.as_deref(), super::openid::language_of)?;
     let person = body.parse()?;
     let account = AccountId::parse(account).map_err(|_| Rejection::RegistrationClosed)?;
     let request = call.request(account.as_str(), "")?.on_page(HostedPage { language, way_back: None });
+
     let (id, done) = api.app.register(account, person, &request).await?;
+
     let stored = user::find(&done.view, account, id)?.ok_or_else(bad_id)?;
     let location = location(account, "users", &id);
     let body = UserView::new(&api.app, &done.view, account, &stored.value)?;
-    Ok(reply::created(done.revision, stored.revision, &location, &body))
+    Ok(Created::new(done.revision, stored.revision, &location, &body))
 }

@@ -2,59 +2,56 @@
 
 use super::factors::named;
 use super::users::{UserView, changed};
-use super::{Answer, Api, Call, Operation, route};
+use super::{Operation, route};
 use crate::app::console::bulk::{restoring, revision_for_restoring};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::user::deletion::{self, DeletionCommand};
 use crate::domain::{Action, Expectation, Reply, Resource};
+use crate::handler::Tagged;
 use crate::http::problem::Problem;
-use crate::signed::{WriteUsers, Writer, signed_command};
+use crate::signed::{WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(PUT "/v1/accounts/{account}/users/{user}/deletion", Writer<WriteUsers> => schedule, user)
+        route!(PUT "/v1/accounts/{account}/users/{user}/deletion" => schedule, user)
             .write("scheduleUserDeletion", "Disables a user now, and deletes the user after 7 days")
             .about(
                 "The user's sessions end at once. Until `deletion_due_at`, the user keeps the username, the email \
                  address, roles and groups, and can be restored. This is not possible for the root user.",
             )
             .guarded()
-            .gives_tagged::<UserView>()
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/users/{user}/deletion", Writer<WriteUsers> => restore, user)
+        route!(DELETE "/v1/accounts/{account}/users/{user}/deletion" => restore, user)
             .write("restoreUser", "Restores a user whose deletion is scheduled")
             .about("A user who was disabled before the deletion stays disabled, or pending approval. Without a scheduled deletion, the status is 404.")
             .guarded()
-            .gives_tagged::<UserView>()
             .refuses(&[409]),
     ]
 }
 
-async fn schedule(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let user = named(api, call, caller, text).await?;
+async fn schedule(by: Writer<WriteUsers>, text: &str) -> Result<Tagged<UserView>, Problem> {
+    let user = named(&by, text).await?;
 
     let action = Action::Console(ConsoleCommand::Deletions(DeletionCommand::Schedule { user }));
-    let command = signed_command(call, caller, request, Some(Resource::User(user)), action)?;
-    changed(api, caller, user, &api.app.execute(&command, request).await?)
+    let done = by.execute_on(Resource::User(user), action).await?;
+    changed(&by, user, &done)
 }
 
-async fn restore(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let user = named(api, call, caller, text).await?;
-    let rows = api.app.rows_for(request).await?;
+async fn restore(by: Writer<WriteUsers>, text: &str) -> Result<Tagged<UserView>, Problem> {
+    let user = named(&by, text).await?;
+    let rows = by.read_rows().await?;
     let not_scheduled = || Problem::not_found("The user is not scheduled for deletion.");
-    deletion::find(&rows, caller.account(), user)?.ok_or_else(not_scheduled)?;
+    deletion::find(&rows, by.account(), user)?.ok_or_else(not_scheduled)?;
 
-    let action = restoring(&rows, caller.account(), user)?;
-    let mut command = signed_command(call, caller, request, Some(Resource::User(user)), action)?;
-    if let Some(revision) = revision_for_restoring(&rows, caller.account(), user)? {
+    let action = restoring(&rows, by.account(), user)?;
+    let mut command = by.build_command(Some(Resource::User(user)), action)?;
+    if let Some(revision) = revision_for_restoring(&rows, by.account(), user)? {
         command.expect.push(Expectation { resource: Resource::User(user), revision });
     }
 
-    let done = api.app.execute(&command, request).await?;
+    let done = by.app.execute(&command, &by.request).await?;
     if done.reply == Reply::Changed(false) {
         return Err(not_scheduled());
     }
-    changed(api, caller, user, &done)
+    changed(&by, user, &done)
 }

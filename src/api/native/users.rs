@@ -6,16 +6,15 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::factors::named;
 use super::new_user::NewUser;
 use super::openid::language_of;
-use super::{Answer, Api, Call, Operation, PASSWORDS, end_dates, location, route};
+use super::{Api, Operation, PASSWORDS, end_dates, location, route};
 use crate::app::passwords::WantedPassword;
 use crate::app::permit::ReadUsers;
 use crate::app::users::NameChanges;
-use crate::app::{App, Caller, Done, Failure};
+use crate::app::{App, Done, Failure};
 use crate::auth::password::Password;
 use crate::call::bad_id;
 use crate::domain::openid::{email, legacy_id};
@@ -23,12 +22,13 @@ use crate::domain::user::{self, User, UserStatus, deletion};
 use crate::domain::{
     AccountId, Action, Label, Principal, Rejection, Resource, UserId, directory, end_date, factor, language,
 };
+use crate::handler::{Created, Json, NoContent, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::names::NamePatch;
-use crate::reply::{self, time};
+use crate::reply::time;
 use crate::secret::Secret;
-use crate::signed::{OrOwn, Reader, ReaderOf, WriteUsers, Writer, expected, signed_command};
+use crate::signed::{AnyWriter, OrOwn, ReaderOf, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new_user = json!({
@@ -40,33 +40,28 @@ pub(super) fn operations() -> Vec<Operation> {
     let user_patch = json!({"first_name": "Alice"});
     let new_password = json!({"current_password": "KettleOnShelf9", "new_password": "super_secure_password"});
     vec![
-        route!(GET "/v1/accounts/{account}/users/{user}", ReaderOf<ReadUsers> => show)
-            .read("getUser", "Shows a user")
-            .gives_tagged::<UserView>(),
-        route!(GET "/v1/accounts/{account}/users", Reader<ReadUsers> => list::list)
+        route!(GET "/v1/accounts/{account}/users/{user}" => show)
+            .read("getUser", "Shows a user"),
+        route!(GET "/v1/accounts/{account}/users" => list::list)
             .read("listUsers", "Lists the users")
             .about(
                 "With a filter, a page scans a limited number of users: it can be short or empty and still have a \
                  `next`. With `search`, `role` or `group`, users are ordered by username, then by email address.",
-            )
-            .query::<list::UserQuery>()
-            .lists::<UserView>(),
-        route!(POST "/v1/accounts/{account}/users", Writer<WriteUsers> => create)
+            ),
+        route!(POST "/v1/accounts/{account}/users" => create)
             .write("createUser", "Creates a user")
             .about(
                 "Username and email address are unique in the account, ignoring case. If the password violates \
                  the policy, the error `weak_password` lists the rules in `breaches`.",
             )
-            .takes::<NewUser>(new_user)
-            .creates::<UserView>()
+            .example(new_user)
             .refuses(&[409]),
-        route!(PATCH "/v1/accounts/{account}/users/{user}", Writer<OrOwn<WriteUsers>> => change, user)
+        route!(PATCH "/v1/accounts/{account}/users/{user}" => change, user)
             .write("updateUser", "Changes a user")
             .guarded()
-            .takes::<UserPatch>(user_patch)
-            .gives_tagged::<UserView>()
+            .example(user_patch)
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/users/{user}", Writer<OrOwn<WriteUsers>> => remove, user)
+        route!(DELETE "/v1/accounts/{account}/users/{user}" => remove, user)
             .write("deleteUser", "Deletes a user permanently, and ends the user's sessions")
             .about(
                 "The name and email address can be used again. The audit log keeps the ID. **A root user who \
@@ -74,29 +69,27 @@ pub(super) fn operations() -> Vec<Operation> {
                  30 days, an operator can reopen it with all its data (`conclave account reopen`).",
             )
             .guarded(),
-        route!(PUT "/v1/accounts/{account}/users/{user}/password", Writer<OrOwn<WriteUsers>> => set_password, user)
+        route!(PUT "/v1/accounts/{account}/users/{user}/password" => set_password, user)
             .write("setPassword", "Changes a password and ends the user's other sessions")
             .about(
                 "Users who change their own password must also send the current one; only then, the new one is \
                  compared with earlier ones. If it violates the policy, the error `weak_password` lists the rules \
                  in `breaches`.",
             )
-            .takes::<NewPassword>(new_password)
+            .example(new_password)
             .refuses(&[412]),
-        route!(POST "/v1/accounts/{account}/users/{user}/disable", Writer<WriteUsers> => disable_user, user)
+        route!(POST "/v1/accounts/{account}/users/{user}/disable" => disable_user, user)
             .write("disableUser", "Disables a user and ends the user's sessions in Conclave")
             .about(
                 "Tokens that are verified offline stay valid until they expire. An application keeps its own sessions and \
                  its account of the user, unless back-channel logout or provisioning reaches it. The user's offboarding shows \
                  where access has ended.",
             )
-            .guarded()
-            .gives_tagged::<UserView>(),
-        route!(POST "/v1/accounts/{account}/users/{user}/enable", Writer<OrOwn<WriteUsers>> => enable_user, user)
+            .guarded(),
+        route!(POST "/v1/accounts/{account}/users/{user}/enable" => enable_user, user)
             .write("enableUser", "Enables a user again")
             .about("A user whom a directory has disabled stays so: `managed_elsewhere`. An end date that has passed is removed.")
             .guarded()
-            .gives_tagged::<UserView>()
             .refuses(&[409]),
     ]
 }
@@ -189,25 +182,26 @@ impl UserView {
     }
 }
 
-async fn show(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn show(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Tagged<UserView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::User(id) = about else { return Err(bad_id()) };
     let found = user::find(permit.rows(), permit.account(), *id)?;
     let stored = found.filter(|row| row.value.status != UserStatus::Deleted).ok_or_else(bad_id)?;
     let body = UserView::new(&api.app, permit.rows(), permit.account(), &stored.value)?;
-    Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
+    Ok(Tagged::new(signed.rows.revision(), stored.revision, &body))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let newcomer = call.json::<NewUser>()?.parse(&api.app, caller.account(), request).await?;
-    let id = UserId::new(api.app.draw_id(request)?);
-    let action = newcomer.action(&api.app, caller.account(), id, request).await?;
-    let done = api.app.execute(&caller.command(request, Vec::new(), action), request).await?;
-    let stored = user::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
-    let location = location(caller.account(), "users", &id);
-    let body = UserView::new(&api.app, &done.view, caller.account(), &stored.value)?;
-    Ok(reply::created(done.revision, stored.revision, &location, &body))
+async fn create(by: Writer<WriteUsers>, body: Json<'_, NewUser>) -> Result<Created<UserView>, Problem> {
+    let newcomer = body.parse()?.parse(&by.app, by.account(), &by.request).await?;
+    let id = UserId::new(by.app.draw_id(&by.request)?);
+
+    let action = newcomer.action(&by.app, by.account(), id, &by.request).await?;
+    let done = by.app.execute(&by.caller.command(&by.request, Vec::new(), action), &by.request).await?;
+
+    let stored = user::find(&done.view, by.account(), id)?.ok_or_else(bad_id)?;
+    let location = location(by.account(), "users", &id);
+    let body = UserView::new(&by.app, &done.view, by.account(), &stored.value)?;
+    Ok(Created::new(done.revision, stored.revision, &location, &body))
 }
 
 /// The changes. `null` deletes a field, and so does an empty first or last name. A user must keep a name or an email
@@ -260,21 +254,24 @@ impl UserPatch {
     }
 }
 
-async fn change(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let changes = call.json::<UserPatch>()?.parse(&api.app)?;
-    let user = named(api, call, caller, text).await?;
-    let expect = expected(call, Some(Resource::User(user)))?;
-    let done = api.app.update_user(caller, user, changes, None, expect, request).await?;
-    changed(api, caller, user, &done)
+async fn change(
+    by: Writer<OrOwn<WriteUsers>>,
+    text: &str,
+    body: Json<'_, UserPatch>,
+) -> Result<Tagged<UserView>, Problem> {
+    let changes = body.parse()?.parse(&by.app)?;
+    let user = named(&by, text).await?;
+
+    let expect = by.expect_revision(Some(Resource::User(user)))?;
+    let done = by.app.update_user(&by.caller, user, changes, None, expect, &by.request).await?;
+    changed(&by, user, &done)
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let user = named(api, call, caller, text).await?;
-    let about = Some(Resource::User(user));
-    let command = signed_command(call, caller, request, about, Action::DeleteUser { user })?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+async fn remove(by: Writer<OrOwn<WriteUsers>>, text: &str) -> Result<NoContent, Problem> {
+    let user = named(&by, text).await?;
+    let resource = Resource::User(user);
+    let done = by.execute_on(resource, Action::DeleteUser { user }).await?;
+    Ok(NoContent(done.revision))
 }
 
 /// Users who change their own password must also send the current one.
@@ -289,35 +286,37 @@ struct NewPassword {
     new_password: Secret<String>,
 }
 
-async fn set_password(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: NewPassword = call.json()?;
+async fn set_password(
+    by: Writer<OrOwn<WriteUsers>>,
+    text: &str,
+    body: Json<'_, NewPassword>,
+) -> Result<NoContent, Problem> {
+    let body = body.parse()?;
     let current = body.current_password.map(Password::parse).transpose().map_err(Failure::from)?;
     let new = WantedPassword::parse(body.new_password, PASSWORDS)?;
-    let user = named(api, call, caller, text).await?;
-    let done = api.app.change_password(caller, user, current, new, request).await?;
-    Ok(reply::empty(done.revision))
+    let user = named(&by, text).await?;
+
+    let done = by.app.change_password(&by.caller, user, current, new, &by.request).await?;
+    Ok(NoContent(done.revision))
 }
 
-async fn disable_user(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    set_status(api, call, by, text, UserStatus::Disabled).await
+async fn disable_user(by: Writer<WriteUsers>, text: &str) -> Result<Tagged<UserView>, Problem> {
+    set_status(&by, text, UserStatus::Disabled).await
 }
 
-async fn enable_user(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
-    set_status(api, call, by, text, UserStatus::Active).await
+async fn enable_user(by: Writer<OrOwn<WriteUsers>>, text: &str) -> Result<Tagged<UserView>, Problem> {
+    set_status(&by, text, UserStatus::Active).await
 }
 
-async fn set_status<W>(api: &Api, call: &Call, by: &Writer<W>, text: &str, status: UserStatus) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let user = named(api, call, caller, text).await?;
+async fn set_status(by: &AnyWriter, text: &str, status: UserStatus) -> Result<Tagged<UserView>, Problem> {
+    let user = named(by, text).await?;
     let action = Action::SetUserStatus { user, status };
-    let command = signed_command(call, caller, request, Some(Resource::User(user)), action)?;
-    let done = api.app.execute(&command, request).await?;
-    changed(api, caller, user, &done)
+    let done = by.execute_on(Resource::User(user), action).await?;
+    changed(by, user, &done)
 }
 
-pub(super) fn changed(api: &Api, caller: &Caller, user: UserId, done: &Done) -> Answer {
-    let stored = user::find(&done.view, caller.account(), user)?.ok_or_else(bad_id)?;
-    let body = UserView::new(&api.app, &done.view, caller.account(), &stored.value)?;
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
+pub(super) fn changed(by: &AnyWriter, user: UserId, done: &Done) -> Result<Tagged<UserView>, Problem> {
+    let stored = user::find(&done.view, by.account(), user)?.ok_or_else(bad_id)?;
+    let body = UserView::new(&by.app, &done.view, by.account(), &stored.value)?;
+    Ok(Tagged::new(done.revision, stored.revision, &body))
 }

@@ -2,7 +2,6 @@
 
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
 use super::UserView;
 use crate::app::permit::{ReadGroups, ReadUsers};
@@ -10,7 +9,9 @@ use crate::app::user_list::{Part, State, Wanted};
 use crate::app::{App, Permit};
 use crate::domain::search::Search;
 use crate::domain::{Rejection, Stored, Timestamp, UserId, user};
-use crate::native::{Answer, Api, Call, references};
+use crate::handler::{Listed, Query};
+use crate::http::problem::Problem;
+use crate::native::{Api, references};
 use crate::reply::{self, Page, PageQuery};
 use crate::signed::Reader;
 
@@ -87,10 +88,14 @@ pub(in crate::native) fn parse_filter(
     })
 }
 
-pub(super) async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
-    let Reader { signed, permit } = by;
+pub(super) async fn list(
+    by: Reader<ReadUsers>,
+    api: &Api,
+    query: Query<'_, UserQuery>,
+) -> Result<Listed<UserView>, Problem> {
+    let Reader { signed, permit } = &by;
     let (rows, account) = (permit.rows(), permit.account());
-    let UserQuery { search, role, group, effective, second_factor, status, limit, cursor } = call.query()?;
+    let UserQuery { search, role, group, effective, second_factor, status, limit, cursor } = query.parse()?;
     let page = PageQuery { limit, cursor };
     let limit = page.limit()?;
     let filter = parse_filter(search.as_deref(), second_factor, status)?;
@@ -98,7 +103,7 @@ pub(super) async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answ
 
     if search.is_none() && role.is_none() && group.is_none() {
         let page = list_by_id(&api.app, permit, &filter, page.after()?, limit, now)?;
-        return Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page));
+        return Ok(Listed::new(signed.rows.revision(), &page));
     }
 
     if group.is_some() {
@@ -116,7 +121,7 @@ pub(super) async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answ
         .iter()
         .map(|row| UserView::new(&api.app, rows, account, &row.value))
         .collect::<Result<_, _>>()?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: next.map(reply::cursor) }))
+    Ok(Listed::new(signed.rows.revision(), &Page { items, next: next.map(reply::cursor) }))
 }
 
 /// The users after `after` that match the filters. With a filter, a page reads a limited number of users: otherwise one
