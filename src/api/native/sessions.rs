@@ -2,31 +2,30 @@
 
 use serde::Serialize;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, find_for_writing, route};
+use super::{Api, Operation, route};
 use crate::app::permit::ReadSessions;
 use crate::call::bad_id;
 use crate::domain::session::{Method, Refresh, Session};
 use crate::domain::{Action, SessionId};
-use crate::reply::{self, Page, time};
-use crate::signed::{EndSessions, OrOwn, ReaderOf, Varied, Writer, signed_command};
+use crate::handler::{Listed, NoContent};
+use crate::http::problem::Problem;
+use crate::reply::time;
+use crate::signed::{EndSessions, OrOwn, ReaderOf, Varied, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/users/{user}/sessions", ReaderOf<ReadSessions> => list)
-            .read("listUserSessions", "Lists the active sessions of a user")
-            .lists::<SessionView>(),
-        route!(GET "/v1/accounts/{account}/service-accounts/{service}/sessions", ReaderOf<ReadSessions> => list)
-            .read("listServiceAccountSessions", "Lists the active sessions of a service account")
-            .lists::<SessionView>(),
-        route!(DELETE "/v1/accounts/{account}/users/{user}/sessions", Writer<OrOwn<EndSessions>> => end_all, "users", user)
+        route!(GET "/v1/accounts/{account}/users/{user}/sessions" => list)
+            .read("listUserSessions", "Lists the active sessions of a user"),
+        route!(GET "/v1/accounts/{account}/service-accounts/{service}/sessions" => list)
+            .read("listServiceAccountSessions", "Lists the active sessions of a service account"),
+        route!(DELETE "/v1/accounts/{account}/users/{user}/sessions" => end_all, "users", user)
             .write("endUserSessions", "Ends all sessions of a user")
             .about("After the response, every node rejects their tokens."),
-        route!(DELETE "/v1/accounts/{account}/service-accounts/{service}/sessions", Writer<OrOwn<EndSessions>> => end_all, "service-accounts", service)
+        route!(DELETE "/v1/accounts/{account}/service-accounts/{service}/sessions" => end_all, "service-accounts", service)
             .write("endServiceAccountSessions", "Ends all sessions of a service account")
             .about("After the response, every node rejects their tokens."),
-        route!(DELETE "/v1/accounts/{account}/sessions/{session}", Writer<Varied> => end, session)
+        route!(DELETE "/v1/accounts/{account}/sessions/{session}" => end, session)
             .write("endSession", "Ends a session; `me` signs out")
             .about("After the response, every node rejects its tokens."),
     ]
@@ -84,35 +83,32 @@ impl SessionView {
     }
 }
 
-async fn list(api: &Api, _: &Call, by: &ReaderOf<ReadSessions>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn list(by: ReaderOf<ReadSessions>, api: &Api) -> Result<Listed<SessionView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let sessions = api.app.list_sessions(permit.rows(), permit.account(), *about).await?;
     let current = signed.caller.session();
     let items = sessions.iter().map(|session| SessionView::new(session, current)).collect();
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
 /// `me` instead of an id means the caller's own session: signing out.
-async fn end(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn end(by: Writer<Varied>, text: &str) -> Result<NoContent, Problem> {
     let session = match text {
-        "me" => caller.session(),
+        "me" => by.caller.session(),
         id => id.parse().map_err(|_| bad_id())?,
     };
-    let command = signed_command(call, caller, request, None, Action::EndSession { session })?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+
+    let done = by.execute(Action::EndSession { session }).await?;
+    Ok(NoContent(done.revision))
 }
 
 async fn end_all(
-    api: &Api,
-    call: &Call,
-    by: &Writer<OrOwn<EndSessions>>,
+    by: Writer<OrOwn<EndSessions>>,
     principals: &str,
     principal: &str,
-) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let principal = find_for_writing(api, call, caller, principals, principal).await?;
+) -> Result<NoContent, Problem> {
+    let principal = by.resolve_principal(principals, principal).await?;
     let action = Action::EndSessions { principal, except: None };
-    let command = signed_command(call, caller, request, None, action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    let done = by.execute(action).await?;
+    Ok(NoContent(done.revision))
 }

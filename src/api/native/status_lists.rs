@@ -4,16 +4,18 @@ use warp::http::StatusCode;
 use warp::http::header::HeaderValue;
 
 use super::{Answer, Api, Call, Operation, route};
+use crate::access::Anonymous;
 use crate::app::status_lists::ListName;
 use crate::call::REVISION;
 use crate::domain::status_list::Issuer;
+use crate::handler::RawResponse;
 use crate::http::problem::Problem;
 use crate::limits::LimitClass;
 use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/status-lists/{list}", open => of_native_tokens)
+        route!(GET "/v1/accounts/{account}/status-lists/{list}" => of_native_tokens)
             // Many verifiers may share an IP address, and a 429 would hide revocations from them.
             .class(LimitClass::Exempt)
             .read("getStatusList", "Shows which access tokens are revoked, for offline validation")
@@ -35,8 +37,8 @@ pub(crate) fn is_list(path: &str) -> bool {
     below.and_then(|rest| rest.split_once('/')).is_some_and(|(_, rest)| rest.starts_with("status-lists/"))
 }
 
-async fn of_native_tokens(api: &Api, call: &Call) -> Answer {
-    show(api, call, Issuer::Native).await
+async fn of_native_tokens(_: Anonymous, api: &Api, call: &Call) -> Result<RawResponse, Problem> {
+    show(api, call, Issuer::Native).await.map(RawResponse)
 }
 
 pub(crate) async fn of_openid_tokens(api: &Api, call: &Call) -> Answer {

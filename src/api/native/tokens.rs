@@ -2,19 +2,21 @@
 
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::sign_in::{TokensView, given};
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Anonymous;
 use crate::app::Caller;
 use crate::app::permit::Introspect;
 use crate::app::refresh::Asked;
 use crate::auth::claims::Audience;
+use crate::docs::{BodySchema, Contract};
 use crate::domain::session::TokenProfile;
 use crate::domain::{Rejection, effective};
-use crate::reply;
+use crate::handler::{Json, JsonOrForm, Shown};
+use crate::http::problem::Problem;
 use crate::secret::Secret;
 use crate::signed::{Asker, account_id};
 
@@ -24,33 +26,29 @@ pub(super) fn operations() -> Vec<Operation> {
     let refresh_token = json!({"refresh_token": "a refresh token"});
     let token_3 = json!({"token": "an access or refresh token"});
     vec![
-        route!(POST "/v1/accounts/{account}/tokens/introspect", Asker<Introspect> => introspect)
+        route!(POST "/v1/accounts/{account}/tokens/introspect" => introspect)
             .read("introspectToken", "Introspects an access token: shows its owner and claims")
             .about("RFC 7662. The body is JSON or a form.")
-            .takes::<Token>(token)
-            .gives_either::<Introspection<'_>, Inactive>(),
-        route!(POST "/v1/accounts/{account}/tokens/validate", open => validate, account)
+            .example(token),
+        route!(POST "/v1/accounts/{account}/tokens/validate" => validate, account)
             .read("validateToken", "Checks whether an access token is valid")
             .about("Needs no other token. It sees revocations at once.")
-            .takes::<Token>(token_2)
-            .gives::<Valid>(),
-        route!(POST "/v1/accounts/{account}/tokens/refresh", open => refresh, account)
+            .example(token_2),
+        route!(POST "/v1/accounts/{account}/tokens/refresh" => refresh, account)
             .write("refreshToken", "Exchanges a refresh token for a new access token")
             .about(
                 "A `rotating` refresh token works once, even if several nodes get it at the same time. If it is used again, \
                  the session ends.",
             )
-            .takes::<RefreshToken>(refresh_token)
-            .gives::<TokensView<'_>>()
+            .example(refresh_token)
             .refuses(&[401]),
-        route!(POST "/v1/accounts/{account}/tokens/revoke", open => revoke, account)
+        route!(POST "/v1/accounts/{account}/tokens/revoke" => revoke, account)
             .write("revokeToken", "Revokes an access or refresh token, and ends its session")
             .about(
                 "After the response, every node rejects all tokens of the session. If there is no such session, \
                  the status is 200 too (RFC 7009). The body is JSON or a form.",
             )
-            .takes::<Token>(token_3)
-            .gives_schema(json!({"type": "object"})),
+            .example(token_3),
     ]
 }
 
@@ -62,8 +60,14 @@ struct RefreshToken {
     refresh_token: Secret<String>,
 }
 
-async fn refresh(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: RefreshToken = call.json()?;
+async fn refresh(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, RefreshToken>,
+) -> Result<Shown<TokensView<'static>>, Problem> {
+    let body = body.parse()?;
     let request = call.request(account, "")?;
     let token = body.refresh_token.expose();
     let asked = Asked { profile: TokenProfile::Native, token, scope: None, client: None };
@@ -89,12 +93,18 @@ struct Valid {
 }
 
 /// Whether an access token is valid. The holder needs no other proof, as in KatamariIAM; the reply contains nothing else.
-async fn validate(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: Token = call.json_or_form()?;
+async fn validate(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: JsonOrForm<'_, Token>,
+) -> Result<Shown<Valid>, Problem> {
+    let body = body.parse()?;
     let view = api.app.view(call.consistency()?, call.context.deadline).await?;
     let valid =
         api.app.introspect(&view, account_id(account)?, TokenProfile::Native, body.token.expose())?.is_some();
-    Ok(reply::at(view.revision(), StatusCode::OK, &Valid { valid }))
+    Ok(Shown::new(view.revision(), &Valid { valid }))
 }
 
 /// The owner and the claims of a token (RFC 7662).
@@ -170,10 +180,30 @@ struct Inactive {
     active: bool,
 }
 
+#[derive(Serialize)]
+#[serde(untagged)]
+enum IntrospectedToken<'t> {
+    Active(Box<Introspection<'t>>),
+    Inactive(Inactive),
+}
+
+impl BodySchema for IntrospectedToken<'_> {
+    /// Not `oneOf`, because the body for an active token matches both schemas.
+    fn describe_body(contract: &mut Contract) -> Value {
+        json!({"anyOf": [contract.add_schema::<Introspection<'_>>(), contract.add_schema::<Inactive>()]})
+    }
+}
+
 /// Every caller may inspect its own tokens; tokens of others need a permission. Every caller may learn that a token is
 /// invalid (RFC 7662 section 2.2).
-async fn introspect(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Introspect>) -> Answer {
-    let body: Token = call.json_or_form()?;
+async fn introspect(
+    by: Asker<Introspect>,
+    api: &Api,
+    call: &Call,
+    body: JsonOrForm<'_, Token>,
+) -> Result<Shown<IntrospectedToken<'static>>, Problem> {
+    let signed = &by.signed;
+    let body = body.parse()?;
     let found = api.app.introspect(
         &signed.now,
         signed.caller.account(),
@@ -185,21 +215,38 @@ async fn introspect(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Introsp
     }
     let of = found.as_ref().map_or_else(String::new, |owner| owner.principal().to_string());
     api.saw(call, signed.caller.asks(), "token.introspect", of, found.is_some());
-    let revision = signed.now.revision();
-    Ok(match &found {
-        Some(owner) => reply::at(revision, StatusCode::OK, &Introspection::new(owner, &signed.now)?),
-        None => reply::at(revision, StatusCode::OK, &Inactive { active: false }),
-    })
+
+    let view = match &found {
+        Some(owner) => IntrospectedToken::Active(Box::new(Introspection::new(owner, &signed.now)?)),
+        None => IntrospectedToken::Inactive(Inactive { active: false }),
+    };
+    Ok(Shown::new(signed.now.revision(), &view))
+}
+
+/// An empty object. Without the braces, it would be `null`.
+#[derive(Serialize)]
+struct RevokedToken {}
+
+impl BodySchema for RevokedToken {
+    fn describe_body(_: &mut Contract) -> Value {
+        json!({"type": "object"})
+    }
 }
 
 /// Ends the session of an access or refresh token. The token is enough proof; the reply is 200 even if there was
 /// nothing to end (RFC 7009 section 2.2). After the reply, no node accepts any token of the session.
-async fn revoke(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: Token = call.json_or_form()?;
+async fn revoke(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: JsonOrForm<'_, Token>,
+) -> Result<Shown<RevokedToken>, Problem> {
+    let body = body.parse()?;
     let request = call.request(account, "")?;
     let view = api.app.view(crate::replica::Consistency::Linearizable, call.context.deadline).await?;
     let account = account_id(account)?;
     let ended = api.app.revoke_token(&view, account, body.token.expose(), None, &request).await?;
     let revision = ended.map_or(view.revision(), |ended| ended.revision);
-    Ok(reply::at(revision, StatusCode::OK, &serde_json::json!({})))
+    Ok(Shown::new(revision, &RevokedToken {}))
 }
