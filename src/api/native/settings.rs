@@ -4,10 +4,9 @@ use serde::de::IntoDeserializer;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::passwords::PasswordsRule;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Operation, route};
 use crate::app::permit::ReadSettings;
 use crate::domain::delegation::{self, DelegationCommand};
 use crate::domain::lockout::Lockout;
@@ -19,22 +18,21 @@ use crate::domain::status_list::{self, StatusListCommand};
 use crate::domain::user::deleted_logins;
 use crate::domain::user::deletion::DeletionCommand;
 use crate::domain::{AccountId, Action, Lifetime, Read, Rejection, Resource, RoleName, level, openid, role};
+use crate::handler::{Json, Tagged};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::names::domain;
-use crate::reply;
-use crate::signed::{Reader, WriteSettings, Writer, atomically, signed_command};
+use crate::signed::{Reader, WriteSettings, Writer, atomically};
 use conclave_cluster::state::View;
 
 const DAY_S: u64 = 86_400;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/settings", Reader<ReadSettings> => show)
-            .read("getSettings", "Shows the account's settings")
-            .gives_tagged::<SettingsView>(),
-        route!(PATCH "/v1/accounts/{account}/settings", Writer<WriteSettings> => change)
+        route!(GET "/v1/accounts/{account}/settings" => show)
+            .read("getSettings", "Shows the account's settings"),
+        route!(PATCH "/v1/accounts/{account}/settings" => change)
             .write("updateSettings", "Changes the account's settings")
             .about(
                 "Each setting in the body is replaced as a whole. To open registration, to disable its approval \
@@ -44,11 +42,10 @@ pub(super) fn operations() -> Vec<Operation> {
             )
             .guarded()
             .refuses(&[409])
-            .takes::<SettingsPatch>(json!({
+            .example(json!({
             "lockout": {"failures": 10, "lock_for_s": 900},
             "passwords": {"own": {"min_chars": 12}},
-        }))
-            .gives_tagged::<SettingsView>(),
+        })),
     ]
 }
 
@@ -479,18 +476,19 @@ impl RegistrationRule {
     }
 }
 
-async fn show(_: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
-    let Reader { signed, permit } = by;
+async fn show(by: Reader<ReadSettings>) -> Result<Tagged<SettingsView>, Problem> {
+    let Reader { signed, permit } = &by;
     shown(permit.rows(), permit.account(), signed.rows.revision())
 }
 
-async fn change(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let patch: SettingsPatch = call.json()?;
-    let action = atomically(patch.actions(&api.app.rows_for(request).await?, caller.account())?);
-    let command = signed_command(call, caller, request, Some(Resource::Settings), action)?;
-    let done = api.app.execute(&command, request).await?;
-    shown(&done.view, caller.account(), done.revision)
+async fn change(
+    by: Writer<WriteSettings>,
+    body: Json<'_, SettingsPatch>,
+) -> Result<Tagged<SettingsView>, Problem> {
+    let patch = body.parse()?;
+    let action = atomically(patch.actions(&by.read_rows().await?, by.account())?);
+    let done = by.execute_on(Resource::Settings, action).await?;
+    shown(&done.view, by.account(), done.revision)
 }
 
 /// Refuses a rule that would lock users out, or that names a role that does not exist.
@@ -514,9 +512,9 @@ pub(super) fn view(rows: &dyn Read, account: AccountId) -> Result<SettingsView, 
     SettingsView::of(rows, account)
 }
 
-fn shown(rows: &View, account: AccountId, revision: u64) -> Answer {
+fn shown(rows: &View, account: AccountId, revision: u64) -> Result<Tagged<SettingsView>, Problem> {
     let tag = Resource::Settings.revision(rows, account)?;
-    Ok(reply::tagged(revision, tag, StatusCode::OK, &view(rows, account)?))
+    Ok(Tagged::new(revision, tag, &view(rows, account)?))
 }
 
 #[cfg(test)]

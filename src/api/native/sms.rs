@@ -4,37 +4,35 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::phones::SentView;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Operation, route};
 use crate::app::permit::ReadSettings;
 use crate::app::sms::GatewaySettings;
 use crate::app::{App, Failure};
 use crate::domain::sms::{self, Gateway, PhoneNumber, Protocol, SmsCommand, Twilio, quota};
 use crate::domain::{AccountId, Action, Rejection};
+use crate::handler::{Accepted, Json, NoContent, Shown};
 use crate::http::failures::sms_not_sent;
-use crate::reply::{self, time};
+use crate::http::problem::Problem;
+use crate::reply::time;
 use crate::secret::Secret;
-use crate::signed::{Reader, WriteSmsGateway, Writer, signed_command};
+use crate::signed::{Reader, WriteSmsGateway, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/sms", Reader<ReadSettings> => show)
-            .read("getSmsGateway", "Shows the SMS gateway, its usage and its last error")
-            .gives::<GatewayView>(),
-        route!(PUT "/v1/accounts/{account}/sms", Writer<WriteSmsGateway> => set)
+        route!(GET "/v1/accounts/{account}/sms" => show)
+            .read("getSmsGateway", "Shows the SMS gateway, its usage and its last error"),
+        route!(PUT "/v1/accounts/{account}/sms" => set)
             .write("setSmsGateway", "Creates or replaces the SMS gateway")
             .about("The gateway sees all codes. Users can enroll once `second_factor_kinds` in the settings has `sms`.")
-            .takes::<GatewayRequest>(json!({"kind": "http", "url": "https://sms.example.com/send", "prefixes": ["+44"]}))
-            .gives::<GatewayView>(),
-        route!(DELETE "/v1/accounts/{account}/sms", Writer<WriteSmsGateway> => remove)
+            .example(json!({"kind": "http", "url": "https://sms.example.com/send", "prefixes": ["+44"]})),
+        route!(DELETE "/v1/accounts/{account}/sms" => remove)
             .write("deleteSmsGateway", "Deletes the SMS gateway")
             .about("Users whose only factor is a phone then need a recovery code, or a reset of their MFA."),
-        route!(POST "/v1/accounts/{account}/sms/test", Writer<WriteSmsGateway> => send_test)
+        route!(POST "/v1/accounts/{account}/sms/test" => send_test)
             .write("sendTestSms", "Sends a test message through the SMS gateway")
-            .takes::<TestRequest>(json!({"phone": "+44 7700 900123"}))
-            .accepts::<SentView>()
+            .example(json!({"phone": "+44 7700 900123"}))
             .refuses(&[409, 424]),
     ]
 }
@@ -169,41 +167,47 @@ pub(super) fn view_of(gateway: &Gateway) -> GatewayView {
     }
 }
 
-async fn show(api: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
-    shown(api, by.permit.rows(), by.signed.rows.revision(), by.permit.account())
+async fn show(by: Reader<ReadSettings>, api: &Api) -> Result<Shown<GatewayView>, Problem> {
+    shown(&api.app, by.permit.rows(), by.signed.rows.revision(), by.permit.account())
 }
 
-async fn set(api: &Api, call: &Call, by: &Writer<WriteSmsGateway>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body = call.json()?;
-    let current = sms::find_gateway(&api.app.rows_for(request).await?, caller.account())?;
-    let action = action_of(&api.app, caller.account(), body, current.as_ref())?;
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    shown(api, &done.view, done.revision, caller.account())
+async fn set(
+    by: Writer<WriteSmsGateway>,
+    body: Json<'_, GatewayRequest>,
+) -> Result<Shown<GatewayView>, Problem> {
+    let body = body.parse()?;
+    let current = sms::find_gateway(&by.read_rows().await?, by.account())?;
+
+    let action = action_of(&by.app, by.account(), body, current.as_ref())?;
+    let done = by.execute(action).await?;
+
+    shown(&by.app, &done.view, done.revision, by.account())
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteSmsGateway>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let command = signed_command(call, caller, request, None, Action::Sms(SmsCommand::DeleteGateway))?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+async fn remove(by: Writer<WriteSmsGateway>) -> Result<NoContent, Problem> {
+    let done = by.execute(Action::Sms(SmsCommand::DeleteGateway)).await?;
+    Ok(NoContent(done.revision))
 }
 
-async fn send_test(api: &Api, call: &Call, by: &Writer<WriteSmsGateway>) -> Answer {
-    let to = PhoneNumber::parse(&call.json::<TestRequest>()?.phone)?;
-    match api.app.send_test_sms(&by.caller, to.clone(), &by.request).await {
+async fn send_test(
+    by: Writer<WriteSmsGateway>,
+    body: Json<'_, TestRequest>,
+) -> Result<Accepted<SentView>, Problem> {
+    let to = PhoneNumber::parse(&body.parse()?.phone)?;
+    match by.app.send_test_sms(&by.caller, to.clone(), &by.request).await {
         Ok(done) => Ok(SentView::response(&to, &done)),
         Err(Failure::SmsNotSent(reason)) => Err(sms_not_sent(&reason)),
         Err(failure) => Err(failure.into()),
     }
 }
 
-fn shown(api: &Api, rows: &View, revision: u64, account: AccountId) -> Answer {
+fn shown(app: &App, rows: &View, revision: u64, account: AccountId) -> Result<Shown<GatewayView>, Problem> {
     let error = sms::last_error(rows, account)?;
     let view = GatewayView {
-        sent_today: quota::sent_today(rows, account, api.app.now(rows))?,
+        sent_today: quota::sent_today(rows, account, app.now(rows))?,
         last_error_at: error.as_ref().map(|error| time(error.at)),
         last_error: error.map(|error| error.reason),
         ..sms::find_gateway(rows, account)?.as_ref().map(view_of).unwrap_or_default()
     };
-    Ok(reply::at(revision, StatusCode::OK, &view))
+    Ok(Shown::new(revision, &view))
 }
