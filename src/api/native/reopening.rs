@@ -4,38 +4,38 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::links::{self, PasswordLink};
-use super::{Answer, Api, Call, Operation, PASSWORDS, route};
+use super::{Api, Call, Operation, PASSWORDS, route};
+use crate::access::Operator;
 use crate::app::passwords::WantedPassword;
+use crate::docs::Contract;
 use crate::domain::Email;
+use crate::handler::{Input, InputSource, Issued, NoContent, OptionalJson, Shown};
+use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply;
 use crate::secret::Secret;
 use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(POST "/v1/cluster/accounts/{account}/reopen", operator => reopen, account)
+        route!(POST "/v1/cluster/accounts/{account}/reopen" => reopen, account)
             .write("reopenAccount", "Reopens a closed account")
             .about(
                 "Possible for 30 days. Users, roles, API keys and settings are as before; all users must sign in \
                  again. The root user has the old password and email address, unless the body has new ones. If \
                  another root user has the address now, a new one is needed.",
             )
-            .takes::<Reopening>(json!({}))
-            .gives::<Reopened>()
+            .example(json!({}))
             .refuses(&[404, 409]),
-        route!(POST "/v1/cluster/accounts/{account}/reset-factors", operator => reset_factors, account)
+        route!(POST "/v1/cluster/accounts/{account}/reset-factors" => reset_factors, account)
             .write("resetRootFactors", "Resets the MFA of an account's root user")
             .about("For a root user who has lost all factors and recovery codes. All their sessions end.")
             .refuses(&[404]),
-        route!(POST "/v1/cluster/accounts/{account}/password-link", operator => create_password_link, account)
+        route!(POST "/v1/cluster/accounts/{account}/password-link" => create_password_link, account)
             .write("createRootPasswordLink", "Creates a password reset link for an account's root user")
             .about("For a root user who cannot receive email. Pass the link to nobody else: it works once, for 30 \
                 minutes.")
-            .hands_out::<PasswordLink<'_>>()
             .refuses(&[404, 409]),
     ]
 }
@@ -51,6 +51,19 @@ struct Reopening {
     password: Option<Secret<String>>,
 }
 
+/// The body may be missing, although the published specification requires it.
+struct ReopeningBody<'r>(OptionalJson<'r, Reopening>);
+
+impl<'r> Input<'r> for ReopeningBody<'r> {
+    fn extract(source: &mut InputSource<'r, '_>) -> Self {
+        Self(OptionalJson::extract(source))
+    }
+
+    fn describe(contract: &mut Contract) {
+        contract.set_body::<Reopening>();
+    }
+}
+
 /// The reopened account.
 #[derive(Serialize, ToSchema)]
 struct Reopened {
@@ -60,25 +73,38 @@ struct Reopened {
     email: Option<String>,
 }
 
-async fn reopen(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: Reopening = call.json_or_default()?;
+async fn reopen(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: ReopeningBody<'_>,
+) -> Result<Shown<Reopened>, Problem> {
+    let body = body.0.parse()?;
     let email = given(body.email.as_deref(), Email::parse)?;
     let password = body.password.map(|text| WantedPassword::parse(text, PASSWORDS)).transpose()?;
     let account = account_id(account)?;
     let request = call.request(account.as_str(), "operator")?;
+
     let (root, done) = api.app.reopen_account(account, email, password, &request).await?;
+
     let body = Reopened { account: account.to_string(), email: root.email.map(|email| email.to_string()) };
-    Ok(reply::at(done.revision, StatusCode::OK, &body))
+    Ok(Shown::new(done.revision, &body))
 }
 
-async fn create_password_link(api: &Api, call: &Call, account: &str) -> Answer {
+async fn create_password_link(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    account: &str,
+) -> Result<Issued<PasswordLink<'static>>, Problem> {
     let account = account_id(account)?;
     let done = api.app.create_root_link(account, &call.request(account.as_str(), "operator")?).await?;
     links::made(api, account, &done)
 }
 
-async fn reset_factors(api: &Api, call: &Call, account: &str) -> Answer {
+async fn reset_factors(_: Operator, api: &Api, call: &Call, account: &str) -> Result<NoContent, Problem> {
     let account = account_id(account)?;
     let request = call.request(account.as_str(), "operator")?;
-    Ok(reply::empty(api.app.reset_root_factors(account, &request).await?.revision))
+    Ok(NoContent(api.app.reset_root_factors(account, &request).await?.revision))
 }

@@ -3,15 +3,16 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, bad_id, route};
+use super::{Api, Call, Operation, bad_id, route};
+use crate::access::{Anonymous, Operator};
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
 use crate::app::setup::{NewOrganization, SETUP_LIFETIME};
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::slug::Slug;
 use crate::domain::{AccountId, Email, UserName, user};
+use crate::handler::{Added, Issued, Json};
 use crate::http::problem::Problem;
 use crate::names::given;
 use crate::reply;
@@ -25,21 +26,18 @@ pub(super) fn operations() -> Vec<Operation> {
         "organization": {"name": "Fernway", "slug": "fernway", "url": "https://id.example.com"},
     });
     vec![
-        route!(POST "/v1/cluster/setup", operator => offer)
+        route!(POST "/v1/cluster/setup" => offer)
             .local("offerSetup", "Creates a setup link")
             .about("It works once, within 30 minutes, and replaces earlier links.")
-            .stamped()
-            .hands_out::<Offer>()
             .refuses(&[409, 503]),
-        route!(POST "/v1/setup", open => set_up)
+        route!(POST "/v1/setup" => set_up)
             .write("setUp", "Creates the first administrator of the account `default`")
             .about(
                 "Requires the secret of a setup link, which works once. With `organization`, the same command sets the \
                  cluster's URL, makes `default` the main account, closes tenant creation and self-registration, and disables users who \
                  registered earlier. Without it, the cluster stays open.",
             )
-            .takes::<Setup>(example)
-            .gives_new::<FirstAdmin>()
+            .example(example)
             .refuses(&[401, 409]),
     ]
 }
@@ -110,17 +108,24 @@ struct FirstAdmin {
     link: Option<String>,
 }
 
-async fn offer(api: &Api, call: &Call) -> Answer {
+async fn offer(_: Operator, api: &Api, call: &Call) -> Result<Issued<Offer>, Problem> {
     let request = call.request("", "operator")?;
+
     let (secret, done) = api.app.offer_setup(&request).await?;
+
     let base = &api.app.settings().base_url;
     let expires_at = reply::time(done.at.plus(SETUP_LIFETIME));
     let offer = Offer { url: format!("{base}/setup#{}", secret.expose()), expires_at };
-    Ok(reply::at(done.revision, StatusCode::CREATED, &offer))
+    Ok(Issued::new(done.revision, &offer))
 }
 
-async fn set_up(api: &Api, call: &Call) -> Answer {
-    let body: Setup = call.json()?;
+async fn set_up(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, Setup>,
+) -> Result<Added<FirstAdmin>, Problem> {
+    let body = body.parse()?;
     let person = Person {
         name: Some(UserName::parse(&body.username)?),
         email: given(body.email.as_deref(), Email::parse)?,
@@ -131,10 +136,12 @@ async fn set_up(api: &Api, call: &Call) -> Answer {
     let organization = body.organization.as_ref().map(Organization::parse).transpose()?;
     let account = AccountId::DEFAULT;
     let request = call.request(account.as_str(), "")?;
+
     let (id, done) = api.app.set_up(&body.secret, person, organization.as_ref(), &request).await?;
+
     let link = organization.map(|_| api.app.setup_sign_in_link(id, &done, &request)).transpose()?;
     let link = link.map(|link| link.url.expose().clone());
     let stored = user::find(&done.view, account, id)?.ok_or_else(bad_id)?;
     let body = FirstAdmin { id: id.to_string(), username: body.username, account: account.to_string(), link };
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::CREATED, &body))
+    Ok(Added::new(done.revision, stored.revision, &body))
 }
