@@ -3,38 +3,36 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, find_for_writing, route};
+use super::{Api, Operation, route};
 use crate::app::permit::ReadUsers;
 use crate::app::{Caller, Done};
 use crate::call::bad_id;
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey};
 use crate::domain::named::is_for_good;
 use crate::domain::{Action, FactorId, Label, Principal, Read, Rejection, Timestamp, UserId};
+use crate::handler::{Issued, Json, Listed, NoContent, OptionalJson, Shown};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{self, Page, time};
+use crate::reply::time;
 use crate::secret::Secret;
-use crate::signed::{OrOwn, ReaderOf, Varied, WriteUsers, Writer, signed_command};
+use crate::signed::{AnyWriter, OrOwn, ReaderOf, Varied, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/users/{user}/factors", ReaderOf<ReadUsers> => list)
-            .read("listFactors", "Lists the MFA factors of a user")
-            .lists::<FactorView>(),
-        route!(PATCH "/v1/accounts/{account}/users/{user}/factors/{factor}", Writer<OrOwn<WriteUsers>> => rename, user, factor)
+        route!(GET "/v1/accounts/{account}/users/{user}/factors" => list)
+            .read("listFactors", "Lists the MFA factors of a user"),
+        route!(PATCH "/v1/accounts/{account}/users/{user}/factors/{factor}" => rename, user, factor)
             .write("renameFactor", "Renames an MFA factor")
-            .takes::<FactorPatch>(json!({"label": "Old phone"}))
-            .gives::<FactorView>(),
-        route!(DELETE "/v1/accounts/{account}/users/{user}/factors/{factor}", Writer<OrOwn<WriteUsers>> => remove, user, factor)
+            .example(json!({"label": "Old phone"})),
+        route!(DELETE "/v1/accounts/{account}/users/{user}/factors/{factor}" => remove, user, factor)
             .write("removeFactor", "Removes an MFA factor")
             .about(
                 "Without an authenticator app, phone or security key, the password is enough to sign in, even if there \
                  is a passkey, unless the account requires MFA. Removing the last factor also deletes the \
                  recovery codes.",
             ),
-        route!(POST "/v1/accounts/{account}/users/{user}/factors/totp", Writer<Varied> => add_totp, user)
+        route!(POST "/v1/accounts/{account}/users/{user}/factors/totp" => add_totp, user)
             .write("addAuthenticatorApp", "Enrolls an authenticator app (TOTP) for MFA")
             .about(
                 "Only for yourself. The app scans `qr` (an SVG image) or opens `uri`, or the user types `secret`; \
@@ -43,22 +41,19 @@ pub(super) fn operations() -> Vec<Operation> {
                  `email_code_needed` asks for a code from an email first; `email_changed_recently` lasts until \
                  the time in `until`.",
             )
-            .may_take::<TotpRequest>(json!({"label": "Phone"}))
-            .hands_out::<NewTotpView<'_>>(),
-        route!(POST "/v1/accounts/{account}/users/{user}/factors/{factor}/confirm", Writer<Varied> => confirm, user, factor)
+            .example(json!({"label": "Phone"})),
+        route!(POST "/v1/accounts/{account}/users/{user}/factors/{factor}/confirm" => confirm, user, factor)
             .write("confirmAuthenticatorApp", "Confirms an authenticator app or a phone with a code")
             .about(
                 "Only for yourself. From now on, sign-ins ask for a code from this factor. Adding the first one ends \
                  your other sessions and invalidates old recovery codes.",
             )
-            .takes::<Confirmation>(json!({"code": "123456"}))
-            .gives::<FactorView>(),
-        route!(POST "/v1/accounts/{account}/users/{user}/factors/recovery-codes", Writer<Varied> => new_codes, user)
+            .example(json!({"code": "123456"})),
+        route!(POST "/v1/accounts/{account}/users/{user}/factors/recovery-codes" => new_codes, user)
             .write("createRecoveryCodes", "Creates recovery codes, for users who have lost their app or passkey")
             .about("Only for yourself. Each code works once. They are shown only in this response, and replace \
-                earlier ones.")
-            .hands_out::<RecoveryCodesView<'_>>(),
-        route!(POST "/v1/accounts/{account}/users/{user}/factors/reset", Writer<WriteUsers> => reset, user)
+                earlier ones."),
+        route!(POST "/v1/accounts/{account}/users/{user}/factors/reset" => reset, user)
             .write("resetFactors", "Resets another user's MFA: removes all factors, and ends the user's sessions")
             .about("For users who have lost all their factors. Verify the user's identity first."),
     ]
@@ -170,14 +165,14 @@ struct Confirmation {
     code: Secret<String>,
 }
 
-async fn list(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn list(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Listed<FactorView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::User(user) = about else { return Err(bad_id()) };
     let now = api.app.now(&signed.rows);
     let factors = factor::list(permit.rows(), permit.account(), *user)?;
     let kept = factors.iter().filter(|factor| is_kept(factor, now));
     let items = kept.map(|factor| FactorView::new(permit.rows(), factor)).collect::<Result<_, _>>()?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
 /// An app or phone that was not confirmed in time has expired.
@@ -189,70 +184,80 @@ fn is_kept(factor: &Factor, now: Timestamp) -> bool {
     }
 }
 
-async fn rename(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str, factor: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: FactorPatch = call.json()?;
+async fn rename(
+    by: Writer<OrOwn<WriteUsers>>,
+    text: &str,
+    factor: &str,
+    body: Json<'_, FactorPatch>,
+) -> Result<Shown<FactorView>, Problem> {
+    let body = body.parse()?;
     let label = given(Some(&body.label), Label::parse)?;
     let label = label.ok_or_else(|| Rejection::invalid("label", "it must have 1 to 200 characters"))?;
     let factor = factor_id(factor)?;
-    let user = named(api, call, caller, text).await?;
+    let user = named(&by, text).await?;
+
     let action = Action::Factor(FactorCommand::Rename { user, factor, label });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    shown(caller, user, factor, &done)
+    let done = by.execute(action).await?;
+    shown(&by.caller, user, factor, &done)
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str, factor: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn remove(by: Writer<OrOwn<WriteUsers>>, text: &str, factor: &str) -> Result<NoContent, Problem> {
     let factor = factor_id(factor)?;
-    let user = named(api, call, caller, text).await?;
+    let user = named(&by, text).await?;
+
     let action = Action::Factor(FactorCommand::Remove { user, factor });
-    let command = signed_command(call, caller, request, None, action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    Ok(NoContent(by.execute(action).await?.revision))
 }
 
-async fn add_totp(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    myself(caller, text)?;
-    let body: TotpRequest = call.json_or_default()?;
+async fn add_totp(
+    by: Writer<Varied>,
+    text: &str,
+    body: OptionalJson<'_, TotpRequest>,
+) -> Result<Issued<NewTotpView<'static>>, Problem> {
+    myself(&by.caller, text)?;
+    let body = body.parse()?;
     let label = given(body.label.as_deref(), Label::parse)?;
     let label = label.map_or_else(|| Label::parse("Authenticator app"), Ok)?;
-    let (new, done) = api.app.add_totp(caller, label, request).await?;
+
+    let (new, done) = by.app.add_totp(&by.caller, label, &by.request).await?;
     let body = NewTotpView {
         id: new.id.to_string(),
         secret: new.secret.expose(),
         uri: new.uri.expose(),
         qr: new.qr.expose(),
     };
-    Ok(reply::at(done.revision, StatusCode::CREATED, &body))
+    Ok(Issued::new(done.revision, &body))
 }
 
-async fn confirm(api: &Api, call: &Call, by: &Writer<Varied>, text: &str, factor: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let user = myself(caller, text)?;
-    let body: Confirmation = call.json()?;
+async fn confirm(
+    by: Writer<Varied>,
+    text: &str,
+    factor: &str,
+    body: Json<'_, Confirmation>,
+) -> Result<Shown<FactorView>, Problem> {
+    let user = myself(&by.caller, text)?;
+    let body = body.parse()?;
     let factor = factor_id(factor)?;
-    let found = factor::find(&api.app.rows_for(request).await?, caller.account(), user, factor)?;
+
+    let found = factor::find(&by.read_rows().await?, by.account(), user, factor)?;
     let done = if found.is_some_and(|found| matches!(found.kind, FactorKind::Sms(_))) {
-        api.app.confirm_phone(caller, factor, body.code.expose(), request).await?
+        by.app.confirm_phone(&by.caller, factor, body.code.expose(), &by.request).await?
     } else {
-        api.app.confirm_totp(caller, factor, body.code.expose(), None, request).await?
+        by.app.confirm_totp(&by.caller, factor, body.code.expose(), None, &by.request).await?
     };
-    shown(caller, user, factor, &done)
+    shown(&by.caller, user, factor, &done)
 }
 
-async fn new_codes(api: &Api, _: &Call, by: &Writer<Varied>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    myself(caller, text)?;
-    let (codes, done) = api.app.new_recovery_codes(caller, request).await?;
+async fn new_codes(by: Writer<Varied>, text: &str) -> Result<Issued<RecoveryCodesView<'static>>, Problem> {
+    myself(&by.caller, text)?;
+    let (codes, done) = by.app.new_recovery_codes(&by.caller, &by.request).await?;
     let body = RecoveryCodesView { codes: codes.iter().map(|code| code.expose().as_str()).collect() };
-    Ok(reply::at(done.revision, StatusCode::CREATED, &body))
+    Ok(Issued::new(done.revision, &body))
 }
 
-async fn reset(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let user = named(api, call, caller, text).await?;
-    let command = signed_command(call, caller, request, None, Action::Factor(FactorCommand::Reset { user }))?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+async fn reset(by: Writer<WriteUsers>, text: &str) -> Result<NoContent, Problem> {
+    let user = named(&by, text).await?;
+    Ok(NoContent(by.execute(Action::Factor(FactorCommand::Reset { user })).await?.revision))
 }
 
 /// Refuses a caller that names another user: only users themselves may see the secrets of their factors.
@@ -267,16 +272,16 @@ pub(super) fn myself(caller: &Caller, text: &str) -> Result<UserId, Problem> {
     }
 }
 
-pub(super) async fn named(api: &Api, call: &Call, caller: &Caller, text: &str) -> Result<UserId, Problem> {
-    match find_for_writing(api, call, caller, "users", text).await? {
+pub(super) async fn named(by: &AnyWriter, text: &str) -> Result<UserId, Problem> {
+    match by.resolve_principal("users", text).await? {
         Principal::User(id) => Ok(id),
         Principal::Service(_) | Principal::Subject(_) => Err(bad_id()),
     }
 }
 
-fn shown(caller: &Caller, user: UserId, factor: FactorId, done: &Done) -> Answer {
+fn shown(caller: &Caller, user: UserId, factor: FactorId, done: &Done) -> Result<Shown<FactorView>, Problem> {
     let found = factor::find(&done.view, caller.account(), user, factor)?.ok_or_else(bad_id)?;
-    Ok(reply::at(done.revision, StatusCode::OK, &FactorView::new(&done.view, &found)?))
+    Ok(Shown::new(done.revision, &FactorView::new(&done.view, &found)?))
 }
 
 /// The factor in a path; an invalid id counts as a factor that does not exist.

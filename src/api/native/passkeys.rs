@@ -3,39 +3,36 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
-use warp::http::StatusCode;
-use warp::reply::Response;
 
 use super::factors::{FactorView, myself};
 use super::sign_in::{Refresh, TokensView, expired, given, remembered};
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Anonymous;
 use crate::app::Failure;
 use crate::app::passkeys::PasskeyRequest;
 use crate::domain::{Label, Noun, Rejection, factor};
-use crate::http::json::{self, or_default};
+use crate::handler::{Issued, Json, OptionalJson, Shown, Unstamped};
+use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::names;
-use crate::reply;
 use crate::secret::Secret;
 use crate::signed::{Varied, Writer, account_id};
 
 pub(super) fn sign_in_operations() -> Vec<Operation> {
     let used = json!({"flow": "the flow of the options", "credential": {"id": "as `toJSON()` gives it"}});
     vec![
-        route!(POST "/v1/accounts/{account}/sign-in/passkey/options", open => authentication_options, account)
+        route!(POST "/v1/accounts/{account}/sign-in/passkey/options" => authentication_options, account)
             .local("getPasskeySignInOptions", "Begins a sign-in with a passkey")
             .about(HERE_ONLY)
-            .may_take::<Begun>(json!({"flow": "the flow of a sign-in"}))
-            .gives::<OptionsView>()
+            .example(json!({"flow": "the flow of a sign-in"}))
             .refuses(&[401, 429, 503]),
-        route!(POST "/v1/accounts/{account}/sign-in/passkey", open => sign_in, account)
+        route!(POST "/v1/accounts/{account}/sign-in/passkey" => sign_in, account)
             .write("signInWithPasskey", "Signs a user in with a passkey")
             .about(
                 "If the error code is `sign_in_expired`, request new options. A passkey also satisfies MFA, so no \
                  other factor is asked for. A security key works only after a password.",
             )
-            .takes::<Used>(used)
-            .gives::<TokensView<'_>>()
+            .example(used)
             .refuses(&[401, 403]),
     ]
 }
@@ -47,7 +44,7 @@ pub(super) fn operations() -> Vec<Operation> {
         "label": "Laptop",
     });
     vec![
-        route!(POST "/v1/accounts/{account}/users/{user}/factors/passkeys/options", Writer<Varied> => registration_options, user)
+        route!(POST "/v1/accounts/{account}/users/{user}/factors/passkeys/options" => registration_options, user)
             .local("getNewPasskeyOptions", "Begins the WebAuthn registration of a passkey or a security key")
             .about(
                 "Only for yourself, and only in web applications at the cluster's URL. This requires a sign-in \
@@ -56,18 +53,16 @@ pub(super) fn operations() -> Vec<Operation> {
                  `email_changed_recently` lasts until the time in `until`. Pass `publicKey` to the browser, and \
                  submit the resulting credential within 5 minutes.",
             )
-            .may_take::<NewPasskeyRequest>(json!({"security_key": true}))
-            .gives::<OptionsView>()
+            .example(json!({"security_key": true}))
             .refuses(&[400, 429, 503]),
-        route!(POST "/v1/accounts/{account}/users/{user}/factors/passkeys", Writer<Varied> => add, user)
+        route!(POST "/v1/accounts/{account}/users/{user}/factors/passkeys" => add, user)
             .write("addPasskey", "Adds a passkey or a security key")
             .about(
                 "Only for yourself. A passkey signs you in without a password, and is an MFA factor after one. A \
                  security key is only an MFA factor, and sign-ins ask for it from now on. Adding the first one \
                  ends your other sessions and invalidates old recovery codes.",
             )
-            .takes::<Made>(made)
-            .hands_out::<FactorView>(),
+            .example(made),
     ]
 }
 
@@ -143,17 +138,31 @@ struct Made {
     label: Option<String>,
 }
 
-async fn authentication_options(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: Begun = call.json_or_default()?;
+async fn authentication_options(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: OptionalJson<'_, Begun>,
+) -> Result<Unstamped<OptionsView>, Problem> {
+    let body = body.parse()?;
     let flow = body.flow.as_ref().map(|flow| flow.expose().as_str());
     let asked = api.app.passkey_request(account_id(account)?, flow, call.context.deadline).await;
     if asked.as_ref().is_err_and(is_over) { Err(expired()) } else { Ok(options(asked?)) }
 }
 
-async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
-    let Used { flow, credential, refresh, remember, device } = call.json()?;
+async fn sign_in(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, Used>,
+) -> Result<Shown<TokensView<'static>>, Problem> {
+    let Used { flow, credential, refresh, remember, device } = body.parse()?;
     let request = call.request(account, "")?;
-    let (account, terms) = (account_id(account)?, api.app.native_terms(refresh.into()));
+    let account = account_id(account)?;
+    let terms = api.app.native_terms(refresh.into());
+
     let tokens = api.app.sign_in_with_passkey(account, flow.expose(), &credential, &terms, &request).await;
     match tokens {
         Err(failure) if is_over(&failure) => {
@@ -165,25 +174,30 @@ async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
     }
 }
 
-async fn registration_options(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> Answer {
+async fn registration_options(
+    by: Writer<Varied>,
+    call: &Call,
+    text: &str,
+    body: OptionalJson<'_, NewPasskeyRequest>,
+) -> Result<Unstamped<OptionsView>, Problem> {
     myself(&by.caller, text)?;
-    let NewPasskeyRequest { security_key } = call.json_or_default()?;
-    Ok(options(api.app.new_passkey(&by.caller, security_key, call.context.deadline).await?))
+    let NewPasskeyRequest { security_key } = body.parse()?;
+    Ok(options(by.app.new_passkey(&by.caller, security_key, call.context.deadline).await?))
 }
 
-async fn add(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let user = myself(caller, text)?;
-    let Made { flow, credential, label } = call.json()?;
+async fn add(by: Writer<Varied>, text: &str, body: Json<'_, Made>) -> Result<Issued<FactorView>, Problem> {
+    let user = myself(&by.caller, text)?;
+    let Made { flow, credential, label } = body.parse()?;
     let label = names::given(label.as_deref(), Label::parse)?;
-    let (id, done) = api.app.add_passkey(caller, &flow, &credential, label, request).await?;
-    let found = factor::find(&done.view, caller.account(), user, id)?;
+
+    let (id, done) = by.app.add_passkey(&by.caller, &flow, &credential, label, &by.request).await?;
+    let found = factor::find(&done.view, by.account(), user, id)?;
     let found = found.ok_or(Rejection::NotFound(Noun::Factor))?;
-    Ok(reply::at(done.revision, StatusCode::CREATED, &FactorView::new(&done.view, &found)?))
+    Ok(Issued::new(done.revision, &FactorView::new(&done.view, &found)?))
 }
 
-fn options(PasskeyRequest { flow, public_key }: PasskeyRequest) -> Response {
-    json::reply(StatusCode::OK, &OptionsView { flow, public_key })
+fn options(PasskeyRequest { flow, public_key }: PasskeyRequest) -> Unstamped<OptionsView> {
+    Unstamped::new(&OptionsView { flow, public_key })
 }
 
 /// Whether a sign-in has to start again.

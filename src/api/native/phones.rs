@@ -4,41 +4,41 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 use warp::http::StatusCode;
-use warp::reply::Response;
 
 use super::factors::{FactorView, myself};
 use super::sign_in::{expired, locked};
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Anonymous;
 use crate::app::factors::Recipient;
 use crate::app::{Done, Failure};
 use crate::call::bad_id;
+use crate::docs::ResponseHeaders;
 use crate::domain::sms::PhoneNumber;
 use crate::domain::{AccountId, FactorId, Label, Rejection, factor};
+use crate::handler::{Accepted, Issued, Json};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply;
 use crate::secret::Secret;
 use crate::signed::{Varied, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(POST "/v1/accounts/{account}/users/{user}/factors/sms", Writer<Varied> => add, user)
+        route!(POST "/v1/accounts/{account}/users/{user}/factors/sms" => add, user)
             .write("addPhone", "Enrolls a phone for MFA by SMS")
             .about(
                 "Only for yourself, with the same requirements as an authenticator app. Sends a code: confirm the \
                  factor with it within 5 minutes. For another code, enroll again.",
             )
-            .takes::<PhoneRequest>(json!({"phone": "+44 7700 900123"}))
-            .gives_new::<FactorView>()
+            .example(json!({"phone": "+44 7700 900123"}))
+            .documents_headers(ResponseHeaders::Tagged)
             .refuses(&[409, 424]),
-        route!(POST "/v1/accounts/{account}/sign-in/sms", open => send_code, account)
+        route!(POST "/v1/accounts/{account}/sign-in/sms" => send_code, account)
             .write("sendSignInSms", "Sends the MFA code of a sign-in by SMS")
             .about(
                 "Send the code to `/v1/accounts/{account}/sign-in/factor`. It works once, for 5 minutes. A user gets \
                  one SMS in 30 seconds, and 10 a day (`sms_limit_reached`).",
             )
-            .takes::<CodeRequest>(json!({"flow": "the flow of the sign-in"}))
-            .accepts::<SentView>()
+            .example(json!({"flow": "the flow of the sign-in"}))
             .refuses(&[401, 409, 424]),
     ]
 }
@@ -52,8 +52,8 @@ pub(super) struct SentView {
 }
 
 impl SentView {
-    pub(super) fn response(to: &PhoneNumber, done: &Done) -> Response {
-        reply::at(done.revision, StatusCode::ACCEPTED, &Self { phone: to.masked() })
+    pub(super) fn response(to: &PhoneNumber, done: &Done) -> Accepted<Self> {
+        Accepted::new(done.revision, &Self { phone: to.masked() })
     }
 }
 
@@ -80,23 +80,35 @@ struct CodeRequest {
     factor: Option<String>,
 }
 
-async fn add(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let user = myself(caller, text)?;
-    let PhoneRequest { phone, label } = call.json()?;
+async fn add(
+    by: Writer<Varied>,
+    text: &str,
+    body: Json<'_, PhoneRequest>,
+) -> Result<Issued<FactorView>, Problem> {
+    let user = myself(&by.caller, text)?;
+    let PhoneRequest { phone, label } = body.parse()?;
     let label = given(label.as_deref(), Label::parse)?.map_or_else(|| Label::parse("Phone number"), Ok)?;
-    let (id, done) = api.app.add_phone(caller, PhoneNumber::parse(&phone)?, label, None, request).await?;
-    let added = factor::find(&done.view, caller.account(), user, id)?.ok_or_else(bad_id)?;
-    Ok(reply::at(done.revision, StatusCode::CREATED, &FactorView::new(&done.view, &added)?))
+
+    let (id, done) =
+        by.app.add_phone(&by.caller, PhoneNumber::parse(&phone)?, label, None, &by.request).await?;
+    let added = factor::find(&done.view, by.account(), user, id)?.ok_or_else(bad_id)?;
+    Ok(Issued::new(done.revision, &FactorView::new(&done.view, &added)?))
 }
 
-async fn send_code(api: &Api, call: &Call, account: &str) -> Answer {
-    let CodeRequest { flow, factor } = call.json()?;
+async fn send_code(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, CodeRequest>,
+) -> Result<Accepted<SentView>, Problem> {
+    let CodeRequest { flow, factor } = body.parse()?;
     let request = call.request(account, "")?;
     let account = AccountId::parse(account).map_err(|_| expired())?;
     let factor = factor.as_deref().map(str::parse::<FactorId>).transpose();
     let recipient =
         Recipient::Factor(factor.map_err(|_| Rejection::invalid("factor", "must be the ID of a factor"))?);
+
     match api.app.send_sign_in_sms(account, flow.expose(), recipient, None, &request).await {
         Ok((to, done)) => Ok(SentView::response(&to, &done)),
         Err(Failure::Rejected(Rejection::Unauthenticated)) => Err(expired()),
