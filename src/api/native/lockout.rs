@@ -2,27 +2,28 @@
 
 use serde::Serialize;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, find_for_writing, route};
+use super::factors::named;
+use super::{Api, Operation, route};
 use crate::app::permit::ReadUsers;
 use crate::call::bad_id;
 use crate::domain::factor::{self, FailedAttempts};
 use crate::domain::lockout::{self, Attempts, Count};
 use crate::domain::{Action, Principal, Timestamp};
-use crate::reply::{self, time};
-use crate::signed::{ReaderOf, WriteUsers, Writer, signed_command};
+use crate::handler::{NoContent, Shown};
+use crate::http::problem::Problem;
+use crate::reply::time;
+use crate::signed::{ReaderOf, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/users/{user}/lockout", ReaderOf<ReadUsers> => show)
+        route!(GET "/v1/accounts/{account}/users/{user}/lockout" => show)
             .read("getLockout", "Shows whether a user is locked out, and the number of failed attempts")
             .about(
                 "Wrong passwords are counted separately for each IP address from which the user has signed in \
                  before, so strangers cannot lock the user out there. Wrong MFA codes are counted together.",
-            )
-            .gives::<LockoutView>(),
-        route!(DELETE "/v1/accounts/{account}/users/{user}/lockout", Writer<WriteUsers> => unlock, user)
+            ),
+        route!(DELETE "/v1/accounts/{account}/users/{user}/lockout" => unlock, user)
             .write("unlockUser", "Unlocks a user, and resets the counts of wrong passwords and codes"),
     ]
 }
@@ -80,20 +81,16 @@ impl LockoutView {
     }
 }
 
-async fn show(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn show(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Shown<LockoutView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::User(user) = about else { return Err(bad_id()) };
     let attempts = lockout::find(permit.rows(), permit.account(), *user)?;
     let tries = factor::failed_attempts(permit.rows(), permit.account(), *user)?;
     let body = LockoutView::new(&attempts, tries, api.app.now(&signed.rows));
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &body))
+    Ok(Shown::new(signed.rows.revision(), &body))
 }
 
-async fn unlock(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
-        return Err(bad_id());
-    };
-    let command = signed_command(call, caller, request, None, Action::Unlock { user })?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+async fn unlock(by: Writer<WriteUsers>, text: &str) -> Result<NoContent, Problem> {
+    let user = named(&by, text).await?;
+    Ok(NoContent(by.execute(Action::Unlock { user }).await?.revision))
 }

@@ -3,14 +3,15 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::openid::language_of;
 use super::sign_in::{Level, Refresh, TokensView, given, terms_of};
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Anonymous;
 use crate::app::Failure;
 use crate::domain::{Label, Rejection};
-use crate::http::json::{self, or_default};
+use crate::handler::{Json, Shown, Unstamped};
+use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::leader::Gate;
 use crate::names;
@@ -19,7 +20,7 @@ use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(POST "/v1/accounts/{account}/sign-in/email", open => ask, account)
+        route!(POST "/v1/accounts/{account}/sign-in/email" => ask, account)
             .write("requestSignInCode", "Emails a code for passwordless sign-in")
             .about(
                 "Requires the account setting `sign_in_by_mail`. The response is the same whether or not the user exists. The \
@@ -27,18 +28,15 @@ pub(super) fn operations() -> Vec<Operation> {
                  a day; after that, the next one when the last has expired. An address that users entered themselves gets codes \
                  only after it is confirmed.",
             )
-            .takes::<MailCodeRequest>(json!({"login": "dev@example.com"}))
-            .accepts::<MailCodeFlow>()
-            .unstamped()
+            .example(json!({"login": "dev@example.com"}))
             .refuses(&[409]),
-        route!(POST "/v1/accounts/{account}/sign-in/email/code", open => sign_in, account)
+        route!(POST "/v1/accounts/{account}/sign-in/email/code" => sign_in, account)
             .write("signInWithMailCode", "Signs a user in with the emailed code")
             .about(
                 "After a wrong code (`bad_credentials`), you can try another with the same `flow`. After 5 wrong codes, or with \
                  the error `sign_in_expired`, request a new email. Users with MFA must then verify a factor, as after a password.",
             )
-            .takes::<MailCode>(json!({"flow": "the flow of the request", "code": "12345678"}))
-            .gives::<TokensView<'_>>()
+            .example(json!({"flow": "the flow of the request", "code": "12345678"}))
             .refuses(&[401]),
     ]
 }
@@ -60,13 +58,21 @@ struct MailCodeFlow {
     flow: String,
 }
 
-async fn ask(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: MailCodeRequest = call.json()?;
+async fn ask(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, MailCodeRequest>,
+) -> Result<Unstamped<MailCodeFlow, 202>, Problem> {
+    let body = body.parse()?;
     let language = names::given(body.language.as_deref(), language_of)?;
     let account = account_id(account)?;
-    let (request, language) = (call.request(account.as_str(), "")?, language.as_ref().map(Label::as_str));
+    let request = call.request(account.as_str(), "")?;
+    let language = language.as_ref().map(Label::as_str);
+
     let flow = api.app.ask_mail_code(account, &body.login, language, Gate::SignIn, &request).await?;
-    Ok(json::reply(StatusCode::ACCEPTED, &MailCodeFlow { flow }))
+    Ok(Unstamped::new(&MailCodeFlow { flow }))
 }
 
 /// An emailed sign-in code.
@@ -86,12 +92,19 @@ struct MailCode {
     acr: Option<Level>,
 }
 
-async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
-    let MailCode { flow, code, refresh, acr } = call.json()?;
+async fn sign_in(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, MailCode>,
+) -> Result<Shown<TokensView<'static>>, Problem> {
+    let MailCode { flow, code, refresh, acr } = body.parse()?;
     let request = call.request(account, "")?;
-    let (account, terms) = (account_id(account)?, terms_of(api, refresh, acr));
-    let (flow, code) = (flow.expose(), code.expose());
-    match api.app.sign_in_with_mail_code(account, flow, code, &terms, &request).await {
+    let account = account_id(account)?;
+    let terms = terms_of(api, refresh, acr);
+
+    match api.app.sign_in_with_mail_code(account, flow.expose(), code.expose(), &terms, &request).await {
         Err(Failure::Rejected(Rejection::Unauthenticated)) => Err(Problem::unauthenticated(
             "sign_in_expired",
             "This code was requested more than 10 minutes ago. Request a new one.",

@@ -3,10 +3,9 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
-use warp::reply::Response;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Anonymous;
 use crate::app::factors::DeviceCookie;
 use crate::app::sign_in::{RefreshStyle, Who};
 use crate::app::terms::Terms;
@@ -14,32 +13,31 @@ use crate::app::tokens::Tokens;
 use crate::app::{Failure, Request};
 use crate::auth::password::Password;
 use crate::domain::{AccountId, Email, FactorId, Label, Rejection, Timestamp};
+use crate::handler::{Json, Shown};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::openid::suggested_name;
 use crate::replica::Consistency;
-use crate::reply::{self, time};
+use crate::reply::time;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
     let root_credentials = json!({"email": "admin@example.com", "password": "SecurePass123"});
     let key_credentials = json!({"name": "payment-service", "api_key": "the key as it was shown"});
     vec![
-        route!(POST "/v1/sign-in", open => root)
+        route!(POST "/v1/sign-in" => root)
             .write("signInAsRoot", "Signs a root user in by email address")
             .about(REFUSAL)
-            .takes::<RootCredentials>(root_credentials)
-            .gives::<TokensView<'_>>()
+            .example(root_credentials)
             .refuses(&[401, 403]),
-        route!(POST "/v1/accounts/{account}/sign-in", open => user, account)
+        route!(POST "/v1/accounts/{account}/sign-in" => user, account)
             .write("signIn", "Signs a user in by name or email address")
             .about(REFUSAL)
-            .takes::<Credentials>(
+            .example(
                 json!({"login": "dev@example.com", "password": "KettleOnShelf9", "refresh": "rotating"}),
             )
-            .gives::<TokensView<'_>>()
             .refuses(&[401, 403]),
-        route!(POST "/v1/accounts/{account}/sign-in/factor", open => with_factor, account)
+        route!(POST "/v1/accounts/{account}/sign-in/factor" => with_factor, account)
             .write("signInWithFactor", "Finishes a sign-in with an MFA code")
             .about(
                 "`code` is a code from an authenticator app or an SMS, or a recovery code. After a wrong one \
@@ -47,14 +45,12 @@ pub(super) fn operations() -> Vec<Operation> {
                  start again with the password. With `remember`, the response has a `device`: later sign-ins that \
                  send it skip MFA.",
             )
-            .takes::<SecondFactor>(json!({"flow": "the flow of the sign-in", "code": "123456"}))
-            .gives::<TokensView<'_>>()
+            .example(json!({"flow": "the flow of the sign-in", "code": "123456"}))
             .refuses(&[401, 403]),
-        route!(POST "/v1/accounts/{account}/service-accounts/sign-in", open => service_account, account)
+        route!(POST "/v1/accounts/{account}/service-accounts/sign-in" => service_account, account)
             .write("signInWithApiKey", "Signs a service account in with an API key")
             .about("There is no refresh token: sign in with the key again.")
-            .takes::<KeyCredentials>(key_credentials)
-            .gives::<TokensView<'_>>()
+            .example(key_credentials)
             .refuses(&[401]),
     ]
 }
@@ -93,11 +89,11 @@ pub(super) struct TokensView<'t> {
     device: Option<&'t str>,
 }
 
-pub(super) fn given(tokens: Result<Tokens, Failure>) -> Answer {
+pub(super) fn given(tokens: Result<Tokens, Failure>) -> Result<Shown<TokensView<'static>>, Problem> {
     Ok(shown(&tokens?, None))
 }
 
-fn shown(tokens: &Tokens, device: Option<&DeviceCookie>) -> Response {
+fn shown(tokens: &Tokens, device: Option<&DeviceCookie>) -> Shown<TokensView<'static>> {
     let body = TokensView {
         access_token: tokens.access.expose(),
         refresh_token: tokens.refresh.as_ref().map(|token| token.expose().as_str()),
@@ -108,7 +104,7 @@ fn shown(tokens: &Tokens, device: Option<&DeviceCookie>) -> Response {
         session_expires_at: time(tokens.session.expires_at),
         device: device.map(|device| device.text.expose().as_str()),
     };
-    reply::at(tokens.revision, StatusCode::OK, &body)
+    Shown::new(tokens.revision, &body)
 }
 
 /// Also remembers the device after a sign-in with a second factor. `before` is the secret that the device already has. The
@@ -119,7 +115,7 @@ pub(super) async fn remembered(
     tokens: &Tokens,
     before: Option<&Secret<String>>,
     request: &Request,
-) -> Answer {
+) -> Result<Shown<TokensView<'static>>, Problem> {
     let device = remember(api, call, tokens, before, request).await.ok();
     Ok(shown(tokens, device.as_ref()))
 }
@@ -172,8 +168,13 @@ struct RootCredentials {
     refresh: Refresh,
 }
 
-async fn root(api: &Api, call: &Call) -> Answer {
-    let body: RootCredentials = call.json()?;
+async fn root(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, RootCredentials>,
+) -> Result<Shown<TokensView<'static>>, Problem> {
+    let body = body.parse()?;
     let password = Password::parse(body.password).map_err(Failure::from)?;
     let request = call.request("", "")?;
     let Ok(email) = Email::stored(&body.email) else {
@@ -220,8 +221,14 @@ pub(super) fn terms_of(api: &Api, refresh: Refresh, acr: Option<Level>) -> Terms
     Terms { wants_more: acr == Some(Level::Aal2), ..api.app.native_terms(refresh.into()) }
 }
 
-async fn user(api: &Api, call: &Call, account: &str) -> Answer {
-    let Credentials { login, password, refresh, device, acr, max_age } = call.json()?;
+async fn user(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, Credentials>,
+) -> Result<Shown<TokensView<'static>>, Problem> {
+    let Credentials { login, password, refresh, device, acr, max_age } = body.parse()?;
     let password = Password::parse(password).map_err(Failure::from)?;
     let request = call.request(account, "")?;
     let Ok(account) = AccountId::parse(account) else {
@@ -259,13 +266,20 @@ struct SecondFactor {
     device: Option<Secret<String>>,
 }
 
-async fn with_factor(api: &Api, call: &Call, account: &str) -> Answer {
-    let SecondFactor { flow, factor, code, remember, device } = call.json()?;
+async fn with_factor(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, SecondFactor>,
+) -> Result<Shown<TokensView<'static>>, Problem> {
+    let SecondFactor { flow, factor, code, remember, device } = body.parse()?;
     let request = call.request(account, "")?;
     let account = AccountId::parse(account).map_err(|_| expired())?;
     let factor = factor.as_deref().map(str::parse::<FactorId>).transpose().map_err(|_| wrong_code())?;
-    let (flow, code) = (flow.expose(), code.expose());
-    match api.app.sign_in_with_factor(account, flow, factor, code, &request).await {
+    let flow = flow.expose();
+
+    match api.app.sign_in_with_factor(account, flow, factor, code.expose(), &request).await {
         Err(Failure::Rejected(Rejection::Unauthenticated)) => Err(expired()),
         Err(Failure::Rejected(Rejection::BadCredentials)) => {
             let until = api.app.codes_locked_until(account, flow, call.context.deadline).await?;
@@ -306,11 +320,18 @@ struct KeyCredentials {
     api_key: Secret<String>,
 }
 
-async fn service_account(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: KeyCredentials = call.json()?;
+async fn service_account(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, KeyCredentials>,
+) -> Result<Shown<TokensView<'static>>, Problem> {
+    let body = body.parse()?;
     let request = call.request(account, "")?;
     let account = AccountId::parse(account).map_err(|_| Problem::from(Rejection::BadCredentials))?;
     let terms = api.app.native_key_terms();
-    let (name, key) = (body.name.as_deref(), body.api_key.expose());
+    let name = body.name.as_deref();
+    let key = body.api_key.expose();
     given(api.app.sign_in_with_key(account, name, key, &terms, &request).await)
 }
