@@ -4,9 +4,9 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Operation, route};
+use crate::app::App;
 use crate::app::password_source::NewSource;
 use crate::app::permit::ReadPasswordSource;
 use crate::clock::parse_rfc3339;
@@ -14,24 +14,24 @@ use crate::domain::credential::CredentialCommand;
 use crate::domain::password_source::{self, DEFAULT_LIFETIME, SourceKind};
 use crate::domain::webhook::WebhookUrl;
 use crate::domain::{AccountId, Action, Rejection, Timestamp};
-use crate::reply::{self, time};
+use crate::handler::{Json, NoContent, Shown};
+use crate::http::problem::Problem;
+use crate::reply::time;
 use crate::secret::Secret;
-use crate::signed::{Reader, WritePasswordSource, Writer, signed_command};
+use crate::signed::{Reader, WritePasswordSource, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/password-source", Reader<ReadPasswordSource> => show)
-            .read("getPasswordSource", "Shows the password source, and how many users are waiting")
-            .gives::<SourceView>(),
-        route!(PUT "/v1/accounts/{account}/password-source", Writer<WritePasswordSource> => set)
+        route!(GET "/v1/accounts/{account}/password-source" => show)
+            .read("getPasswordSource", "Shows the password source, and how many users are waiting"),
+        route!(PUT "/v1/accounts/{account}/password-source" => set)
             .write("setPasswordSource", "Creates or replaces the password source")
             .about(
                 "The source verifies the password of each user who was imported with `lazy`, until the user has a \
                  password here. It receives passwords, and decides who signs in.",
             )
-            .takes::<NewPasswordSource>(json!({"kind": "okta", "url": "https://login.example.com"}))
-            .gives::<SourceView>(),
-        route!(DELETE "/v1/accounts/{account}/password-source", Writer<WritePasswordSource> => remove)
+            .example(json!({"kind": "okta", "url": "https://login.example.com"})),
+        route!(DELETE "/v1/accounts/{account}/password-source" => remove)
             .write("deletePasswordSource", "Deletes the password source")
             .about("Users who are still waiting must reset their password, unless another source is set."),
     ]
@@ -107,33 +107,34 @@ impl NewPasswordSource {
     }
 }
 
-async fn show(api: &Api, _: &Call, by: &Reader<ReadPasswordSource>) -> Answer {
-    shown(api, by.permit.rows(), by.signed.rows.revision(), by.permit.account())
+async fn show(by: Reader<ReadPasswordSource>, api: &Api) -> Result<Shown<SourceView>, Problem> {
+    shown(&api.app, by.permit.rows(), by.signed.rows.revision(), by.permit.account())
 }
 
-async fn set(api: &Api, call: &Call, by: &Writer<WritePasswordSource>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let (body, rows) = (call.json::<NewPasswordSource>()?, api.app.rows_for(request).await?);
-    let new = body.parse(api.app.now(&rows).plus(DEFAULT_LIFETIME))?;
-    let action = api.app.set_password_source(&rows, caller.account(), new)?;
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    shown(api, &done.view, done.revision, caller.account())
+async fn set(
+    by: Writer<WritePasswordSource>,
+    body: Json<'_, NewPasswordSource>,
+) -> Result<Shown<SourceView>, Problem> {
+    let body = body.parse()?;
+    let rows = by.read_rows().await?;
+    let new = body.parse(by.app.now(&rows).plus(DEFAULT_LIFETIME))?;
+
+    let action = by.app.set_password_source(&rows, by.account(), new)?;
+    let done = by.execute(action).await?;
+    shown(&by.app, &done.view, done.revision, by.account())
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WritePasswordSource>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let command =
-        signed_command(call, caller, request, None, Action::Credential(CredentialCommand::DeleteSource))?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+async fn remove(by: Writer<WritePasswordSource>) -> Result<NoContent, Problem> {
+    Ok(NoContent(by.execute(Action::Credential(CredentialCommand::DeleteSource)).await?.revision))
 }
 
-fn shown(api: &Api, rows: &View, revision: u64, account: AccountId) -> Answer {
+fn shown(app: &App, rows: &View, revision: u64, account: AccountId) -> Result<Shown<SourceView>, Problem> {
     let stored = password_source::find(rows, account)?;
     let source = stored.as_ref().map(|row| &row.value);
     let error = password_source::last_error(rows, account)?;
     let view = SourceView {
         state: match source {
-            Some(source) if api.app.now(rows) < source.until => "active",
+            Some(source) if app.now(rows) < source.until => "active",
             Some(_) => "expired",
             None => "none",
         },
@@ -146,5 +147,5 @@ fn shown(api: &Api, rows: &View, revision: u64, account: AccountId) -> Answer {
         last_error_at: error.as_ref().map(|error| time(error.at)),
         last_error: error.map(|error| error.reason),
     };
-    Ok(reply::at(revision, StatusCode::OK, &view))
+    Ok(Shown::new(revision, &view))
 }

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, PASSWORDS, route};
+use super::{Api, Call, Operation, PASSWORDS, route};
+use crate::access::Anonymous;
 use crate::app::passwords::{WantedPassword, names_of, password_policy};
 use crate::app::sign_in::RefreshStyle;
 use crate::app::{Caller, Failure};
@@ -15,10 +15,10 @@ use crate::auth::policy::Breach;
 use crate::domain::policy::{CharacterClasses, PasswordPolicy};
 use crate::domain::settings::PasswordRule;
 use crate::domain::{AccountId, Lifetime, Principal, user};
+use crate::handler::{Json, NoContent, Shown};
 use crate::http::failures::without_factors;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
-use crate::reply;
 use crate::secret::Secret;
 use crate::signed::Signed;
 use conclave_cluster::state::View;
@@ -31,7 +31,7 @@ pub(super) fn operations() -> Vec<Operation> {
     });
     let question = json!({"password": "super_secure_password", "names": ["dev@example.com"]});
     vec![
-        route!(POST "/v1/accounts/{account}/password", open => change, account)
+        route!(POST "/v1/accounts/{account}/password" => change, account)
             .write(
                 "changePassword",
                 "Changes a password without a token, and ends all sessions of the user",
@@ -41,13 +41,12 @@ pub(super) fn operations() -> Vec<Operation> {
                  records are those of a sign-in. Users with MFA get `second_factor_required`: they change the \
                  password when they are signed in, or on the page that the error names.",
             )
-            .takes::<Change>(passwords)
+            .example(passwords)
             .refuses(&[401, 412]),
-        route!(POST "/v1/accounts/{account}/password-strength", Signed => judge)
+        route!(POST "/v1/accounts/{account}/password-strength" => judge)
             .read("judgePassword", "Rates the strength of a password, and lists the policy rules that it violates")
             .about("The password is not stored, and not compared with earlier ones.")
-            .takes::<Question>(question)
-            .gives::<Judgement>(),
+            .example(question),
     ]
 }
 
@@ -66,14 +65,21 @@ struct Change {
     new_password: Secret<String>,
 }
 
-async fn change(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: Change = call.json()?;
+async fn change(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, Change>,
+) -> Result<NoContent, Problem> {
+    let body = body.parse()?;
     let current = Password::parse(body.current_password).map_err(Failure::from)?;
     let new = WantedPassword::parse(body.new_password, PASSWORDS)?;
     let request = call.request(account, "")?;
     let Ok(account) = AccountId::parse(account) else {
         return Err(refused(api.app.sign_in_nobody(current, &request).await));
     };
+
     let terms = api.app.native_terms(RefreshStyle::Rotating);
     let changed = api.app.replace_password(account, body.login, current, new, terms, &request).await;
     // Without pages, the flow continues at `/sign-in/factor`.
@@ -86,7 +92,7 @@ async fn change(api: &Api, call: &Call, account: &str) -> Answer {
         }
     };
     let done = changed.map_err(refusal)?;
-    Ok(reply::empty(done.revision))
+    Ok(NoContent(done.revision))
 }
 
 /// The error of a sign-in that can never succeed.
@@ -131,8 +137,8 @@ struct BreachView {
 }
 
 /// Requires a token: the check is expensive, and unauthenticated callers could request it without limit.
-async fn judge(api: &Api, call: &Call, signed: &Signed) -> Answer {
-    let body: Question = call.json()?;
+async fn judge(signed: Signed, api: &Api, body: Json<'_, Question>) -> Result<Shown<Judgement>, Problem> {
+    let body = body.parse()?;
     let password = Password::parse(body.password).map_err(Failure::from)?;
     let is_short = |name: &String| name.chars().count() <= MAX_NAME_CHARS;
     if body.names.len() > MAX_NAMES || !body.names.iter().all(is_short) {
@@ -147,6 +153,7 @@ async fn judge(api: &Api, call: &Call, signed: &Signed) -> Answer {
     let account = signed.caller.account();
     let policy = password_policy(&signed.rows, account, PASSWORDS)?;
     let broken = api.app.breaches(Some((&signed.rows, account)), &policy, &password, &about).await?;
+
     let view = |breach: Breach| BreachView { code: breach.code(), message: breach.to_string() };
     let strength = strength(&password, &about);
     let judgement = Judgement {
@@ -154,7 +161,7 @@ async fn judge(api: &Api, call: &Call, signed: &Signed) -> Answer {
         guesses_log10: (strength.guesses_log10 * 10.0).round() / 10.0,
         breaches: broken.into_iter().map(view).collect(),
     };
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &judgement))
+    Ok(Shown::new(signed.rows.revision(), &judgement))
 }
 
 fn own_names(view: &View, caller: &Caller) -> Result<Vec<String>, Problem> {
