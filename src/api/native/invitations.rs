@@ -3,12 +3,12 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
 use super::openid::language_of;
 use super::user_attributes::{self, UserAttributes};
 use super::users::UserView;
-use super::{Answer, Api, Call, Operation, PASSWORDS, location, references, route};
+use super::{Api, Call, Operation, PASSWORDS, location, references, route};
+use crate::access::Anonymous;
 use crate::app::links::NewPerson;
 use crate::app::passwords::WantedPassword;
 use crate::app::permit::ReadUsers;
@@ -18,18 +18,20 @@ use crate::domain::mail::invitation::profile::{self, Profile};
 use crate::domain::mail::invitation::{self, Invitation, MAX_AT_ONCE};
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::{AccountId, Action, Label, Read, Rejection, RoleName, UserName, user};
+use crate::handler::{Created, Issued, Json, Listed, NoContent, Query};
 use crate::http::json::or_default;
+use crate::http::problem::Problem;
 use crate::names::given;
 use crate::people::{addresses, must_be_free, must_be_new};
-use crate::reply::{self, Page, PageQuery, time};
+use crate::reply::{Page, PageQuery, time};
 use crate::secret::Secret;
-use crate::signed::{Reader, WriteUsers, Writer, account_id, signed_command};
+use crate::signed::{Reader, WriteUsers, Writer, account_id};
 
 pub(super) fn operations() -> Vec<Operation> {
     let people = "Ann Lee <ann@example.com>, bob@example.com";
     let person = json!({"token": "from the link in the email", "name": "ann", "password": "KettleOnShelf9"});
     vec![
-        route!(POST "/v1/accounts/{account}/invitations", Writer<WriteUsers> => invite)
+        route!(POST "/v1/accounts/{account}/invitations" => invite)
             .write("inviteUsers", "Invites users by email")
             .about(
                 "At most 100 addresses. Each string in `emails` may hold several, as pasted from an email or a \
@@ -39,24 +41,20 @@ pub(super) fn operations() -> Vec<Operation> {
                  addresses beyond that. An account can invite at most 1,000 people a day. If the cluster has no \
                  SMTP server, the response contains the links, which you pass on yourself.",
             )
-            .takes::<NewInvitations>(json!({"emails": [people], "roles": ["developer"]}))
-            .hands_out::<SentInvitations>()
+            .example(json!({"emails": [people], "roles": ["developer"]}))
             .refuses(&[409]),
-        route!(GET "/v1/accounts/{account}/invitations", Reader<ReadUsers> => list)
-            .read("listInvitations", "Lists the pending invitations")
-            .query::<InvitationQuery>()
-            .lists::<InvitationView>(),
-        route!(DELETE "/v1/accounts/{account}/invitations/{invitation}", Writer<WriteUsers> => withdraw, invitation)
+        route!(GET "/v1/accounts/{account}/invitations" => list)
+            .read("listInvitations", "Lists the pending invitations"),
+        route!(DELETE "/v1/accounts/{account}/invitations/{invitation}" => withdraw, invitation)
             .write("withdrawInvitation", "Revokes an invitation: its link no longer works"),
-        route!(POST "/v1/accounts/{account}/invitations/accept", open => accept, account)
+        route!(POST "/v1/accounts/{account}/invitations/accept" => accept, account)
             .write("acceptInvitation", "Accepts an invitation and creates its user")
             .about(
                 "The user has the email address, roles, groups and attributes of the invitation. If the invitation has a \
                  username that is still free, it replaces `name`. If the password violates the \
                  policy, the error `weak_password` lists the rules in `breaches`, and the link still works.",
             )
-            .takes::<Invitee>(person)
-            .creates::<UserView>()
+            .example(person)
             .refuses(&[409, 410]),
     ]
 }
@@ -178,43 +176,51 @@ enum InvitationStatus {
     Expired,
 }
 
-async fn invite(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: NewInvitations = call.json()?;
-    let rows = api.app.rows_for(request).await?;
+async fn invite(
+    by: Writer<WriteUsers>,
+    body: Json<'_, NewInvitations>,
+) -> Result<Issued<SentInvitations>, Problem> {
+    let body = body.parse()?;
+    let rows = by.read_rows().await?;
     let emails = addresses(&rows, &body.emails)?;
     let roles = body.roles.iter().map(|role| RoleName::parse(role)).collect::<Result<_, _>>()?;
     let language = given(body.language.as_deref(), language_of)?;
-    must_be_new(&rows, caller.account(), &emails)?;
-    let groups = references::initial_groups(&rows, caller.account(), &body.groups)?;
+    must_be_new(&rows, by.account(), &emails)?;
+    let groups = references::initial_groups(&rows, by.account(), &body.groups)?;
     let name = given(body.name.as_deref(), UserName::parse)?;
-    name.iter().try_for_each(|name| must_be_free(&rows, caller.account(), name))?;
+    name.iter().try_for_each(|name| must_be_free(&rows, by.account(), name))?;
     let attributes = body.attributes.map(user_attributes::parse).transpose()?.unwrap_or_default();
 
     let profile = Profile { name, attributes };
     let action = Action::Link(LinkCommand::invite(emails.clone(), roles, groups, language, profile));
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
+    let done = by.execute(action).await?;
+
     // The id of an invitation has the revision of the command that created it.
     let before = ItemId { revision: done.revision.saturating_sub(1), number: u16::MAX };
-    let mut made = invitation::list(&done.view, caller.account(), Some(before), MAX_AT_ONCE, done.at)?;
+    let mut made = invitation::list(&done.view, by.account(), Some(before), MAX_AT_ONCE, done.at)?;
     made.retain(|invitation| invitation.id.revision == done.revision);
-    let items = made.iter().map(|one| InvitationView::new(&done.view, caller.account(), one));
+    let items = made.iter().map(|one| InvitationView::new(&done.view, by.account(), one));
     let mut items = items.collect::<Result<Vec<_>, _>>()?;
     for (item, invitation) in items.iter_mut().zip(&made) {
-        let shown = api.app.shown_link(&done.view, caller.account(), invitation.id)?;
+        let shown = by.app.shown_link(&done.view, by.account(), invitation.id)?;
         item.link = shown.map(|link| link.address.expose().clone());
     }
     let skipped = emails.iter().filter(|email| made.iter().all(|invitation| invitation.email != **email));
     let skipped =
         skipped.map(|email| SkippedAddress { email: email.to_string(), reason: "too_many_emails" }).collect();
-    Ok(reply::at(done.revision, StatusCode::CREATED, &SentInvitations { items, skipped }))
+    Ok(Issued::new(done.revision, &SentInvitations { items, skipped }))
 }
 
-async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
-    let Reader { signed, permit } = by;
-    let InvitationQuery { status, limit, cursor } = call.query()?;
+async fn list(
+    by: Reader<ReadUsers>,
+    api: &Api,
+    query: Query<'_, InvitationQuery>,
+) -> Result<Listed<InvitationView>, Problem> {
+    let Reader { signed, permit } = &by;
+    let InvitationQuery { status, limit, cursor } = query.parse()?;
     let page = PageQuery { limit, cursor };
-    let (limit, after) = (page.limit()?, page.after()?);
+    let limit = page.limit()?;
+    let after = page.after()?;
     let now = api.app.now(&signed.rows);
 
     // A page can skip any number of invitations that have the other status.
@@ -227,15 +233,13 @@ async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
 
     let views = found.iter().map(|one| InvitationView::new(permit.rows(), permit.account(), one));
     let page = Page::new(views.collect::<Result<Vec<_>, _>>()?, limit, |one| one.id.clone(), |one| one);
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
-async fn withdraw(api: &Api, call: &Call, by: &Writer<WriteUsers>, invitation: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn withdraw(by: Writer<WriteUsers>, invitation: &str) -> Result<NoContent, Problem> {
     let invitation = invitation.parse::<ItemId>().map_err(|_| bad_id())?;
     let action = Action::Link(LinkCommand::Uninvite { invitation });
-    let command = signed_command(call, caller, request, None, action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    Ok(NoContent(by.execute(action).await?.revision))
 }
 
 /// Accepts an invitation.
@@ -256,8 +260,14 @@ struct Invitee {
     password: Secret<String>,
 }
 
-async fn accept(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: Invitee = call.json()?;
+async fn accept(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, Invitee>,
+) -> Result<Created<UserView>, Problem> {
+    let body = body.parse()?;
     let person = NewPerson {
         name: given(body.name.as_deref(), UserName::parse)?,
         first_name: given(body.first_name.as_deref(), Label::parse)?,
@@ -266,9 +276,11 @@ async fn accept(api: &Api, call: &Call, account: &str) -> Answer {
     };
     let account = account_id(account)?;
     let request = call.request(account.as_str(), "")?;
+
     let (id, done) = api.app.accept_invitation(account, body.token.expose(), person, &request).await?;
+
     let stored = user::find(&done.view, account, id)?.ok_or_else(bad_id)?;
     let location = location(account, "users", &id);
     let body = UserView::new(&api.app, &done.view, account, &stored.value)?;
-    Ok(reply::created(done.revision, stored.revision, &location, &body))
+    Ok(Created::new(done.revision, stored.revision, &location, &body))
 }

@@ -3,67 +3,63 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
+use super::factors::named;
 use super::openid::language_of;
-use super::{Answer, Api, Call, Operation, PASSWORDS, find_for_writing, route};
+use super::{Api, Call, Operation, PASSWORDS, route};
+use crate::access::Anonymous;
 use crate::app::passwords::WantedPassword;
 use crate::app::{Done, Failure};
 use crate::call::bad_id;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::link::LinkCommand;
-use crate::domain::{AccountId, Action, Email, Label, Principal, openid};
-use crate::http::json;
+use crate::domain::{AccountId, Action, Email, Label, openid};
+use crate::handler::{Accepted, Issued, Json, NoContent, Unstamped};
 use crate::http::problem::Problem;
 use crate::leader::Gate;
 use crate::names::given;
-use crate::reply::{self, time};
+use crate::reply::time;
 use crate::secret::Secret;
-use crate::signed::{OrOwn, WriteUsers, Writer, account_id, signed_command};
+use crate::signed::{OrOwn, WriteUsers, Writer, account_id};
 
 pub(super) fn operations() -> Vec<Operation> {
     const TOKEN: &str = "from the link in the email";
     vec![
-        route!(POST "/v1/password-reset", open => ask_root_password)
+        route!(POST "/v1/password-reset" => ask_root_password)
             .write("requestRootPasswordReset", "Emails a password reset link to a root user")
             .about(
                 "For root users, who sign in without naming their account. Otherwise as \
                  `POST /v1/accounts/{account}/password-reset`.",
             )
-            .takes::<RootPasswordResetRequest>(json!({"email": "admin@example.com"}))
-            .accepts::<Accepted>()
-            .unstamped()
+            .example(json!({"email": "admin@example.com"}))
             .refuses(&[409]),
-        route!(POST "/v1/accounts/{account}/password-reset", open => ask_password, account)
+        route!(POST "/v1/accounts/{account}/password-reset" => ask_password, account)
             .write("requestPasswordReset", "Emails a password reset link to a user")
             .about(
                 "The response is the same whether there is such a user or not. The link works for 30 minutes. A \
                  user gets at most 3 of these emails in 15 minutes. After 10 in a day, the next one is sent when \
                  the last link has expired.",
             )
-            .takes::<PasswordResetRequest>(json!({"login": "dev@example.com"}))
-            .accepts::<Accepted>()
-            .unstamped()
+            .example(json!({"login": "dev@example.com"}))
             .refuses(&[409]),
-        route!(POST "/v1/accounts/{account}/password-reset/complete", open => set_password, account)
+        route!(POST "/v1/accounts/{account}/password-reset/complete" => set_password, account)
             .write("completePasswordReset", "Sets a new password with the link, and ends the user's sessions")
             .about(
                 "The user is not signed in: the next sign-in asks for the MFA factor, if there is one. If the \
                  password violates the policy, the error `weak_password` lists the rules in `breaches`, and the \
                  link still works.",
             )
-            .takes::<PasswordReset>(json!({"token": TOKEN, "password": "KettleOnShelf9"}))
+            .example(json!({"token": TOKEN, "password": "KettleOnShelf9"}))
             .refuses(&[410]),
-        route!(POST "/v1/accounts/{account}/users/{user}/password-link", Writer<WriteUsers> => create_link, user)
+        route!(POST "/v1/accounts/{account}/users/{user}/password-link" => create_link, user)
             .write("createPasswordLink", "Creates a password reset link, which you pass on yourself")
             .about(
                 "For users who cannot receive email. Whoever has the link can choose the user's password, once, \
                  within 30 minutes. The user needs an email address, which the link does not verify. For \
                  yourself, ask another administrator.",
             )
-            .hands_out::<PasswordLink<'_>>()
             .refuses(&[409]),
-        route!(PUT "/v1/accounts/{account}/users/{user}/email", Writer<OrOwn<WriteUsers>> => ask_email, user)
+        route!(PUT "/v1/accounts/{account}/users/{user}/email" => ask_email, user)
             .write("requestEmail", "Emails a verification link to a user's new or current email address")
             .about(
                 "The address changes only once it is verified; send the current one to verify it. The link is \
@@ -72,34 +68,34 @@ pub(super) fn operations() -> Vec<Operation> {
                  verified it. The link works only as long as you could request it again. A user gets at most 3 of \
                  these emails in 15 minutes, and 10 a day.",
             )
-            .takes::<NewEmail>(json!({"email": "grace@example.com"}))
-            .accepts::<Accepted>()
+            .example(json!({"email": "grace@example.com"}))
             .refuses(&[409]),
-        route!(POST "/v1/accounts/{account}/users/{user}/email/verify", Writer<WriteUsers> => verify_email, user)
+        route!(POST "/v1/accounts/{account}/users/{user}/email/verify" => verify_email, user)
             .write("verifyEmail", "Marks the current email address of a user as verified, without an email")
             .about(
                 "You vouch that the address belongs to the user: `email_verified` is `true` until the address changes. If \
                  `email` is not the user's current address, the status is 400. You must have all permissions of the user.",
             )
-            .takes::<VerifiedEmail>(json!({"email": "grace@example.com"})),
-        route!(POST "/v1/accounts/{account}/email/confirm", open => confirm_email, account)
+            .example(json!({"email": "grace@example.com"})),
+        route!(POST "/v1/accounts/{account}/email/confirm" => confirm_email, account)
             .write("confirmEmail", "Verifies an email address with the link or the code from the email")
             .about(
                 "Send either `token`, or `code` with an access token of the user. After 5 wrong codes, only the link works.",
             )
-            .takes::<EmailConfirmation>(json!({"token": TOKEN}))
+            .example(json!({"token": TOKEN}))
             .refuses(&[401, 409, 410]),
-        route!(POST "/v1/accounts/{account}/email/undo", open => undo_email, account)
+        route!(POST "/v1/accounts/{account}/email/undo" => undo_email, account)
             .write("undoEmail", "Reverts a change of a user's email address, and ends the user's sessions")
             .about("This also invalidates the password. A password reset link is emailed to the restored address.")
-            .takes::<EmailUndo>(json!({"token": TOKEN}))
+            .example(json!({"token": TOKEN}))
             .refuses(&[409, 410]),
     ]
 }
 
 /// An email was sent if the address belongs to a user.
 #[derive(Serialize, ToSchema)]
-struct Accepted {
+#[schema(as = Accepted)]
+struct AcceptedView {
     /// A human-readable confirmation.
     message: &'static str,
 }
@@ -124,13 +120,24 @@ struct RootPasswordResetRequest {
     language: Option<String>,
 }
 
-async fn ask_password(api: &Api, call: &Call, account: &str) -> Answer {
-    let PasswordResetRequest { login, language } = call.json()?;
+async fn ask_password(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, PasswordResetRequest>,
+) -> Result<Unstamped<AcceptedView, 202>, Problem> {
+    let PasswordResetRequest { login, language } = body.parse()?;
     ask_new_password(api, call, Some(account_id(account)?), &login, language.as_deref()).await
 }
 
-async fn ask_root_password(api: &Api, call: &Call) -> Answer {
-    let RootPasswordResetRequest { email, language } = call.json()?;
+async fn ask_root_password(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, RootPasswordResetRequest>,
+) -> Result<Unstamped<AcceptedView, 202>, Problem> {
+    let RootPasswordResetRequest { email, language } = body.parse()?;
     ask_new_password(api, call, None, &email, language.as_deref()).await
 }
 
@@ -140,13 +147,13 @@ async fn ask_new_password(
     account: Option<AccountId>,
     login: &str,
     language: Option<&str>,
-) -> Answer {
+) -> Result<Unstamped<AcceptedView, 202>, Problem> {
     let language = given(language, language_of)?;
     let language = language.as_ref().map(Label::as_str);
     let request = call.request(account.as_ref().map_or("", AccountId::as_str), "")?;
     api.app.ask_new_password(account, login, language, Gate::SignIn, &request).await?;
     let message = "If there is such a user with an email address, an email with a link is on its way.";
-    Ok(json::reply(StatusCode::ACCEPTED, &Accepted { message }))
+    Ok(Unstamped::new(&AcceptedView { message }))
 }
 
 #[derive(Serialize, ToSchema)]
@@ -158,23 +165,28 @@ pub(super) struct PasswordLink<'l> {
     expires_at: String,
 }
 
-async fn create_link(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
-        return Err(bad_id());
-    };
+async fn create_link(
+    by: Writer<WriteUsers>,
+    api: &Api,
+    text: &str,
+) -> Result<Issued<PasswordLink<'static>>, Problem> {
+    let user = named(&by, text).await?;
     let action = Action::Link(LinkCommand::CreatePasswordLink { user });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    made(api, caller.account(), &done)
+    let done = by.execute(action).await?;
+    made(api, by.account(), &done)
 }
 
 /// The link that a command has created.
-pub(super) fn made(api: &Api, account: AccountId, done: &Done) -> Answer {
+pub(super) fn made(
+    api: &Api,
+    account: AccountId,
+    done: &Done,
+) -> Result<Issued<PasswordLink<'static>>, Problem> {
     // Its id has the revision of the command.
     let id = ItemId { revision: done.revision, number: 0 };
     let link = api.app.shown_link(&done.view, account, id)?.ok_or_else(bad_id)?;
     let body = PasswordLink { link: link.address.expose(), expires_at: time(link.expires_at) };
-    Ok(reply::at(done.revision, StatusCode::CREATED, &body))
+    Ok(Issued::new(done.revision, &body))
 }
 
 /// Completes a password reset.
@@ -189,13 +201,19 @@ struct PasswordReset {
     password: Secret<String>,
 }
 
-async fn set_password(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: PasswordReset = call.json()?;
+async fn set_password(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, PasswordReset>,
+) -> Result<NoContent, Problem> {
+    let body = body.parse()?;
     let wanted = WantedPassword::parse(body.password, PASSWORDS)?;
     let account = account_id(account)?;
     let request = call.request(account.as_str(), "")?;
     let (_, done) = api.app.set_password_by_link(account, body.token.expose(), wanted, &request).await?;
-    Ok(reply::empty(done.revision))
+    Ok(NoContent(done.revision))
 }
 
 /// An email address to verify.
@@ -208,18 +226,20 @@ struct NewEmail {
     language: Option<String>,
 }
 
-async fn ask_email(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: NewEmail = call.json()?;
+async fn ask_email(
+    by: Writer<OrOwn<WriteUsers>>,
+    text: &str,
+    body: Json<'_, NewEmail>,
+) -> Result<Accepted<AcceptedView>, Problem> {
+    let body = body.parse()?;
     let email = Email::parse(&body.email)?;
     let language = given(body.language.as_deref(), language_of)?;
-    let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
-        return Err(bad_id());
-    };
+    let user = named(&by, text).await?;
     let language = language.as_ref().map(Label::as_str);
-    let done = api.app.ask_address(caller, user, email, language, request).await?;
+
+    let done = by.app.ask_address(&by.caller, user, email, language, &by.request).await?;
     let message = "An email with a link is on its way. The address is verified when the link is used.";
-    Ok(reply::at(done.revision, StatusCode::ACCEPTED, &Accepted { message }))
+    Ok(Accepted::new(done.revision, &AcceptedView { message }))
 }
 
 /// An email address that an administrator vouches for.
@@ -230,16 +250,18 @@ struct VerifiedEmail {
     email: String,
 }
 
-async fn verify_email(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let seen = call.json::<VerifiedEmail>()?.email;
-    let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
-        return Err(bad_id());
-    };
-    let email = openid::email::as_stored(&api.app.rows_for(request).await?, caller.account(), user, &seen)?;
+async fn verify_email(
+    by: Writer<WriteUsers>,
+    text: &str,
+    body: Json<'_, VerifiedEmail>,
+) -> Result<NoContent, Problem> {
+    let seen = body.parse()?.email;
+    let user = named(&by, text).await?;
+    let email = openid::email::as_stored(&by.read_rows().await?, by.account(), user, &seen)?;
+
     let action = Action::Link(LinkCommand::VerifyAddress { user, email });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    Ok(reply::empty(done.revision))
+    let done = by.execute(action).await?;
+    Ok(NoContent(done.revision))
 }
 
 /// Verifies an email address, with `token` or `code`.
@@ -254,8 +276,14 @@ struct EmailConfirmation {
     code: Option<Secret<String>>,
 }
 
-async fn confirm_email(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: EmailConfirmation = call.json()?;
+async fn confirm_email(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, EmailConfirmation>,
+) -> Result<NoContent, Problem> {
+    let body = body.parse()?;
     let account = account_id(account)?;
     let done = match (body.token, body.code) {
         (Some(token), None) => {
@@ -274,7 +302,7 @@ async fn confirm_email(api: &Api, call: &Call, account: &str) -> Answer {
             return Err(Problem::bad_request("invalid_value", rule).with("field", "token"));
         }
     };
-    Ok(reply::empty(done.revision))
+    Ok(NoContent(done.revision))
 }
 
 /// The error for a wrong code from a mail. The general text is for authenticator apps.
@@ -296,10 +324,16 @@ struct EmailUndo {
     token: Secret<String>,
 }
 
-async fn undo_email(api: &Api, call: &Call, account: &str) -> Answer {
-    let body: EmailUndo = call.json()?;
+async fn undo_email(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, EmailUndo>,
+) -> Result<NoContent, Problem> {
+    let body = body.parse()?;
     let account = account_id(account)?;
     let request = call.request(account.as_str(), "")?;
     let (_, done) = api.app.undo_address(account, body.token.expose(), &request).await?;
-    Ok(reply::empty(done.revision))
+    Ok(NoContent(done.revision))
 }
