@@ -3,11 +3,11 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::memberships::Changed;
 use super::openid::language_of;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Operator;
 use crate::app::Failure;
 use crate::app::mail::{MailStatus, NewMailServer, NewOAuthClient};
 use crate::app::permit::ReadUsers;
@@ -16,28 +16,26 @@ use crate::domain::mail::outbox::{self, Mail, MailCommand, MailState};
 use crate::domain::mail::server::{self, MailServer, OAuthClient};
 use crate::domain::mail::{self, ItemId};
 use crate::domain::{Action, Reply};
+use crate::handler::{Json, Listed, OptionalJson, Query, Shown};
+use crate::http::problem::Problem;
 use crate::names::{given, masked};
-use crate::reply::{self, Page, PageQuery, time};
+use crate::reply::{Page, PageQuery, time};
 use crate::secret::Secret;
-use crate::signed::{Reader, WriteSettings, WriteUsers, Writer, signed_command};
+use crate::signed::{Reader, WriteSettings, WriteUsers, Writer};
 use conclave_cluster::state::View;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/mail", Reader<ReadUsers> => list)
+        route!(GET "/v1/accounts/{account}/mail" => list)
             .read("listMails", "Lists recent emails and their delivery status, newest first")
-            .about("Sent emails are listed for at least a day, failed and expired ones for a week.")
-            .query::<PageQuery>()
-            .lists::<MailView>(),
-        route!(POST "/v1/accounts/{account}/mail/test", Writer<WriteSettings> => test)
+            .about("Sent emails are listed for at least a day, failed and expired ones for a week."),
+        route!(POST "/v1/accounts/{account}/mail/test" => test)
             .write("sendTestMail", "Sends a test email to the caller")
-            .may_take::<TestMail>(json!({"language": "en"}))
-            .gives::<MailView>()
+            .example(json!({"language": "en"}))
             .refuses(&[409]),
-        route!(POST "/v1/accounts/{account}/mail/{mail}/retry", Writer<WriteUsers> => retry, mail)
+        route!(POST "/v1/accounts/{account}/mail/{mail}/retry" => retry, mail)
             .write("retryMail", "Retries a failed or queued email now")
             .about("Rejected if the link in the email has expired: the user must request a new one.")
-            .gives::<MailView>()
             .refuses(&[400, 409]),
     ]
 }
@@ -49,28 +47,22 @@ pub(super) fn cluster_operations() -> Vec<Operation> {
         "from": "Example <login@example.com>",
     });
     vec![
-        route!(GET "/v1/cluster/mail", operator => show_server)
+        route!(GET "/v1/cluster/mail" => show_server)
             .local("getClusterMail", "Shows the SMTP server and the delivery status")
-            .about("Also works without a leader.")
-            .stamped()
-            .gives::<ClusterMailView>(),
-        route!(PUT "/v1/cluster/mail", operator => set_server)
+            .about("Also works without a leader."),
+        route!(PUT "/v1/cluster/mail" => set_server)
             .local("setMailServer", "Sets the SMTP server")
             .about(
                 "Replaces all settings. Secrets are encrypted and never returned. You can omit them if `url` and `user` (and, \
                  for OAuth, `oauth_token_url` and `oauth_client_id`) are unchanged. The node then tests the connection: if \
                  that fails, the settings stay saved, and `answer` has the error.",
             )
-            .stamped()
-            .takes::<MailServerRequest>(server)
-            .refuses(&[400, 503])
-            .gives::<ClusterMailView>(),
-        route!(DELETE "/v1/cluster/mail", operator => remove_server)
+            .example(server)
+            .refuses(&[400, 503]),
+        route!(DELETE "/v1/cluster/mail" => remove_server)
             .local("removeMailServer", "Removes the SMTP server, which disables email")
             .about("Until one is configured again, administrators pass invitation and reset links on themselves.")
-            .stamped()
-            .refuses(&[400, 503])
-            .gives::<Changed>(),
+            .refuses(&[400, 503]),
     ]
 }
 
@@ -140,34 +132,37 @@ struct TestMail {
     language: Option<String>,
 }
 
-async fn list(_: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
-    let Reader { signed, permit } = by;
-    let page: PageQuery = call.query()?;
-    let (limit, before) = (page.limit()?, page.after()?);
+async fn list(by: Reader<ReadUsers>, query: Query<'_, PageQuery>) -> Result<Listed<MailView>, Problem> {
+    let Reader { signed, permit } = &by;
+    let page = query.parse()?;
+    let limit = page.limit()?;
+    let before = page.after()?;
     let found = outbox::list(permit.rows(), permit.account(), before, limit + 1)?;
     let page = Page::new(found, limit, |mail| mail.id.to_string(), |mail| MailView::new(&mail));
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
-async fn test(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: TestMail = call.json_or_default()?;
+async fn test(
+    by: Writer<WriteSettings>,
+    body: OptionalJson<'_, TestMail>,
+) -> Result<Shown<MailView>, Problem> {
+    let body = body.parse()?;
     let language = given(body.language.as_deref(), language_of)?;
     let action = Action::Mail(MailCommand::Test { language });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
+    let done = by.execute(action).await?;
+
     // Its id has the revision of the command that created it.
     let id = ItemId { revision: done.revision, number: 0 };
-    let mail = outbox::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
-    Ok(reply::at(done.revision, StatusCode::OK, &MailView::new(&mail)))
+    let mail = outbox::find(&done.view, by.account(), id)?.ok_or_else(bad_id)?;
+    Ok(Shown::new(done.revision, &MailView::new(&mail)))
 }
 
-async fn retry(api: &Api, call: &Call, by: &Writer<WriteUsers>, mail: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn retry(by: Writer<WriteUsers>, mail: &str) -> Result<Shown<MailView>, Problem> {
     let id = mail.parse::<ItemId>().map_err(|_| bad_id())?;
     let action = Action::Mail(MailCommand::Retry { mail: id });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    let mail = outbox::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
-    Ok(reply::at(done.revision, StatusCode::OK, &MailView::new(&mail)))
+    let done = by.execute(action).await?;
+    let mail = outbox::find(&done.view, by.account(), id)?.ok_or_else(bad_id)?;
+    Ok(Shown::new(done.revision, &MailView::new(&mail)))
 }
 
 /// The SMTP server and the delivery status of all accounts. The counts cover at most 5,000 emails.
@@ -282,13 +277,18 @@ struct MailServerRequest {
     oauth_grant_type: Option<String>,
 }
 
-async fn show_server(api: &Api, _: &Call) -> Answer {
+async fn show_server(_: Operator, api: &Api) -> Result<Shown<ClusterMailView>, Problem> {
     let rows = api.app.cluster.view();
-    Ok(reply::at(rows.revision(), StatusCode::OK, &shown(api, &rows)?))
+    Ok(Shown::new(rows.revision(), &shown(api, &rows)?))
 }
 
-async fn set_server(api: &Api, call: &Call) -> Answer {
-    let body: MailServerRequest = call.json()?;
+async fn set_server(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, MailServerRequest>,
+) -> Result<Shown<ClusterMailView>, Problem> {
+    let body = body.parse()?;
     let oauth = NewOAuthClient {
         token_url: body.oauth_token_url,
         client_id: body.oauth_client_id,
@@ -299,17 +299,18 @@ async fn set_server(api: &Api, call: &Call) -> Answer {
     };
     let MailServerRequest { url, user, password, from, reply_to, rate, .. } = body;
     let server = NewMailServer { url, user, password, from, reply_to, rate };
+
     let done = api.app.set_mail_server_with(server, oauth, &call.request("", "operator")?).await?;
     let fault = api.app.try_mail_server(&done.view, call.context.deadline).await?;
     let view = shown(api, &done.view)?;
     let view = ClusterMailView { answer: fault, ..view };
-    Ok(reply::at(done.view.revision(), StatusCode::OK, &view))
+    Ok(Shown::new(done.view.revision(), &view))
 }
 
-async fn remove_server(api: &Api, call: &Call) -> Answer {
+async fn remove_server(_: Operator, api: &Api, call: &Call) -> Result<Shown<Changed>, Problem> {
     let done = api.app.remove_mail_server(&call.request("", "operator")?).await?;
     let changed = done.reply != Reply::Changed(false);
-    Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed }))
+    Ok(Shown::new(done.revision, &Changed { changed }))
 }
 
 fn shown(api: &Api, rows: &View) -> Result<ClusterMailView, Failure> {

@@ -4,35 +4,34 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::openid::language_of;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Operation, route};
+use crate::app::App;
 use crate::app::permit::ReadSettings;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::support;
 use crate::domain::{AccountId, Action, Email};
+use crate::handler::{Json, Shown};
+use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{self, time};
-use crate::signed::{Reader, WriteSettings, Writer, signed_command};
+use crate::reply::time;
+use crate::signed::{AnyWriter, Reader, WriteSettings, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/mail/support", Reader<ReadSettings> => show)
-            .read("getSupportAddress", "Shows the support address that emails name")
-            .gives::<SupportAddressView>(),
-        route!(PUT "/v1/accounts/{account}/mail/support", Writer<WriteSettings> => set)
+        route!(GET "/v1/accounts/{account}/mail/support" => show)
+            .read("getSupportAddress", "Shows the support address that emails name"),
+        route!(PUT "/v1/accounts/{account}/mail/support" => set)
             .write("setSupportAddress", "Sends a confirmation link to a new support address")
             .about(
                 "Emails name the address only after somebody has used the link, which works once, for 24 hours. Until then, \
                  the previous address stays. An account can request 3 links in 15 minutes, and 10 a day.",
             )
-            .takes::<NewSupportAddress>(json!({"email": "support@example.com"}))
-            .gives::<SupportAddressView>()
+            .example(json!({"email": "support@example.com"}))
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/mail/support", Writer<WriteSettings> => remove)
-            .write("removeSupportAddress", "Removes the support address, and revokes a pending confirmation link")
-            .gives::<SupportAddressView>(),
+        route!(DELETE "/v1/accounts/{account}/mail/support" => remove)
+            .write("removeSupportAddress", "Removes the support address, and revokes a pending confirmation link"),
     ]
 }
 
@@ -64,36 +63,41 @@ struct NewSupportAddress {
     language: Option<String>,
 }
 
-async fn show(api: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
-    let Reader { signed, permit } = by;
-    shown(api, permit.rows(), signed.rows.revision(), permit.account())
+async fn show(by: Reader<ReadSettings>, api: &Api) -> Result<Shown<SupportAddressView>, Problem> {
+    let Reader { signed, permit } = &by;
+    shown(&api.app, permit.rows(), signed.rows.revision(), permit.account())
 }
 
-async fn set(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
-    let NewSupportAddress { email, language } = call.json()?;
-    let (email, language) = (Email::parse(&email)?, given(language.as_deref(), language_of)?);
-    change(api, call, by, LinkCommand::AskSupport { email, language }).await
+async fn set(
+    by: Writer<WriteSettings>,
+    body: Json<'_, NewSupportAddress>,
+) -> Result<Shown<SupportAddressView>, Problem> {
+    let NewSupportAddress { email, language } = body.parse()?;
+    let email = Email::parse(&email)?;
+    let language = given(language.as_deref(), language_of)?;
+    change(&by, LinkCommand::AskSupport { email, language }).await
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
-    change(api, call, by, LinkCommand::RemoveSupport).await
+async fn remove(by: Writer<WriteSettings>) -> Result<Shown<SupportAddressView>, Problem> {
+    change(&by, LinkCommand::RemoveSupport).await
 }
 
-async fn change(api: &Api, call: &Call, by: &Writer<WriteSettings>, command: LinkCommand) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let done = api
-        .app
-        .execute(&signed_command(call, caller, request, None, Action::Link(command))?, request)
-        .await?;
-    shown(api, &done.view, done.revision, caller.account())
+async fn change(by: &AnyWriter, command: LinkCommand) -> Result<Shown<SupportAddressView>, Problem> {
+    let done = by.execute(Action::Link(command)).await?;
+    shown(&by.app, &done.view, done.revision, by.account())
 }
 
-fn shown(api: &Api, rows: &View, revision: u64, account: AccountId) -> Answer {
-    let pending = support::pending(rows, account, api.app.now(rows))?;
+fn shown(
+    app: &App,
+    rows: &View,
+    revision: u64,
+    account: AccountId,
+) -> Result<Shown<SupportAddressView>, Problem> {
+    let pending = support::pending(rows, account, app.now(rows))?;
     let view = SupportAddressView {
         email: support::find(rows, account)?.map(String::from),
         pending_expires_at: pending.as_ref().map(|link| time(link.expires_at)),
         pending_email: pending.map(|link| link.email.to_string()),
     };
-    Ok(reply::at(revision, StatusCode::OK, &view))
+    Ok(Shown::new(revision, &view))
 }

@@ -4,16 +4,16 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Operation, route};
 use crate::app::mail::{Preview, built_in_text, fallback_language, languages};
 use crate::app::permit::ReadSettings;
 use crate::domain::mail::outbox::MailCommand;
 use crate::domain::mail::text::{self, MailText, TextKind};
 use crate::domain::{AccountId, Action, Label, Rejection, level, mail};
-use crate::reply;
-use crate::signed::{Reader, WriteSettings, Writer, signed_command};
+use crate::handler::{Json, Shown};
+use crate::http::problem::Problem;
+use crate::signed::{AnyWriter, Reader, WriteSettings, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     let example = json!({
@@ -21,11 +21,10 @@ pub(super) fn operations() -> Vec<Operation> {
         "text": "We look forward to working with you.\n\n{{link}}\n\nQuestions? Ask the people at the front desk.",
     });
     vec![
-        route!(GET "/v1/accounts/{account}/mail/texts/{kind}/{language}", Reader<ReadSettings> => show, kind, language)
+        route!(GET "/v1/accounts/{account}/mail/texts/{kind}/{language}" => show, kind, language)
             .read("getMailText", "Shows an email template")
-            .about(KINDS)
-            .gives::<MailTextView>(),
-        route!(PUT "/v1/accounts/{account}/mail/texts/{kind}/{language}", Writer<WriteSettings> => set, kind, language)
+            .about(KINDS),
+        route!(PUT "/v1/accounts/{account}/mail/texts/{kind}/{language}" => set, kind, language)
             .write("setMailText", "Sets an email template in one language")
             .about(
                 "Templates are plain text, and each line is a paragraph. `placeholders` lists the values that you can insert, such \
@@ -33,16 +32,13 @@ pub(super) fn operations() -> Vec<Operation> {
                  line, `{{code}}` directly below `{{link}}`. URLs and email addresses are rejected; use `{{support}}` for a \
                  contact. An English or German template is also sent to users whose language has no template.",
             )
-            .takes::<NewMailText>(example.clone())
-            .gives::<MailTextView>(),
-        route!(DELETE "/v1/accounts/{account}/mail/texts/{kind}/{language}", Writer<WriteSettings> => reset, kind, language)
-            .write("resetMailText", "Resets an email template to the built-in text")
-            .gives::<MailTextView>(),
-        route!(POST "/v1/accounts/{account}/mail/texts/{kind}/{language}/preview", Writer<WriteSettings> => preview, kind, language)
+            .example(example.clone()),
+        route!(DELETE "/v1/accounts/{account}/mail/texts/{kind}/{language}" => reset, kind, language)
+            .write("resetMailText", "Resets an email template to the built-in text"),
+        route!(POST "/v1/accounts/{account}/mail/texts/{kind}/{language}/preview" => preview, kind, language)
             .write("previewMailText", "Previews an email template without saving it")
             .about("The link in the preview does not work. `send` requires that your own email address is confirmed.")
-            .takes::<TriedMailText>(example)
-            .gives::<MailPreviewView>()
+            .example(example)
             .refuses(&[409]),
     ]
 }
@@ -136,58 +132,66 @@ struct MailPreviewView {
     html: String,
 }
 
-async fn show(_: &Api, _: &Call, by: &Reader<ReadSettings>, kind: &str, language: &str) -> Answer {
-    let Reader { signed, permit } = by;
+async fn show(by: Reader<ReadSettings>, kind: &str, language: &str) -> Result<Shown<MailTextView>, Problem> {
+    let Reader { signed, permit } = &by;
     let (kind, language) = named(kind, language)?;
     shown(permit.rows(), signed.rows.revision(), permit.account(), kind, &language)
 }
 
-async fn set(api: &Api, call: &Call, by: &Writer<WriteSettings>, kind: &str, language: &str) -> Answer {
+async fn set(
+    by: Writer<WriteSettings>,
+    kind: &str,
+    language: &str,
+    body: Json<'_, NewMailText>,
+) -> Result<Shown<MailTextView>, Problem> {
     let (kind, language) = named(kind, language)?;
-    let NewMailText { subject, text } = call.json()?;
+    let NewMailText { subject, text } = body.parse()?;
     let text = MailText { subject, text };
     let command = MailCommand::SetText { kind, language: language.clone(), text };
-    change(api, call, by, command, kind, &language).await
+    change(&by, command, kind, &language).await
 }
 
-async fn reset(api: &Api, call: &Call, by: &Writer<WriteSettings>, kind: &str, language: &str) -> Answer {
+async fn reset(
+    by: Writer<WriteSettings>,
+    kind: &str,
+    language: &str,
+) -> Result<Shown<MailTextView>, Problem> {
     let (kind, language) = named(kind, language)?;
     let command = MailCommand::ResetText { kind, language: language.clone() };
-    change(api, call, by, command, kind, &language).await
+    change(&by, command, kind, &language).await
 }
 
 async fn change(
-    api: &Api,
-    call: &Call,
-    by: &Writer<WriteSettings>,
+    by: &AnyWriter,
     command: MailCommand,
     kind: TextKind,
     language: &Label,
-) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let command = signed_command(call, caller, request, None, Action::Mail(command))?;
-    let done = api.app.execute(&command, request).await?;
-    shown(&done.view, done.revision, caller.account(), kind, language)
+) -> Result<Shown<MailTextView>, Problem> {
+    let done = by.execute(Action::Mail(command)).await?;
+    shown(&done.view, done.revision, by.account(), kind, language)
 }
 
-async fn preview(api: &Api, call: &Call, by: &Writer<WriteSettings>, kind: &str, language: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn preview(
+    by: Writer<WriteSettings>,
+    kind: &str,
+    language: &str,
+    body: Json<'_, TriedMailText>,
+) -> Result<Shown<MailPreviewView>, Problem> {
     let (kind, language) = named(kind, language)?;
-    let TriedMailText { subject, text, send } = call.json()?;
+    let TriedMailText { subject, text, send } = body.parse()?;
     let text = MailText { subject, text };
+
     let rows = if send {
         let command = MailCommand::TryText { kind, language: language.clone(), text: text.clone() };
-        let command = signed_command(call, caller, request, None, Action::Mail(command))?;
-        api.app.execute(&command, request).await?.view
+        by.execute(Action::Mail(command)).await?.view
     } else {
-        api.app.rows_for(request).await?
+        by.read_rows().await?
     };
     if !mail::is_configured(&rows)? {
         return Err(Rejection::NoMail.into());
     }
-    let Preview { subject, text, html } =
-        api.app.preview_mail(&rows, caller.account(), kind, language, text)?;
-    Ok(reply::at(rows.revision(), StatusCode::OK, &MailPreviewView { subject, text, html }))
+    let Preview { subject, text, html } = by.app.preview_mail(&rows, by.account(), kind, language, text)?;
+    Ok(Shown::new(rows.revision(), &MailPreviewView { subject, text, html }))
 }
 
 /// The kind and the language that a path names.
@@ -198,7 +202,13 @@ pub(super) fn named(kind: &str, language: &str) -> Result<(TextKind, Label), Rej
     Ok((kind, Label::parse(tag.ok_or_else(|| Rejection::invalid("language", &all()))?)?))
 }
 
-fn shown(rows: &View, revision: u64, account: AccountId, kind: TextKind, language: &Label) -> Answer {
+fn shown(
+    rows: &View,
+    revision: u64,
+    account: AccountId,
+    kind: TextKind,
+    language: &Label,
+) -> Result<Shown<MailTextView>, Problem> {
     let own = text::find(rows, account, kind, language.as_str())?;
     let is_built_in = own.is_none();
     let MailText { subject, text } = own.unwrap_or_else(|| built_in_text(kind, language));
@@ -210,7 +220,7 @@ fn shown(rows: &View, revision: u64, account: AccountId, kind: TextKind, languag
         fallback_language,
         placeholders: kind.names(level::of(rows)?),
     };
-    Ok(reply::at(revision, StatusCode::OK, &view))
+    Ok(Shown::new(revision, &view))
 }
 
 #[cfg(test)]
