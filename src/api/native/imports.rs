@@ -9,28 +9,29 @@ use std::sync::Arc;
 use conclave_import::export::spreadsheet;
 use serde::Deserialize;
 use utoipa::IntoParams;
-use warp::http::StatusCode;
 use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::{Reply as _, Response};
 
-use super::{Answer, Api, Call, Operation, client_import, route};
+use super::{Api, Call, Operation, client_import, route};
 use crate::app::imports::{NewImport, NotStarted};
 use crate::app::permit::ReadImports;
 use crate::app::{Caller, Done, Failure};
 use crate::body::UploadMode;
 use crate::call::{REVISION, bad_id};
+use crate::docs::Contract;
 use crate::domain::import::{self, Import, ImportCommand, report};
 use crate::domain::{AccountId, Action, ImportId, Read};
+use crate::handler::{Accepted, JsonOrCsv, Listed, Output, Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply::{self, Page, PageQuery};
-use crate::signed::{Reader, WriteImports, Writer, signed_command};
+use crate::reply::{Page, PageQuery};
+use crate::signed::{Reader, WriteImports, Writer};
 pub use query::ImportQuery;
 pub use upload::Upload;
 pub use views::{ImportView, LineView};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(POST "/v1/accounts/{account}/imports", Writer<WriteImports> => start)
+        route!(POST "/v1/accounts/{account}/imports" => start)
             .upload(UploadMode::Stream)
             .write("startImport", "Starts an import, or a dry run")
             .about(
@@ -40,25 +41,17 @@ pub(super) fn operations() -> Vec<Operation> {
                  `invalid_file`, and nothing changes. Importing the same files again creates nobody twice. A node runs one \
                  import of an account at a time.",
             )
-            .query::<ImportQuery>()
-            .takes_bytes()
-            .accepts::<ImportView>()
             .refuses(&[409, 413, 429]),
-        route!(GET "/v1/accounts/{account}/imports", Reader<ReadImports> => list)
-            .read("listImports", "Lists the imports of the last 7 days, newest first")
-            .lists::<ImportView>(),
-        route!(GET "/v1/accounts/{account}/imports/{import}", Reader<ReadImports> => show, import)
-            .read("getImport", "Shows the progress or the result of an import")
-            .gives::<ImportView>(),
-        route!(GET "/v1/accounts/{account}/imports/{import}/report", Reader<ReadImports> => show_report, import)
+        route!(GET "/v1/accounts/{account}/imports" => list)
+            .read("listImports", "Lists the imports of the last 7 days, newest first"),
+        route!(GET "/v1/accounts/{account}/imports/{import}" => show, import)
+            .read("getImport", "Shows the progress or the result of an import"),
+        route!(GET "/v1/accounts/{account}/imports/{import}/report" => show_report, import)
             .read("getImportReport", "Lists what an import has left out")
-            .about("In the order of the files: the first 10,000 skipped users and clients, and the first 10,000 warnings.")
-            .query::<ReportQuery>()
-            .lists::<LineView>(),
-        route!(POST "/v1/accounts/{account}/imports/{import}/stop", Writer<WriteImports> => stop, import)
+            .about("In the order of the files: the first 10,000 skipped users and clients, and the first 10,000 warnings."),
+        route!(POST "/v1/accounts/{account}/imports/{import}/stop" => stop, import)
             .write("stopImport", "Stops an import")
-            .about("What was imported stays. To continue, import the same files again.")
-            .gives::<ImportView>(),
+            .about("What was imported stays. To continue, import the same files again."),
     ]
 }
 
@@ -75,21 +68,39 @@ struct ReportQuery {
     cursor: Option<String>,
 }
 
+/// The published specification lists only the JSON form of a report.
+struct ReportResponse(JsonOrCsv<Listed<LineView>>);
+
+impl Output for ReportResponse {
+    fn into_response(self) -> Response {
+        self.0.into_response()
+    }
+
+    fn describe(contract: &mut Contract) {
+        Listed::<LineView>::describe(contract);
+    }
+}
+
 /// Why an import did not start. The console offers a new sign-in for some failures.
 pub enum ImportError {
     Failed(Failure),
     Invalid(Problem),
 }
 
-async fn start(api: &Api, call: &Call, by: &Writer<WriteImports>) -> Answer {
-    let query: ImportQuery = call.query()?;
-    let upload = Upload::read(api, call, by.caller.account(), query.file_name.as_deref()).await?;
+async fn start(
+    by: Writer<WriteImports>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, ImportQuery>,
+) -> Result<Accepted<ImportView>, Problem> {
+    let query = query.parse()?;
+    let upload = Upload::read(api, call, by.account(), query.file_name.as_deref()).await?;
     let (id, done) =
         start_from(api, call, &by.caller, &query, upload).await.map_err(|error| match error {
             ImportError::Failed(failure) => failure.into(),
             ImportError::Invalid(problem) => problem,
         })?;
-    changed(api, &done, by.caller.account(), id, StatusCode::ACCEPTED)
+    Ok(Accepted::new(done.revision, &changed(api, &done, by.account(), id)?))
 }
 
 /// Reads the files and starts their import.
@@ -119,33 +130,41 @@ pub async fn start_from(
     })
 }
 
-async fn list(api: &Api, _: &Call, by: &Reader<ReadImports>) -> Answer {
-    let (rows, account) = (by.permit.rows(), by.permit.account());
+async fn list(by: Reader<ReadImports>, api: &Api) -> Result<Listed<ImportView>, Problem> {
+    let rows = by.permit.rows();
+    let account = by.permit.account();
     let imports = import::list(rows, account)?;
     let items =
         imports.iter().map(|one| ImportView::new(api, rows, account, one)).collect::<Result<_, _>>()?;
-    Ok(reply::at(rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(rows.revision(), items))
 }
 
-async fn show(api: &Api, _: &Call, by: &Reader<ReadImports>, id: &str) -> Answer {
-    let (rows, account) = (by.permit.rows(), by.permit.account());
+async fn show(by: Reader<ReadImports>, api: &Api, id: &str) -> Result<Shown<ImportView>, Problem> {
+    let rows = by.permit.rows();
+    let account = by.permit.account();
     let body = ImportView::new(api, rows, account, &existing(rows, account, id)?)?;
-    Ok(reply::at(rows.revision(), StatusCode::OK, &body))
+    Ok(Shown::new(rows.revision(), &body))
 }
 
-async fn show_report(_: &Api, call: &Call, by: &Reader<ReadImports>, id: &str) -> Answer {
-    let (rows, account) = (by.permit.rows(), by.permit.account());
+async fn show_report(
+    by: Reader<ReadImports>,
+    id: &str,
+    query: Query<'_, ReportQuery>,
+) -> Result<ReportResponse, Problem> {
+    let rows = by.permit.rows();
+    let account = by.permit.account();
     let import = existing(rows, account, id)?;
-    let ReportQuery { format, limit, cursor } = call.query()?;
+    let ReportQuery { format, limit, cursor } = query.parse()?;
     match format.as_deref() {
         None | Some("json") => {}
         Some("csv") => {
             let mut response = report_csv(rows, account, &import)?;
             response.headers_mut().insert(REVISION, HeaderValue::from(rows.revision()));
-            return Ok(response);
+            return Ok(ReportResponse(JsonOrCsv::Csv(response)));
         }
         Some(_) => return Err(crate::domain::Rejection::invalid("format", "must be `json` or `csv`").into()),
     }
+
     let query = PageQuery { limit, cursor };
     let limit = query.limit()?;
     let lines = report::page(rows, account, import.id, query.after()?, limit + 1)?;
@@ -155,7 +174,7 @@ async fn show_report(_: &Api, call: &Call, by: &Reader<ReadImports>, id: &str) -
         |(key, ..)| key.to_string(),
         |(_, line, row)| LineView::new(&import, line, row),
     );
-    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
+    Ok(ReportResponse(JsonOrCsv::Json(Listed::new(rows.revision(), &page))))
 }
 
 /// The whole report as a file for spreadsheets.
@@ -178,17 +197,15 @@ pub fn report_csv(rows: &dyn Read, account: AccountId, import: &Import) -> Resul
     Ok(response)
 }
 
-async fn stop(api: &Api, call: &Call, by: &Writer<WriteImports>, id: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn stop(by: Writer<WriteImports>, api: &Api, id: &str) -> Result<Shown<ImportView>, Problem> {
     let import = id.parse::<ImportId>().map_err(|_| bad_id())?;
-    let command =
-        signed_command(call, caller, request, None, Action::Import(ImportCommand::Stop { import }))?;
-    changed(api, &api.app.execute(&command, request).await?, caller.account(), import, StatusCode::OK)
+    let done = by.execute(Action::Import(ImportCommand::Stop { import })).await?;
+    Ok(Shown::new(done.revision, &changed(api, &done, by.account(), import)?))
 }
 
-fn changed(api: &Api, done: &Done, account: AccountId, id: ImportId, status: StatusCode) -> Answer {
+fn changed(api: &Api, done: &Done, account: AccountId, id: ImportId) -> Result<ImportView, Problem> {
     let import = import::find(&done.view, account, id)?.ok_or_else(bad_id)?;
-    Ok(reply::at(done.revision, status, &ImportView::new(api, &done.view, account, &import)?))
+    Ok(ImportView::new(api, &done.view, account, &import)?)
 }
 
 /// The import with the ID in a path.
