@@ -5,28 +5,27 @@ use serde_json::json;
 use utoipa::ToSchema;
 use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, find_user, providers, route};
+use super::{Operation, find_user, providers, route};
 use crate::app::permit::ReadUsers;
 use crate::call::bad_id;
 use crate::domain::federation::{FederationCommand, Identity, Provider, identity};
 use crate::domain::{AccountId, Action, IdentityId, Principal, Read, Rejection, Reply, UserId};
+use crate::handler::{Issued, Json, Listed, NewOrExisting, NoContent, Shown};
 use crate::http::problem::Problem;
-use crate::reply::{self, Page, time};
-use crate::signed::{OrOwn, ReaderOf, WriteProviders, WriteUsers, Writer, signed_command};
+use crate::reply::time;
+use crate::signed::{OrOwn, ReaderOf, WriteProviders, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/users/{user}/identities", ReaderOf<ReadUsers> => list)
-            .read("listIdentities", "Lists the identities of a user")
-            .lists::<IdentityView>(),
-        route!(POST "/v1/accounts/{account}/users/{user}/identities", Writer<WriteProviders> => add, user)
+        route!(GET "/v1/accounts/{account}/users/{user}/identities" => list)
+            .read("listIdentities", "Lists the identities of a user"),
+        route!(POST "/v1/accounts/{account}/users/{user}/identities" => add, user)
             .write("addIdentity", "Links an identity to a user")
             .about("Whoever signs in at the provider with this subject is then that user. The user gets an email about it.")
-            .takes::<NewIdentity>(json!({"provider": "google", "subject": "110169484474386276334"}))
-            .hands_out::<IdentityView>()
-            .or_gives::<IdentityView>("The user already has this identity.")
+            .example(json!({"provider": "google", "subject": "110169484474386276334"}))
+            .if_existing("The user already has this identity.")
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/users/{user}/identities/{identity}", Writer<OrOwn<WriteUsers>> => remove, user, identity)
+        route!(DELETE "/v1/accounts/{account}/users/{user}/identities/{identity}" => remove, user, identity)
             .write("removeIdentity", "Removes an identity")
             .about(
                 "The sessions that it opened end. Users cannot remove their own last way to sign in, or their identity at a \
@@ -73,40 +72,50 @@ impl From<(Identity, Provider)> for IdentityView {
     }
 }
 
-async fn list(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn list(by: ReaderOf<ReadUsers>) -> Result<Listed<IdentityView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::User(user) = about else { return Err(bad_id()) };
     let items = identity::of_user(permit.rows(), permit.account(), *user)?
         .into_iter()
         .map(IdentityView::from)
         .collect();
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
-async fn add(api: &Api, call: &Call, by: &Writer<WriteProviders>, user: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let (NewIdentity { provider, subject }, account) = (call.json()?, caller.account());
-    let rows = api.app.rows_for(request).await?;
-    let user = find_user(&rows, caller, user)?;
+async fn add(
+    by: Writer<WriteProviders>,
+    user: &str,
+    body: Json<'_, NewIdentity>,
+) -> Result<NewOrExisting<Issued<IdentityView>, Shown<IdentityView>>, Problem> {
+    let NewIdentity { provider, subject } = body.parse()?;
+    let account = by.account();
+    let rows = by.read_rows().await?;
+    let user = find_user(&rows, &by.caller, user)?;
     let provider = providers::existing(&rows, account, &provider).map_err(|problem| {
         let unknown = Rejection::invalid("provider", "there is no identity provider with this ID");
         if problem.status() == StatusCode::NOT_FOUND { unknown.into() } else { problem }
     })?;
-    let (id, provider) = (identity::id_of(provider.value.uid, &subject), provider.value.reference());
+    let id = identity::id_of(provider.value.uid, &subject);
+    let provider = provider.value.reference();
+
     let action = Action::Federation(FederationCommand::AddIdentity { user, provider, subject });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    let status = if done.reply == Reply::Changed(false) { StatusCode::OK } else { StatusCode::CREATED };
-    Ok(reply::at(done.revision, status, &IdentityView::from(existing(&done.view, account, user, id)?)))
+    let done = by.execute(action).await?;
+
+    let view = IdentityView::from(existing(&done.view, account, user, id)?);
+    if done.reply == Reply::Changed(false) {
+        return Ok(NewOrExisting::Existing(Shown::new(done.revision, &view)));
+    }
+    Ok(NewOrExisting::New(Issued::new(done.revision, &view)))
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &str, id: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let rows = api.app.rows_for(request).await?;
-    let (user, identity) = (find_user(&rows, caller, user)?, id.parse::<IdentityId>().map_err(|_| bad_id())?);
-    let provider = existing(&rows, caller.account(), user, identity)?.1.id;
+async fn remove(by: Writer<OrOwn<WriteUsers>>, user: &str, id: &str) -> Result<NoContent, Problem> {
+    let rows = by.read_rows().await?;
+    let user = find_user(&rows, &by.caller, user)?;
+    let identity = id.parse::<IdentityId>().map_err(|_| bad_id())?;
+    let provider = existing(&rows, by.account(), user, identity)?.1.id;
+
     let action = Action::Federation(FederationCommand::RemoveIdentity { user, provider, identity });
-    let command = signed_command(call, caller, request, None, action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    Ok(NoContent(by.execute(action).await?.revision))
 }
 
 /// An identity of the user, with its provider.

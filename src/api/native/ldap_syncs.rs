@@ -3,31 +3,29 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::providers::existing;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Operation, route};
 use crate::app::permit::ReadSettings;
 use crate::domain::directory::ldap::LdapSourceCommand;
 use crate::domain::directory::ldap::sync::{self, Report};
 use crate::domain::federation::Provider;
 use crate::domain::{AccountId, Action, Read};
+use crate::handler::{Accepted, OptionalJson, Shown};
 use crate::http::problem::Problem;
-use crate::reply::{self, time};
-use crate::signed::{Reader, WriteProviders, Writer, signed_command};
+use crate::reply::time;
+use crate::signed::{Reader, WriteProviders, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(POST "/v1/accounts/{account}/identity-providers/{provider}/sync", Writer<WriteProviders> => start, provider)
+        route!(POST "/v1/accounts/{account}/identity-providers/{provider}/sync" => start, provider)
             .write("startLdapSync", "Starts a sync of an LDAP provider")
             .about("It runs in the background, and replaces a sync that is still running. Poll `GET` for its result.")
-            .may_take::<SyncRequest>(json!({"dry_run": true}))
-            .accepts::<SyncView>()
+            .example(json!({"dry_run": true}))
             .refuses(&[409]),
-        route!(GET "/v1/accounts/{account}/identity-providers/{provider}/sync", Reader<ReadSettings> => show, provider)
+        route!(GET "/v1/accounts/{account}/identity-providers/{provider}/sync" => show, provider)
             .read("getLdapSync", "Shows the running or the last sync of an LDAP provider")
-            .about("The status is 404 before the first sync.")
-            .gives::<SyncView>(),
+            .about("The status is 404 before the first sync."),
     ]
 }
 
@@ -148,21 +146,27 @@ impl SyncView {
     }
 }
 
-async fn start(api: &Api, call: &Call, by: &Writer<WriteProviders>, id: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let (SyncRequest { dry_run, confirm }, account) = (call.json_or_default()?, caller.account());
-    let provider = existing(&api.app.rows_for(request).await?, account, id)?.value;
+async fn start(
+    by: Writer<WriteProviders>,
+    id: &str,
+    body: OptionalJson<'_, SyncRequest>,
+) -> Result<Accepted<SyncView>, Problem> {
+    let SyncRequest { dry_run, confirm } = body.parse()?;
+    let account = by.account();
+    let provider = existing(&by.read_rows().await?, account, id)?.value;
+
     let action = Action::LdapSource(LdapSourceCommand::RequestSync {
         provider: provider.reference(),
         is_dry_run: dry_run.unwrap_or(false),
         is_confirmed: confirm.unwrap_or(false),
     });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    Ok(reply::at(done.revision, StatusCode::ACCEPTED, &SyncView::new(&done.view, account, &provider)?))
+    let done = by.execute(action).await?;
+    Ok(Accepted::new(done.revision, &SyncView::new(&done.view, account, &provider)?))
 }
 
-async fn show(_: &Api, _: &Call, by: &Reader<ReadSettings>, id: &str) -> Answer {
-    let (rows, account) = (by.permit.rows(), by.permit.account());
+async fn show(by: Reader<ReadSettings>, id: &str) -> Result<Shown<SyncView>, Problem> {
+    let rows = by.permit.rows();
+    let account = by.permit.account();
     let body = SyncView::new(rows, account, &existing(rows, account, id)?.value)?;
-    Ok(reply::at(by.signed.rows.revision(), StatusCode::OK, &body))
+    Ok(Shown::new(by.signed.rows.revision(), &body))
 }
