@@ -7,19 +7,20 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::clients::client_id;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
 use crate::app::openid::workload::Verdict;
 use crate::app::permit::ReadClients;
 use crate::call::bad_id;
 use crate::domain::openid::federated::{self, FederatedCredential, FederatedCredentialId};
 use crate::domain::openid::{OpenIdCommand, client};
 use crate::domain::{Action, Reply};
-use crate::reply::{self, Page, time};
+use crate::handler::{Issued, Json, Listed, NoContent, Shown};
+use crate::http::problem::Problem;
+use crate::reply::time;
 use crate::secret::Secret;
-use crate::signed::{Reader, WriteClients, Writer, signed_command};
+use crate::signed::{Reader, WriteClients, Writer};
 use body::{ClaimValues, CredentialBody};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -29,27 +30,24 @@ pub(super) fn operations() -> Vec<Operation> {
         "claims": {"repository_id": "456789", "ref": ["refs/heads/main", "refs/tags/*"], "event_name": "push"},
     });
     vec![
-        route!(GET "/v1/accounts/{account}/clients/{client}/federated-credentials", Reader<ReadClients> => list, client)
+        route!(GET "/v1/accounts/{account}/clients/{client}/federated-credentials" => list, client)
             .read("listFederatedCredentials", "Lists the federated credentials of a client")
-            .about("The oldest comes first.")
-            .lists::<CredentialView>(),
-        route!(POST "/v1/accounts/{account}/clients/{client}/federated-credentials", Writer<WriteClients> => create, client)
+            .about("The oldest comes first."),
+        route!(POST "/v1/accounts/{account}/clients/{client}/federated-credentials" => create, client)
             .write("createFederatedCredential", "Lets a client authenticate with the tokens of a platform")
             .about(
                 "A CI job or a pod then sends its platform's token as `client_assertion`, in place of a secret. It \
                  requires the same as creating a secret. A confidential client has at most 20.",
             )
-            .takes::<CredentialBody>(new)
-            .hands_out::<CredentialView>()
+            .example(new)
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/clients/{client}/federated-credentials/{credential}", Writer<WriteClients> => remove, client, credential)
+        route!(DELETE "/v1/accounts/{account}/clients/{client}/federated-credentials/{credential}" => remove, client, credential)
             .write("deleteFederatedCredential", "Deletes a federated credential")
             .about("The client-credentials sessions that it has opened end on every node before the response."),
-        route!(POST "/v1/accounts/{account}/clients/{client}/federated-credentials/test", Reader<ReadClients> => test, client)
+        route!(POST "/v1/accounts/{account}/clients/{client}/federated-credentials/test" => test, client)
             .read("testFederatedCredentials", "Shows which federated credentials accept a token, or which rule fails")
             .about("It opens no session, and does not use up a single-use token.")
-            .takes::<TestRequest>(json!({"token": "HEADER.PAYLOAD.SIGNATURE"}))
-            .gives::<TestView>(),
+            .example(json!({"token": "HEADER.PAYLOAD.SIGNATURE"})),
     ]
 }
 
@@ -145,42 +143,51 @@ impl VerdictView {
     }
 }
 
-async fn list(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let (rows, account) = (by.permit.rows(), by.permit.account());
+async fn list(by: Reader<ReadClients>, client: &str) -> Result<Listed<CredentialView>, Problem> {
+    let rows = by.permit.rows();
+    let account = by.permit.account();
     let id = client_id(client)?;
     client::find(rows, account, &id)?.ok_or_else(bad_id)?;
 
     let items: Vec<_> = federated::list(rows, account, &id)?.iter().map(CredentialView::new).collect();
-    Ok(reply::at(rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(rows.revision(), items))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let trust = call.json::<CredentialBody>()?.parse()?;
+async fn create(
+    by: Writer<WriteClients>,
+    client: &str,
+    body: Json<'_, CredentialBody>,
+) -> Result<Issued<CredentialView>, Problem> {
+    let trust = body.parse()?.parse()?;
     let client = client_id(client)?;
 
-    let (id, done) = api.app.add_federated_credential(caller, client.clone(), trust, request).await?;
-    let stored = federated::find(&done.view, caller.account(), &client, id)?.ok_or_else(bad_id)?;
-    Ok(reply::at(done.revision, StatusCode::CREATED, &CredentialView::new(&stored)))
+    let (id, done) = by.app.add_federated_credential(&by.caller, client.clone(), trust, &by.request).await?;
+    let stored = federated::find(&done.view, by.account(), &client, id)?.ok_or_else(bad_id)?;
+    Ok(Issued::new(done.revision, &CredentialView::new(&stored)))
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str, credential: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn remove(by: Writer<WriteClients>, client: &str, credential: &str) -> Result<NoContent, Problem> {
     let credential = FederatedCredentialId(credential.parse().map_err(|_| bad_id())?);
     let action = OpenIdCommand::DeleteFederatedCredential { client: client_id(client)?, credential };
 
-    let command = signed_command(call, caller, request, None, Action::OpenId(action))?;
-    let done = api.app.execute(&command, request).await?;
+    let done = by.execute(Action::OpenId(action)).await?;
     // A mistyped ID must not look like a revocation.
     if done.reply == Reply::Changed(false) {
         return Err(bad_id());
     }
-    Ok(reply::empty(done.revision))
+    Ok(NoContent(done.revision))
 }
 
-async fn test(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let (rows, account) = (by.permit.rows(), by.permit.account());
-    let TestRequest { token } = call.json()?;
+async fn test(
+    by: Reader<ReadClients>,
+    api: &Api,
+    call: &Call,
+    client: &str,
+    body: Json<'_, TestRequest>,
+) -> Result<Shown<TestView>, Problem> {
+    let rows = by.permit.rows();
+    let account = by.permit.account();
+    let TestRequest { token } = body.parse()?;
     let client = client_id(client)?;
 
     let request = call.request_once();
@@ -188,5 +195,5 @@ async fn test(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) ->
         api.app.test_federated_credentials(rows, account, &client, token.expose(), &request).await?;
     let results: Vec<_> = verdicts.iter().map(VerdictView::new).collect();
     let accepted = results.iter().any(|result| result.accepted);
-    Ok(reply::at(rows.revision(), StatusCode::OK, &TestView { accepted, results }))
+    Ok(Shown::new(rows.revision(), &TestView { accepted, results }))
 }

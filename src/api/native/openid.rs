@@ -5,61 +5,57 @@ use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::client_body::web_page;
 use super::memberships::Changed;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Operator;
 use crate::app::permit::ReadClients;
 use crate::auth::passkey::RelyingParty;
+use crate::docs::Contract;
 use crate::domain::openid::brand::{Brand, Logo};
 use crate::domain::openid::client::parse_name;
 use crate::domain::openid::key::Algorithm;
 use crate::domain::openid::settings::{self, OpenIdSetting, OpenIdSettings};
 use crate::domain::openid::{self, Base, OpenIdCommand};
 use crate::domain::{AccountId, Action, Label, Rejection, Reply, Resource, account};
+use crate::handler::{Input, InputSource, Json, OptionalJson, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::names::given;
 use crate::openid::languages;
 use crate::replica::Consistency;
-use crate::reply;
-use crate::signed::{Reader, WriteKeys, WriteSettings, Writer, signed_command};
+use crate::signed::{Reader, WriteKeys, WriteSettings, Writer};
 use conclave_cluster::state::View;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/openid", Reader<ReadClients> => show_settings)
-            .read("getOpenIdSettings", "Shows the OIDC settings: dynamic client registration and branding")
-            .gives_tagged::<SettingsView>(),
-        route!(PATCH "/v1/accounts/{account}/openid", Writer<WriteSettings> => change_settings)
+        route!(GET "/v1/accounts/{account}/openid" => show_settings)
+            .read("getOpenIdSettings", "Shows the OIDC settings: dynamic client registration and branding"),
+        route!(PATCH "/v1/accounts/{account}/openid" => change_settings)
             .write("updateOpenIdSettings", "Changes the OIDC settings: dynamic client registration and branding")
             .about("`mcp` is for AI agents and editors that connect to MCP servers.")
             .guarded()
-            .takes::<SettingsPatch>(json!({"mcp": "on"}))
-            .gives_tagged::<SettingsView>(),
-        route!(POST "/v1/accounts/{account}/openid/rotate-keys", Writer<WriteKeys> => rotate_keys)
+            .example(json!({"mcp": "on"})),
+        route!(POST "/v1/accounts/{account}/openid/rotate-keys" => rotate_keys)
             .write("rotateOpenIdKeys", "Rotates the keys that sign OIDC tokens")
             .about(
                 "New keys are published ten minutes before they sign, so applications are not affected. After a \
                  leak, `immediately` invalidates the old keys and all access tokens at once; applications then \
                  refresh their tokens.",
             )
-            .takes::<Rotation>(json!({"immediately": false}))
-            .gives::<Changed>(),
+            .example(json!({"immediately": false})),
     ]
 }
 
 /// The address of the issuers, for operators.
 pub(super) fn cluster_operations() -> Vec<Operation> {
     vec![
-        route!(PUT "/v1/cluster/openid", operator => set_base)
+        route!(PUT "/v1/cluster/openid" => set_base)
             .local("setOpenIdBase", "Sets the cluster's URL, at which applications and browsers reach it")
             .about("All issuers begin with it. `null` disables OpenID Connect.")
-            .stamped()
-            .takes::<BaseRequest>(json!({"base": "https://id.example.com"}))
-            .refuses(&[400, 404, 409, 503])
-            .gives::<Changed>(),
+            .example(json!({"base": "https://id.example.com"}))
+            .refuses(&[400, 404, 409, 503]),
     ]
 }
 
@@ -317,25 +313,27 @@ pub(super) fn language_of(tag: &str) -> Result<Label, Rejection> {
     Label::parse(known.ok_or_else(|| Rejection::invalid("language", &all()))?)
 }
 
-async fn show_settings(_: &Api, _: &Call, by: &Reader<ReadClients>) -> Answer {
-    let Reader { signed, permit } = by;
+async fn show_settings(by: Reader<ReadClients>) -> Result<Tagged<SettingsView>, Problem> {
+    let Reader { signed, permit } = &by;
     shown(permit.rows(), permit.account(), signed.rows.revision())
 }
 
-fn shown(rows: &View, account: AccountId, revision: u64) -> Answer {
+fn shown(rows: &View, account: AccountId, revision: u64) -> Result<Tagged<SettingsView>, Problem> {
     let tag = Resource::OpenIdSettings.revision(rows, account)?;
-    Ok(reply::tagged(revision, tag, StatusCode::OK, &SettingsView::from(settings::of(rows, account)?)))
+    Ok(Tagged::new(revision, tag, &SettingsView::from(settings::of(rows, account)?)))
 }
 
-async fn change_settings(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let changes = call.json::<SettingsPatch>()?.changes()?;
+async fn change_settings(
+    by: Writer<WriteSettings>,
+    body: Json<'_, SettingsPatch>,
+) -> Result<Tagged<SettingsView>, Problem> {
+    let changes = body.parse()?.changes()?;
+
     // Registrations need these keys, and an unauthenticated request must not create them.
-    api.app.make_openid_keys(caller.account(), request).await?;
+    by.app.make_openid_keys(by.account(), &by.request).await?;
     let action = Action::OpenId(OpenIdCommand::ChangeSettings(changes));
-    let command = signed_command(call, caller, request, Some(Resource::OpenIdSettings), action)?;
-    let done = api.app.execute(&command, request).await?;
-    shown(&done.view, caller.account(), done.revision)
+    let done = by.execute_on(Resource::OpenIdSettings, action).await?;
+    shown(&done.view, by.account(), done.revision)
 }
 
 /// Options of an OIDC key rotation.
@@ -352,16 +350,31 @@ struct Rotation {
     registrations: bool,
 }
 
-async fn rotate_keys(api: &Api, call: &Call, by: &Writer<WriteKeys>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let Rotation { immediately, registrations } = call.json_or_default()?;
+/// The body may be missing, although the published specification requires it.
+struct RotationBody<'r>(OptionalJson<'r, Rotation>);
+
+impl<'r> Input<'r> for RotationBody<'r> {
+    fn extract(source: &mut InputSource<'r, '_>) -> Self {
+        Self(OptionalJson::extract(source))
+    }
+
+    fn describe(contract: &mut Contract) {
+        contract.set_body::<Rotation>();
+    }
+}
+
+async fn rotate_keys(
+    by: Writer<WriteKeys>,
+    RotationBody(body): RotationBody<'_>,
+) -> Result<Shown<Changed>, Problem> {
+    let Rotation { immediately, registrations } = body.parse()?;
     let mut algorithms = vec![Algorithm::Rs256, Algorithm::Es256];
     if registrations {
         algorithms.push(Algorithm::Registration);
     }
-    api.app.make_openid_keys(caller.account(), request).await?;
-    let done = api.app.rotate_openid_keys(caller, &algorithms, immediately, request).await?;
-    Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed: true }))
+    by.app.make_openid_keys(by.account(), &by.request).await?;
+    let done = by.app.rotate_openid_keys(&by.caller, &algorithms, immediately, &by.request).await?;
+    Ok(Shown::new(done.revision, &Changed { changed: true }))
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -380,8 +393,13 @@ struct BaseRequest {
     confirm: bool,
 }
 
-async fn set_base(api: &Api, call: &Call) -> Answer {
-    let body: BaseRequest = call.json()?;
+async fn set_base(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, BaseRequest>,
+) -> Result<Shown<Changed>, Problem> {
+    let body = body.parse()?;
     let root = given(body.root.as_deref(), AccountId::parse)?;
     let address = body.base.as_deref().filter(|base| !base.is_empty()).map(base_url).transpose()?;
     let base = match address {
@@ -391,6 +409,7 @@ async fn set_base(api: &Api, call: &Call) -> Answer {
         }
         None => None,
     };
+
     let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
     if let Some(root) = root {
         account::open_account(&view, root)?;
@@ -404,7 +423,7 @@ async fn set_base(api: &Api, call: &Call) -> Answer {
     }
     let done = api.app.set_openid_base(base, &call.request("", "operator")?).await?;
     let changed = done.reply != Reply::Changed(false);
-    Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed }))
+    Ok(Shown::new(done.revision, &Changed { changed }))
 }
 
 fn unconfirmed(passkeys: usize) -> Problem {
