@@ -1,55 +1,46 @@
 //! Role assignments: the roles of a principal, and the members of a role.
 
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
 use super::roles::role_name;
-use super::{Answer, Api, Call, Operation, find_for_writing, route};
+use super::{Api, Operation, route};
 use crate::app::permit::{ReadRoles, ReadUsers};
 use crate::call::bad_id;
+use crate::docs::{BodySchema, Contract};
 use crate::domain::{Action, Principal, Reply, RoleName, effective, membership, role};
-use crate::reply::{self, Page, PageQuery};
-use crate::signed::{AssignRoles, Reader, ReaderOf, Writer, signed_command};
+use crate::handler::{Listed, Query, Shown};
+use crate::http::problem::Problem;
+use crate::reply::{Page, PageQuery};
+use crate::signed::{AnyWriter, AssignRoles, Reader, ReaderOf, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/roles/{role}/members", Reader<ReadRoles> => list_members, role)
-            .read("listRoleMembers", "Lists the members of a role")
-            .query::<PageQuery>()
-            .lists::<PrincipalView>(),
-        route!(GET "/v1/accounts/{account}/users/{user}/roles", ReaderOf<ReadUsers> => list)
-            .read("listUserRoles", "Lists the roles of a user")
-            .query::<Reach>()
-            .lists_names(),
-        route!(GET "/v1/accounts/{account}/service-accounts/{service}/roles", ReaderOf<ReadUsers> => list)
-            .read("listServiceAccountRoles", "Lists the roles of a service account")
-            .query::<Reach>()
-            .lists_names(),
-        route!(PUT "/v1/accounts/{account}/users/{user}/roles/{role}", Writer<AssignRoles> => assign, "users", user, role)
+        route!(GET "/v1/accounts/{account}/roles/{role}/members" => list_members, role)
+            .read("listRoleMembers", "Lists the members of a role"),
+        route!(GET "/v1/accounts/{account}/users/{user}/roles" => list)
+            .read("listUserRoles", "Lists the roles of a user"),
+        route!(GET "/v1/accounts/{account}/service-accounts/{service}/roles" => list)
+            .read("listServiceAccountRoles", "Lists the roles of a service account"),
+        route!(PUT "/v1/accounts/{account}/users/{user}/roles/{role}" => assign, "users", user, role)
             .write("assignUserRole", "Assigns a role to a user")
-            .about("If it has the role already, `changed` is `false`.")
-            .gives::<Changed>(),
-        route!(PUT "/v1/accounts/{account}/service-accounts/{service}/roles/{role}", Writer<AssignRoles> => assign, "service-accounts", service, role)
+            .about("If it has the role already, `changed` is `false`."),
+        route!(PUT "/v1/accounts/{account}/service-accounts/{service}/roles/{role}" => assign, "service-accounts", service, role)
             .write("assignServiceAccountRole", "Assigns a role to a service account")
-            .about("If it has the role already, `changed` is `false`.")
-            .gives::<Changed>(),
-        route!(DELETE "/v1/accounts/{account}/users/{user}/roles/{role}", Writer<AssignRoles> => unassign, "users", user, role)
+            .about("If it has the role already, `changed` is `false`."),
+        route!(DELETE "/v1/accounts/{account}/users/{user}/roles/{role}" => unassign, "users", user, role)
             .write("unassignUserRole", "Removes a role from a user")
-            .about("The change is in effect on every node before the response.")
-            .gives::<Changed>(),
-        route!(DELETE "/v1/accounts/{account}/service-accounts/{service}/roles/{role}", Writer<AssignRoles> => unassign, "service-accounts", service, role)
+            .about("The change is in effect on every node before the response."),
+        route!(DELETE "/v1/accounts/{account}/service-accounts/{service}/roles/{role}" => unassign, "service-accounts", service, role)
             .write("unassignServiceAccountRole", "Removes a role from a service account")
-            .about("The change is in effect on every node before the response.")
-            .gives::<Changed>(),
-        route!(GET "/v1/accounts/{account}/users/{user}/permissions", ReaderOf<ReadUsers> => list_permissions)
+            .about("The change is in effect on every node before the response."),
+        route!(GET "/v1/accounts/{account}/users/{user}/permissions" => list_permissions)
             .read("listUserPermissions", "Lists the permissions of a user")
-            .about("As written in the roles: a trailing `*` is a wildcard. The root user has `*`.")
-            .lists_names(),
-        route!(GET "/v1/accounts/{account}/service-accounts/{service}/permissions", ReaderOf<ReadUsers> => list_permissions)
+            .about("As written in the roles: a trailing `*` is a wildcard. The root user has `*`."),
+        route!(GET "/v1/accounts/{account}/service-accounts/{service}/permissions" => list_permissions)
             .read("listServiceAccountPermissions", "Lists the permissions of a service account")
-            .about("As written in the roles: a trailing `*` is a wildcard. The root user has `*`.")
-            .lists_names(),
+            .about("As written in the roles: a trailing `*` is a wildcard. The root user has `*`."),
     ]
 }
 
@@ -83,6 +74,20 @@ impl PrincipalView {
     }
 }
 
+/// The names of roles or permissions.
+#[derive(Serialize)]
+struct NameList {
+    items: Vec<String>,
+}
+
+impl BodySchema for NameList {
+    fn describe_body(_contract: &mut Contract) -> Value {
+        let description = "All names; this list has no pages.";
+        let items = json!({"type": "array", "description": description, "items": {"type": "string"}});
+        json!({"type": "object", "required": ["items"], "properties": {"items": items}})
+    }
+}
+
 /// Unknown parameters are ignored, as they were before these lists had any.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -91,20 +96,20 @@ pub(super) struct Reach {
     pub(super) transitive: Option<bool>,
 }
 
-async fn list(_: &Api, call: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
-    let roles = if call.query::<Reach>()?.transitive == Some(true) {
+async fn list(by: ReaderOf<ReadUsers>, query: Query<'_, Reach>) -> Result<Shown<NameList>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
+    let roles = if query.parse()?.transitive == Some(true) {
         effective::roles_of(permit.rows(), permit.account(), about)?.into_iter().collect()
     } else {
         membership::roles_of(permit.rows(), permit.account(), about)?
     };
     let items: Vec<String> = roles.iter().map(ToString::to_string).collect();
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Shown::new(signed.rows.revision(), &NameList { items }))
 }
 
 /// The permissions of a principal, in the form in which its roles have them.
-async fn list_permissions(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn list_permissions(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Shown<NameList>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     api.app.check_end_date(&signed.now, permit.account(), about)?;
 
     let mut items: Vec<String> = Vec::new();
@@ -116,20 +121,25 @@ async fn list_permissions(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answ
         let held = effective::permissions_of(permit.rows(), permit.account(), about)?;
         items.extend(held.iter().map(ToString::to_string));
     }
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Shown::new(signed.rows.revision(), &NameList { items }))
 }
 
-async fn list_members(_: &Api, call: &Call, by: &Reader<ReadRoles>, text: &str) -> Answer {
-    let Reader { signed, permit } = by;
-    let page: PageQuery = call.query()?;
+async fn list_members(
+    by: Reader<ReadRoles>,
+    text: &str,
+    query: Query<'_, PageQuery>,
+) -> Result<Listed<PrincipalView>, Problem> {
+    let Reader { signed, permit } = &by;
+    let page = query.parse()?;
     let limit = page.limit()?;
     let after = page.after::<String>()?;
     let name = role_name(text)?;
     role::find(permit.rows(), permit.account(), &name)?.ok_or_else(bad_id)?;
     let after = after.map(|text| parse_principal(&text).ok_or_else(bad_id)).transpose()?;
+
     let rows = membership::members_of(permit.rows(), permit.account(), &name, after.as_ref(), limit + 1)?;
     let page = Page::new(rows, limit, ToString::to_string, |principal| PrincipalView::new(&principal));
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
 /// Whether the call changed anything.
@@ -140,43 +150,36 @@ pub(super) struct Changed {
 }
 
 async fn assign(
-    api: &Api,
-    call: &Call,
-    by: &Writer<AssignRoles>,
+    by: Writer<AssignRoles>,
     principals: &str,
     principal: &str,
     role: &str,
-) -> Answer {
+) -> Result<Shown<Changed>, Problem> {
     let about = [principals, principal, role];
-    change(api, call, by, about, |principal, role| Action::AssignRole { principal, role }).await
+    change(&by, about, |principal, role| Action::AssignRole { principal, role }).await
 }
 
 async fn unassign(
-    api: &Api,
-    call: &Call,
-    by: &Writer<AssignRoles>,
+    by: Writer<AssignRoles>,
     principals: &str,
     principal: &str,
     role: &str,
-) -> Answer {
+) -> Result<Shown<Changed>, Problem> {
     let about = [principals, principal, role];
-    change(api, call, by, about, |principal, role| Action::UnassignRole { principal, role }).await
+    change(&by, about, |principal, role| Action::UnassignRole { principal, role }).await
 }
 
 async fn change(
-    api: &Api,
-    call: &Call,
-    by: &Writer<AssignRoles>,
+    by: &AnyWriter,
     [principals, principal, role]: [&str; 3],
     action: fn(Principal, RoleName) -> Action,
-) -> Answer {
+) -> Result<Shown<Changed>, Problem> {
     let role = role_name(role)?;
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let principal = find_for_writing(api, call, caller, principals, principal).await?;
-    let command = signed_command(call, caller, request, None, action(principal, role))?;
-    let done = api.app.execute(&command, request).await?;
+    let principal = by.resolve_principal(principals, principal).await?;
+
+    let done = by.execute(action(principal, role)).await?;
     let changed = done.reply != Reply::Changed(false);
-    Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed }))
+    Ok(Shown::new(done.revision, &Changed { changed }))
 }
 
 /// Parses the `Display` text of a principal, which is the cursor of a list of members.

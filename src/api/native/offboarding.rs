@@ -3,11 +3,10 @@
 use conclave_cluster::state::View;
 use serde::Serialize;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::factors::named;
 use super::memberships::PrincipalView;
-use super::{Answer, Api, Call, Operation, find_user, route};
+use super::{Api, Call, Operation, find_user, route};
 use crate::app::permit::ReadUsers;
 use crate::app::{App, Caller};
 use crate::call::bad_id;
@@ -20,31 +19,28 @@ use crate::domain::offboarding::tokens;
 use crate::domain::openid::client::ClientId;
 use crate::domain::user::{self, UserStatus, deleted_logins};
 use crate::domain::{AccountId, Action, Read, Rejection, Timestamp, UserId, level};
+use crate::handler::{Listed, Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteUsers, Writer, signed_command};
+use crate::reply::{Page, PageQuery, time};
+use crate::signed::{Reader, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/users/{user}/offboarding", Reader<ReadUsers> => show, user)
+        route!(GET "/v1/accounts/{account}/users/{user}/offboarding" => show, user)
             .read("getOffboarding", "Shows whether a user's access has ended in each application")
             .about(
                 "It lists each application that the user has used or was provisioned to, once for each channel. It works \
                  by ID for 90 days after the user was deleted.",
-            )
-            .gives::<OffboardingView>(),
-        route!(POST "/v1/accounts/{account}/users/{user}/offboarding/{client}/confirm", Writer<WriteUsers> => confirm, user, client)
+            ),
+        route!(POST "/v1/accounts/{account}/users/{user}/offboarding/{client}/confirm" => confirm, user, client)
             .write("confirmOffboarding", "Records that a user's access to an application was ended by hand")
             .about(
                 "It ends all open items of the application, and requires the right to disable the user. The user must be \
                  disabled or deleted. Pending requests to the application are still sent.",
-            )
-            .gives::<OffboardingView>(),
-        route!(GET "/v1/accounts/{account}/offboardings", Reader<ReadUsers> => list)
+            ),
+        route!(GET "/v1/accounts/{account}/offboardings" => list)
             .read("listOffboardings", "Lists the incomplete offboardings")
-            .about("They are ordered by user ID.")
-            .query::<PageQuery>()
-            .lists::<OffboardingView>(),
+            .about("They are ordered by user ID."),
     ]
 }
 
@@ -240,29 +236,41 @@ const fn reason_of(delay: &Delay) -> &'static str {
     }
 }
 
-async fn show(api: &Api, call: &Call, by: &Reader<ReadUsers>, text: &str) -> Answer {
-    let Reader { signed, permit } = by;
+async fn show(
+    by: Reader<ReadUsers>,
+    api: &Api,
+    call: &Call,
+    text: &str,
+) -> Result<Shown<OffboardingView>, Problem> {
+    let Reader { signed, permit } = &by;
     // Before the upgrade, nothing is known, and every offboarding would look complete.
     api.app.needs_level(level::OFFBOARDING, call.context.deadline).await?;
 
     let user = find_user(permit.rows(), &signed.caller, text)?;
-    respond(api, &signed.caller, (&signed.now, permit.rows()), user).await
+    respond(&api.app, &signed.caller, (&signed.now, permit.rows()), user).await
 }
 
-async fn confirm(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str, client: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let user = named(api, call, caller, text).await?;
+async fn confirm(
+    by: Writer<WriteUsers>,
+    text: &str,
+    client: &str,
+) -> Result<Shown<OffboardingView>, Problem> {
+    let user = named(&by, text).await?;
     let client = ClientId::parse(client).map_err(|_| bad_id())?;
 
     let action = Action::Offboarding(OffboardingCommand::Confirm { user, client });
-    let command = signed_command(call, caller, request, None, action)?;
-    let done = api.app.execute(&command, request).await?;
-    respond(api, caller, (&done.view, &done.view), user).await
+    let done = by.execute(action).await?;
+    respond(&by.app, &by.caller, (&done.view, &done.view), user).await
 }
 
-async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
-    let Reader { signed, permit } = by;
-    let query: PageQuery = call.query()?;
+async fn list(
+    by: Reader<ReadUsers>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, PageQuery>,
+) -> Result<Listed<OffboardingView>, Problem> {
+    let Reader { signed, permit } = &by;
+    let query = query.parse()?;
     let limit = query.limit()?;
     let after = query.after()?;
     api.app.needs_level(level::OFFBOARDING, call.context.deadline).await?;
@@ -275,13 +283,18 @@ async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
         |details| details.report.user.to_string(),
         |details| OffboardingView::new(&api.app, permit.rows(), details, may_read_clients),
     );
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
 /// `now` decides about permissions, and `rows` are shown.
-async fn respond(api: &Api, caller: &Caller, (now, rows): (&View, &View), user: UserId) -> Answer {
+async fn respond(
+    app: &App,
+    caller: &Caller,
+    (now, rows): (&View, &View),
+    user: UserId,
+) -> Result<Shown<OffboardingView>, Problem> {
     let may_read_clients = caller.holds(now, permission::READ_CLIENTS)?;
-    let details = Details::load(&api.app, rows, caller.account(), user).await?.ok_or_else(bad_id)?;
-    let body = OffboardingView::new(&api.app, rows, details, may_read_clients);
-    Ok(reply::at(rows.revision(), StatusCode::OK, &body))
+    let details = Details::load(app, rows, caller.account(), user).await?.ok_or_else(bad_id)?;
+    let body = OffboardingView::new(app, rows, details, may_read_clients);
+    Ok(Shown::new(rows.revision(), &body))
 }
