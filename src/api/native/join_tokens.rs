@@ -4,29 +4,29 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 use uuid::Uuid;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, bad_id, route};
+use super::{Api, Call, Operation, bad_id, route};
+use crate::access::Operator;
 use crate::app::nodes::change::KeptToken;
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::node::{JoinTokenId, MemberRole};
 use crate::domain::{AccountId, Lifetime, Timestamp};
+use crate::handler::{Issued, Json, NoContent, Shown};
 use crate::http::json::or_default;
-use crate::reply::{self, time};
+use crate::http::problem::Problem;
+use crate::reply::time;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/cluster/join-tokens", operator => list)
+        route!(GET "/v1/cluster/join-tokens" => list)
             .read("listJoinTokens", "Lists the join tokens")
-            .about("Including used and expired ones. The tokens themselves cannot be shown again.")
-            .gives::<JoinTokens>(),
-        route!(POST "/v1/cluster/join-tokens", operator => create)
+            .about("Including used and expired ones. The tokens themselves cannot be shown again."),
+        route!(POST "/v1/cluster/join-tokens" => create)
             .write("createJoinToken", "Creates a join token")
             .about("With it, one machine can join the cluster, once, until it expires. Treat it like a password.")
-            .takes::<NewJoinToken>(json!({"expires_in_s": 3600}))
-            .hands_out::<CreatedToken>()
+            .example(json!({"expires_in_s": 3600}))
             .refuses(&[409]),
-        route!(DELETE "/v1/cluster/join-tokens/{token}", operator => revoke)
+        route!(DELETE "/v1/cluster/join-tokens/{token}" => revoke, token)
             .write("revokeJoinToken", "Revokes a join token")
             .about("No node can join with it afterwards. A node that has already joined stays a member.")
             .refuses(&[404]),
@@ -107,18 +107,24 @@ impl TokenView {
     }
 }
 
-async fn list(api: &Api, call: &Call) -> Answer {
+async fn list(_: Operator, api: &Api, call: &Call) -> Result<Shown<JoinTokens>, Problem> {
     let (revision, kept) = api.app.join_tokens(call.consistency()?, call.context.deadline).await?;
     let now = api.app.now(&api.app.cluster.view());
     let tokens = kept.iter().map(|kept| TokenView::new(kept, now)).collect();
-    Ok(reply::at(revision, StatusCode::OK, &JoinTokens { tokens }))
+    Ok(Shown::new(revision, &JoinTokens { tokens }))
 }
 
-async fn create(api: &Api, call: &Call) -> Answer {
-    let body: NewJoinToken = call.json()?;
+async fn create(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, NewJoinToken>,
+) -> Result<Issued<CreatedToken>, Problem> {
+    let body = body.parse()?;
     let good_for = Lifetime::from_secs(body.expires_in_s.unwrap_or(DEFAULT_S));
     let role = if body.learner { MemberRole::Learner } else { MemberRole::Voter };
     let request = call.request(AccountId::CLUSTER.as_str(), "operator")?;
+
     let (token, revision) = api.app.create_join_token(good_for, role, body.replaces, &request).await?;
     let created = CreatedToken {
         id: token.id.to_string(),
@@ -126,13 +132,13 @@ async fn create(api: &Api, call: &Call) -> Answer {
         expires_at: rfc3339(LogTime(token.expires_ms)),
         addresses: token.addresses.clone(),
     };
-    Ok(reply::at(revision, StatusCode::CREATED, &created))
+    Ok(Issued::new(revision, &created))
 }
 
-async fn revoke(api: &Api, call: &Call) -> Answer {
-    let id = Uuid::try_parse(call.parameter("token")).map_err(|_| bad_id())?;
+async fn revoke(_: Operator, api: &Api, call: &Call, token: &str) -> Result<NoContent, Problem> {
+    let id = Uuid::try_parse(token).map_err(|_| bad_id())?;
     let request = call.request(AccountId::CLUSTER.as_str(), "operator")?;
-    Ok(reply::empty(api.app.revoke_join_token(JoinTokenId(id), &request).await?))
+    Ok(NoContent(api.app.revoke_join_token(JoinTokenId(id), &request).await?))
 }
 
 const DEFAULT_S: u64 = 3600;

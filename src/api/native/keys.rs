@@ -4,29 +4,25 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Operator;
 use crate::app::rotation::{KeyReport, NotReloaded, Reloaded};
+use crate::handler::Shown;
 use crate::http::problem::Problem;
-use crate::reply;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/cluster/keys", operator => status)
+        route!(GET "/v1/cluster/keys" => status)
             .local("keyStatus", "Shows what each key encrypts on this node")
-            .about("Only the names of the keys are shown.")
-            .stamped()
-            .gives::<KeysView>(),
-        route!(POST "/v1/cluster/keys/reload", operator => reload)
+            .about("Only the names of the keys are shown."),
+        route!(POST "/v1/cluster/keys/reload" => reload)
             .local("reloadKeys", "Reloads the key file, and encrypts everything with its first key")
             .about(
                 "Repeat this until `outdated` is 0. If the new keys cannot decrypt everything, this fails and changes \
                  nothing.",
             )
-            .stamped()
-            .refuses(&[409, 503])
-            .gives::<ReloadedView>(),
+            .refuses(&[409, 503]),
     ]
 }
 
@@ -91,16 +87,16 @@ impl KeysView {
     }
 }
 
-async fn status(api: &Api, _: &Call) -> Answer {
+async fn status(_: Operator, api: &Api) -> Result<Shown<KeysView>, Problem> {
     let report = api.app.key_report().await?;
-    Ok(reply::at(report.revision, StatusCode::OK, &KeysView::new(&report)))
+    Ok(Shown::new(report.revision, &KeysView::new(&report)))
 }
 
-async fn reload(api: &Api, call: &Call) -> Answer {
+async fn reload(_: Operator, api: &Api, call: &Call) -> Result<Shown<ReloadedView>, Problem> {
     let Reloaded { data_keys, secrets, report } =
         api.app.reload_keys(call.context.deadline).await.map_err(not_reloaded)?;
     let body = ReloadedView { data_keys, secrets, now: KeysView::new(&report) };
-    Ok(reply::at(report.revision, StatusCode::OK, &body))
+    Ok(Shown::new(report.revision, &body))
 }
 
 fn not_reloaded(error: NotReloaded) -> Problem {

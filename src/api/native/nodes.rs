@@ -6,55 +6,51 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Operator;
 use crate::app::nodes::messages::{Change, Changed};
 use crate::clock::rfc3339;
 use crate::domain::node;
+use crate::handler::{Json, OptionalJson, Shown};
 use crate::http::problem::Problem;
 use crate::reply;
 
 pub(super) fn operations() -> Vec<Operation> {
     let changes = [
-        route!(POST "/v1/cluster/members/{node}/promote", operator => promote)
+        route!(POST "/v1/cluster/members/{node}/promote" => promote, node)
             .local("promoteMember", "Promotes a learner to a voter")
             .about("Its data must be up to date."),
-        route!(POST "/v1/cluster/members/{node}/demote", operator => demote)
+        route!(POST "/v1/cluster/members/{node}/demote" => demote, node)
             .local("demoteMember", "Demotes a voter to a learner")
             .about("It still replicates all data and serves requests, but does not count toward the quorum."),
-        route!(POST "/v1/cluster/members/{node}/replace", operator => replace)
+        route!(POST "/v1/cluster/members/{node}/replace" => replace, node)
             .local("replaceMember", "Replaces a voter with another member")
             .about("Promotes the other member, then removes the node.")
-            .takes::<Replacement>(json!({"with": 4})),
-        route!(DELETE "/v1/cluster/members/{node}", operator => remove)
+            .example(json!({"with": 4})),
+        route!(DELETE "/v1/cluster/members/{node}" => remove, node)
             .local("removeMember", "Removes a node from the cluster")
             .about("Its ID is never reused. This is rejected if the cluster would lose its quorum."),
-        route!(POST "/v1/cluster/step-down", operator => step_down)
+        route!(POST "/v1/cluster/step-down" => step_down)
             .local("stepDown", "Transfers leadership to another voter")
             .about(
                 "By default, the healthy one with the highest `leader_priority`, then with the newest data.",
             )
-            .may_take::<Successor>(json!({"to": 2})),
+            .example(json!({"to": 2})),
     ]
-    .map(|operation| operation.stamped().gives::<ChangedView>().refuses(&[400, 409, 503]));
+    .map(|operation| operation.refuses(&[400, 409, 503]));
     let certificates = [
-        route!(GET "/v1/cluster/certificates", operator => list_certificates)
+        route!(GET "/v1/cluster/certificates" => list_certificates)
             .read("listCertificates", "Lists the nodes' certificates")
-            .about("Expired ones are listed for some time.")
-            .gives::<Certificates>(),
-        route!(POST "/v1/cluster/members/{node}/certificates/rotate", operator => rotate)
+            .about("Expired ones are listed for some time."),
+        route!(POST "/v1/cluster/members/{node}/certificates/rotate" => rotate, node)
             .local("rotateCertificate", "Rotates a node's certificate and private key")
             .about("The node keeps running. Its previous certificates stay valid until they expire or are revoked.")
-            .stamped()
-            .gives::<Rotated>()
             .refuses(&[400, 409, 503]),
-        route!(POST "/v1/cluster/members/{node}/certificates/revoke", operator => revoke)
+        route!(POST "/v1/cluster/members/{node}/certificates/revoke" => revoke, node)
             .local("revokeCertificates", "Revokes all certificates of a node")
             .about("If the node responds, it gets a new certificate first. Otherwise, it can no longer connect to \
                 the others.")
-            .stamped()
-            .gives::<Revoked>()
             .refuses(&[400, 404, 409, 503]),
     ];
     changes.into_iter().chain(certificates).collect()
@@ -130,41 +126,52 @@ struct Revoked {
     kept: Option<String>,
 }
 
-fn node_of(call: &Call) -> Result<u64, Problem> {
+fn node_of(text: &str) -> Result<u64, Problem> {
     let bad = || Problem::bad_request("invalid_node", "A node ID is an integer from 1.");
-    call.parameter("node").parse().ok().filter(|node| *node > 0).ok_or_else(bad)
+    text.parse().ok().filter(|node| *node > 0).ok_or_else(bad)
 }
 
-async fn change(api: &Api, call: &Call, change: Change) -> Answer {
+async fn change(api: &Api, call: &Call, change: Change) -> Result<Shown<ChangedView>, Problem> {
     let Changed { is_changed, voters, tolerance, leader } =
         api.app.change_members(change, call.context.deadline).await?;
     let view = ChangedView { changed: is_changed, voters, tolerance, leader };
-    Ok(reply::at(api.app.cluster.status().revision, StatusCode::OK, &view))
+    Ok(Shown::new(api.app.cluster.status().revision, &view))
 }
 
-async fn promote(api: &Api, call: &Call) -> Answer {
-    change(api, call, Change::Promote { node: node_of(call)? }).await
+async fn promote(_: Operator, api: &Api, call: &Call, node: &str) -> Result<Shown<ChangedView>, Problem> {
+    change(api, call, Change::Promote { node: node_of(node)? }).await
 }
 
-async fn demote(api: &Api, call: &Call) -> Answer {
-    change(api, call, Change::Demote { node: node_of(call)? }).await
+async fn demote(_: Operator, api: &Api, call: &Call, node: &str) -> Result<Shown<ChangedView>, Problem> {
+    change(api, call, Change::Demote { node: node_of(node)? }).await
 }
 
-async fn replace(api: &Api, call: &Call) -> Answer {
-    let body: Replacement = call.json()?;
-    change(api, call, Change::Replace { old: node_of(call)?, new: body.with }).await
+async fn replace(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    node: &str,
+    body: Json<'_, Replacement>,
+) -> Result<Shown<ChangedView>, Problem> {
+    let body = body.parse()?;
+    change(api, call, Change::Replace { old: node_of(node)?, new: body.with }).await
 }
 
-async fn remove(api: &Api, call: &Call) -> Answer {
-    change(api, call, Change::Remove { node: node_of(call)? }).await
+async fn remove(_: Operator, api: &Api, call: &Call, node: &str) -> Result<Shown<ChangedView>, Problem> {
+    change(api, call, Change::Remove { node: node_of(node)? }).await
 }
 
-async fn step_down(api: &Api, call: &Call) -> Answer {
-    let body: Successor = call.json_or_default()?;
+async fn step_down(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    body: OptionalJson<'_, Successor>,
+) -> Result<Shown<ChangedView>, Problem> {
+    let body = body.parse()?;
     change(api, call, Change::StepDown { to: body.to }).await
 }
 
-async fn list_certificates(api: &Api, call: &Call) -> Answer {
+async fn list_certificates(_: Operator, api: &Api, call: &Call) -> Result<Shown<Certificates>, Problem> {
     let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
     let mut certificates = Vec::new();
     for (number, node) in node::list(&rows)? {
@@ -175,18 +182,18 @@ async fn list_certificates(api: &Api, call: &Call) -> Answer {
             revoked_at: issued.revoked_at.map(reply::time),
         }));
     }
-    Ok(reply::at(rows.revision(), StatusCode::OK, &Certificates { certificates }))
+    Ok(Shown::new(rows.revision(), &Certificates { certificates }))
 }
 
-async fn rotate(api: &Api, call: &Call) -> Answer {
-    let node = node_of(call)?;
+async fn rotate(_: Operator, api: &Api, call: &Call, node: &str) -> Result<Shown<Rotated>, Problem> {
+    let node = node_of(node)?;
     let done = api.app.rotate_certificate_of(node, call.context.deadline).await?;
     let view = Rotated { node, serial: done.serial, expires_at: rfc3339(done.expires) };
-    Ok(reply::at(api.app.cluster.status().revision, StatusCode::OK, &view))
+    Ok(Shown::new(api.app.cluster.status().revision, &view))
 }
 
-async fn revoke(api: &Api, call: &Call) -> Answer {
-    let node = node_of(call)?;
+async fn revoke(_: Operator, api: &Api, call: &Call, node: &str) -> Result<Shown<Revoked>, Problem> {
+    let node = node_of(node)?;
     let done = api.app.revoke_certificates(node, &call.request("", "operator")?).await?;
-    Ok(reply::at(done.revision, StatusCode::OK, &Revoked { node, kept: done.kept }))
+    Ok(Shown::new(done.revision, &Revoked { node, kept: done.kept }))
 }

@@ -3,28 +3,28 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, not_named, route};
+use super::{Api, Call, Operation, not_named, route};
+use crate::access::Operator;
 use crate::domain::operator::{self, OperatorCommand, Rights};
 use crate::domain::{AccountId, UserId, named, user};
-use crate::reply;
+use crate::handler::{Json, NoContent, Shown};
+use crate::http::problem::Problem;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/cluster/operators", operator => list)
+        route!(GET "/v1/cluster/operators" => list)
             .read("listOperators", "Lists the operators: users who may view the cluster in the console")
-            .about("Each has the rights `read` or `operate`.")
-            .gives::<Operators>(),
-        route!(PUT "/v1/cluster/operators/{user}", operator => set)
+            .about("Each has the rights `read` or `operate`."),
+        route!(PUT "/v1/cluster/operators/{user}" => set, user)
             .write(
                 "setOperator",
                 "Grants a user operator rights, to view or manage the cluster in the console",
             )
             .about("Only users of the account `default` can be operators. No role grants these rights.")
-            .takes::<NewOperator>(json!({"rights": "operate"}))
+            .example(json!({"rights": "operate"}))
             .refuses(&[404, 409]),
-        route!(DELETE "/v1/cluster/operators/{user}", operator => remove)
+        route!(DELETE "/v1/cluster/operators/{user}" => remove, user)
             .write("removeOperator", "Revokes a user's operator rights")
             .about("The user is not deleted, and keeps their roles.")
             .refuses(&[404, 409]),
@@ -82,7 +82,7 @@ impl From<RightsName> for Rights {
     }
 }
 
-async fn list(api: &Api, call: &Call) -> Answer {
+async fn list(_: Operator, api: &Api, call: &Call) -> Result<Shown<Operators>, Problem> {
     let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
     let mut operators = Vec::new();
     for (id, rights) in operator::list(&rows)? {
@@ -90,23 +90,34 @@ async fn list(api: &Api, call: &Call) -> Answer {
         let login = found.map(|row| row.value.login()).unwrap_or_default();
         operators.push(OperatorView { id: id.to_string(), login, rights: rights.into() });
     }
-    Ok(reply::at(rows.revision(), StatusCode::OK, &Operators { operators }))
+    Ok(Shown::new(rows.revision(), &Operators { operators }))
 }
 
-async fn set(api: &Api, call: &Call) -> Answer {
-    let NewOperator { rights } = call.json()?;
-    order(api, call, |user| OperatorCommand::Set { user, rights: rights.into() }).await
+async fn set(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    text: &str,
+    body: Json<'_, NewOperator>,
+) -> Result<NoContent, Problem> {
+    let NewOperator { rights } = body.parse()?;
+    order(api, call, text, |user| OperatorCommand::Set { user, rights: rights.into() }).await
 }
 
-async fn remove(api: &Api, call: &Call) -> Answer {
-    order(api, call, |user| OperatorCommand::Remove { user }).await
+async fn remove(_: Operator, api: &Api, call: &Call, text: &str) -> Result<NoContent, Problem> {
+    order(api, call, text, |user| OperatorCommand::Remove { user }).await
 }
 
-async fn order(api: &Api, call: &Call, command: impl Fn(UserId) -> OperatorCommand) -> Answer {
+async fn order(
+    api: &Api,
+    call: &Call,
+    text: &str,
+    command: impl Fn(UserId) -> OperatorCommand,
+) -> Result<NoContent, Problem> {
     let account = AccountId::DEFAULT;
     let request = call.request(account.as_str(), "operator")?;
     let rows = api.app.rows_for(&request).await?;
-    let user = named::user(&rows, account, None, call.parameter("user")).map_err(not_named)?;
+    let user = named::user(&rows, account, None, text).map_err(not_named)?;
     let done = api.app.order_operators(command(user), &request).await?;
-    Ok(reply::empty(done.revision))
+    Ok(NoContent(done.revision))
 }
