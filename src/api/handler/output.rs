@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 
 use serde::Serialize;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
+use warp::http::{HeaderName, HeaderValue, StatusCode};
 use warp::reply::Response;
 
 use crate::docs::{BodySchema, Contract, ResponseHeaders};
@@ -50,6 +50,12 @@ json_output! {
 impl<T: Serialize> Shown<T> {
     pub(crate) fn new(revision: u64, body: &T) -> Self {
         Self(reply::at(revision, Self::STATUS, body), PhantomData)
+    }
+
+    /// Adds a header that the specification does not list.
+    pub(crate) fn with_header(mut self, name: HeaderName, value: HeaderValue) -> Self {
+        self.0.headers_mut().insert(name, value);
+        self
     }
 }
 

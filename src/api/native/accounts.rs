@@ -3,52 +3,52 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 use warp::http::header::{CACHE_CONTROL, HeaderValue};
 
 use super::users::UserView;
-use super::{Answer, Api, Call, Operation, PASSWORDS, route};
+use super::{Api, Call, Operation, PASSWORDS, route};
+use crate::access::Anonymous;
 use crate::app::Done;
 use crate::app::accounts::Person;
 use crate::app::keys::KEYS_KEPT;
 use crate::app::passwords::WantedPassword;
+use crate::auth::keys::Jwks;
 use crate::call::bad_id;
+use crate::docs::{BodySchema, Contract};
 use crate::domain::account::{self, Account, AccountState};
 use crate::domain::{
     AccountId, Email, Label, Read, Rejection, Resource, Stored, UserId, UserName, slug, user,
 };
+use crate::handler::{Created, Issued, Json, OptionalJson, Shown, Tagged};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{self, time};
+use crate::reply::time;
 use crate::secret::Secret;
-use crate::signed::{self, Signed, WriteKeys, Writer, account_id};
+use crate::signed::{Signed, WriteKeys, Writer, account_id};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(POST "/v1/accounts", open => create)
+        route!(POST "/v1/accounts" => create)
             .write("createAccount", "Creates an account (tenant) with its root user")
             .about(
                 "The root user may do everything in the account. No other root user can have the same email address.",
             )
-            .takes::<NewAccount>(
+            .example(
                 json!({"email": "admin@example.com", "password": "SecurePass123", "first_name": "Alice"}),
             )
-            .creates::<Opened>()
             .refuses(&[403, 409]),
-        route!(GET "/v1/accounts/{account}", Signed => show)
+        route!(GET "/v1/accounts/{account}" => show)
             .read("getAccount", "Shows the account")
-            .about("Every signed-in user and service account of the account may call it.")
-            .gives_tagged::<AccountView>(),
-        route!(GET "/v1/accounts/{account}/jwks.json", open => jwks, account)
+            .about("Every signed-in user and service account of the account may call it."),
+        route!(GET "/v1/accounts/{account}/jwks.json" => jwks, account)
             .read("getSigningKeys", "Shows the public keys for the account's tokens")
             .about(
                 "A JSON Web Key Set (RFC 7517), for services that validate tokens offline. To see revocations, they \
                  also need the token's status list.",
-            )
-            .gives_schema(jwks_schema()),
-        route!(POST "/v1/accounts/{account}/signing-keys", Writer<WriteKeys> => rotate)
+            ),
+        route!(POST "/v1/accounts/{account}/signing-keys" => rotate)
             .write("rotateSigningKey", "Rotates the key that signs the account's tokens")
             .about(
                 "The new key signs after a minute, so that services can get it first. Tokens with the old signature stay \
@@ -57,29 +57,35 @@ pub(super) fn operations() -> Vec<Operation> {
                  access token.",
             )
             .guarded()
-            .may_take::<KeyRotation>(json!({"immediately": false}))
-            .makes(jwks_schema()),
+            .example(json!({"immediately": false})),
     ]
 }
 
-fn jwks_schema() -> serde_json::Value {
-    let text = |about: &str| json!({"type": "string", "description": about});
-    json!({
-        "type": "object",
-        "required": ["keys"],
-        "properties": {"keys": {"type": "array", "description": "The public keys.", "items": {
+/// The public keys of an account.
+#[derive(Serialize)]
+#[serde(transparent)]
+struct JwksView(Jwks);
+
+impl BodySchema for JwksView {
+    fn describe_body(_: &mut Contract) -> Value {
+        let text = |about: &str| json!({"type": "string", "description": about});
+        json!({
             "type": "object",
-            "required": ["kty", "crv", "alg", "use", "kid", "x"],
-            "properties": {
-                "kty": text("The key type: `OKP`."),
-                "crv": text("The curve: `Ed25519`."),
-                "alg": text("The signing algorithm: `EdDSA`."),
-                "use": text("Always `sig`."),
-                "kid": text("The key ID, which tokens have in their header."),
-                "x": text("The public key, in base64url."),
-            },
-        }}},
-    })
+            "required": ["keys"],
+            "properties": {"keys": {"type": "array", "description": "The public keys.", "items": {
+                "type": "object",
+                "required": ["kty", "crv", "alg", "use", "kid", "x"],
+                "properties": {
+                    "kty": text("The key type: `OKP`."),
+                    "crv": text("The curve: `Ed25519`."),
+                    "alg": text("The signing algorithm: `EdDSA`."),
+                    "use": text("Always `sig`."),
+                    "kid": text("The key ID, which tokens have in their header."),
+                    "x": text("The public key, in base64url."),
+                },
+            }}},
+        })
+    }
 }
 
 /// The root user of a new account.
@@ -159,39 +165,48 @@ impl NewAccount {
     }
 }
 
-async fn create(api: &Api, call: &Call) -> Answer {
-    let person = call.json::<NewAccount>()?.root_user()?;
+async fn create(
+    _: Anonymous,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, NewAccount>,
+) -> Result<Created<Opened>, Problem> {
+    let person = body.parse()?.root_user()?;
     let (id, root, done) = api.app.sign_up(person, &call.request("", "")?).await?;
     created(api, id, root, &done)
 }
 
 /// The response to the creation of an account.
-pub(super) fn created(api: &Api, id: AccountId, root: UserId, done: &Done) -> Answer {
+pub(super) fn created(
+    api: &Api,
+    id: AccountId,
+    root: UserId,
+    done: &Done,
+) -> Result<Created<Opened>, Problem> {
     let Stored { revision, value } = account::find(&done.view, id)?.ok_or_else(bad_id)?;
     let root = user::find(&done.view, id, root)?.ok_or_else(bad_id)?;
     let root = UserView::new(&api.app, &done.view, id, &root.value)?;
     let body = Opened { account: AccountView::new(api, &done.view, &value)?, root };
-    Ok(reply::created(done.revision, revision, &format!("/v1/accounts/{id}"), &body))
+    Ok(Created::new(done.revision, revision, &format!("/v1/accounts/{id}"), &body))
 }
 
 /// Every member of an account may read it.
-async fn show(api: &Api, _: &Call, signed: &Signed) -> Answer {
+async fn show(signed: Signed, api: &Api) -> Result<Tagged<AccountView>, Problem> {
     let stored = account::find(&signed.rows, signed.caller.account())?.ok_or_else(bad_id)?;
     let body = AccountView::new(api, &signed.rows, &stored.value)?;
-    Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
+    Ok(Tagged::new(signed.rows.revision(), stored.revision, &body))
 }
 
 /// Deliberately public (RFC 7517): programs that verify tokens offline need the keys.
-async fn jwks(api: &Api, call: &Call, account: &str) -> Answer {
+async fn jwks(_: Anonymous, api: &Api, call: &Call, account: &str) -> Result<Shown<JwksView>, Problem> {
     let rows = api.read_cacheable(call, call.consistency()?, Duration::from_millis(KEYS_KEPT.0)).await?;
     let keys = api
         .app
         .jwks(&rows.view, account_id(account)?)
         .or_else(|failure| rows.require_fresh().and(Err(failure)))?;
-    let mut reply = reply::at(rows.view.revision(), StatusCode::OK, &keys);
+
     let cache_control = HeaderValue::try_from(rows.cache_control()).map_err(|_| Problem::internal())?;
-    reply.headers_mut().insert(CACHE_CONTROL, cache_control);
-    Ok(reply)
+    Ok(Shown::new(rows.view.revision(), &JwksView(keys)).with_header(CACHE_CONTROL, cache_control))
 }
 
 /// Options of a signing key rotation.
@@ -204,11 +219,15 @@ struct KeyRotation {
     immediately: bool,
 }
 
-async fn rotate(api: &Api, call: &Call, by: &Writer<WriteKeys>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: KeyRotation = call.json_or_default()?;
-    let expect = signed::expected(call, Some(Resource::Account))?;
-    let done = api.app.rotate_signing_key(caller, body.immediately, expect, request).await?;
-    let keys = api.app.jwks(&done.view, caller.account())?;
-    Ok(reply::at(done.revision, StatusCode::CREATED, &keys))
+async fn rotate(
+    by: Writer<WriteKeys>,
+    body: OptionalJson<'_, KeyRotation>,
+) -> Result<Issued<JwksView>, Problem> {
+    let body = body.parse()?;
+    let expect = by.expect_revision(Some(Resource::Account))?;
+
+    let done = by.app.rotate_signing_key(&by.caller, body.immediately, expect, &by.request).await?;
+
+    let keys = by.app.jwks(&done.view, by.account())?;
+    Ok(Issued::new(done.revision, &JwksView(keys)))
 }

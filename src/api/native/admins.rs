@@ -3,26 +3,26 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Operator;
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
 use crate::call::bad_id;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::{AccountId, Email, UserName, user};
+use crate::handler::{Added, Json};
+use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
     let admin = json!({"username": "grace", "password": "a long and unusual sentence"});
     vec![
-        route!(POST "/v1/cluster/admins", operator => create)
+        route!(POST "/v1/cluster/admins" => create)
             .write("createAdmin", "Creates an administrator of the account `default`")
             .about("This user has the role `admin`. There can be several.")
-            .takes::<NewAdmin>(admin)
-            .gives_new::<AdminView>()
+            .example(admin)
             .refuses(&[409]),
     ]
 }
@@ -52,8 +52,13 @@ struct AdminView {
     account: String,
 }
 
-async fn create(api: &Api, call: &Call) -> Answer {
-    let body: NewAdmin = call.json()?;
+async fn create(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, NewAdmin>,
+) -> Result<Added<AdminView>, Problem> {
+    let body = body.parse()?;
     let person = Person {
         name: Some(UserName::parse(&body.username)?),
         email: given(body.email.as_deref(), Email::parse)?,
@@ -61,9 +66,11 @@ async fn create(api: &Api, call: &Call) -> Answer {
         last_name: None,
         password: WantedPassword::parse(body.password, PasswordPolicy::MODERN)?,
     };
+
     let account = AccountId::DEFAULT;
     let (id, done) = api.app.create_admin(person, &call.request(account.as_str(), "operator")?).await?;
+
     let stored = user::find(&done.view, account, id)?.ok_or_else(bad_id)?;
     let body = AdminView { id: id.to_string(), username: body.username, account: account.to_string() };
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::CREATED, &body))
+    Ok(Added::new(done.revision, stored.revision, &body))
 }

@@ -3,42 +3,40 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::accounts::{self, NewAccount, Opened};
-use super::{Answer, Api, Call, Operation, bad_id, route};
+use super::{Api, Call, Operation, bad_id, route};
+use crate::access::Operator;
 use crate::domain::account::{self, Account, Owner};
 use crate::domain::openid::settings;
 use crate::domain::rows::Ungated;
 use crate::domain::setup::SlugChange;
 use crate::domain::slug::{self, Slug};
 use crate::domain::{AccountId, Read, Rejection};
+use crate::handler::{Created, Json, Listed, Query, Shown};
 use crate::http::Patch;
+use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{self, Page, PageQuery, time};
+use crate::reply::{Page, PageQuery, time};
 use crate::secret::Secret;
 use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/cluster/accounts", operator => list)
+        route!(GET "/v1/cluster/accounts" => list)
             .read("listAccounts", "Lists all accounts, including closed ones")
-            .about("The list is paginated. A closed account can be reopened for 30 days.")
-            .query::<PageQuery>()
-            .lists::<ListedAccount>(),
-        route!(POST "/v1/cluster/accounts", operator => create)
+            .about("The list is paginated. A closed account can be reopened for 30 days."),
+        route!(POST "/v1/cluster/accounts" => create)
             .write("createAccountAsOperator", "Creates an account with its root user")
             .about("Works while tenant creation is closed, and has no rate limit.")
-            .takes::<OperatorNewAccount>(
+            .example(
                 json!({"email": "it@example.com", "password": "a long and unusual sentence", "slug": "logistics"}),
             )
-            .creates::<Opened>()
             .refuses(&[409]),
-        route!(PATCH "/v1/cluster/accounts/{account}", operator => update, account)
+        route!(PATCH "/v1/cluster/accounts/{account}" => update, account)
             .write("updateAccount", "Sets the slug of an account, or makes it the main account")
             .about("No issuer changes. Former slugs keep leading to the account, and no other account can get them.")
-            .takes::<AccountPatch>(json!({"slug": "fernway", "main": true}))
-            .gives::<ListedAccount>()
+            .example(json!({"slug": "fernway", "main": true}))
             .refuses(&[404, 409]),
     ]
 }
@@ -115,35 +113,53 @@ impl ListedAccount {
     }
 }
 
-async fn list(api: &Api, call: &Call) -> Answer {
-    let page: PageQuery = call.query()?;
-    let (limit, after) = (page.limit()?, page.after::<String>()?);
-    let after = after.map(|text| AccountId::parse(&text)).transpose()?;
+async fn list(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, PageQuery>,
+) -> Result<Listed<ListedAccount>, Problem> {
+    let page = query.parse()?;
+    let limit = page.limit()?;
+    let after = page.after::<String>()?.map(|text| AccountId::parse(&text)).transpose()?;
+
     let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
     let found = account::list(&rows, after, limit + 1)?;
     let found =
         found.iter().map(|row| ListedAccount::new(&rows, &row.value)).collect::<Result<Vec<_>, _>>()?;
     let page = Page::new(found, limit, |listed| listed.id.clone(), |listed| listed);
-    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(rows.revision(), &page))
 }
 
-async fn create(api: &Api, call: &Call) -> Answer {
-    let OperatorNewAccount { email, password, name, first_name, last_name, slug } = call.json()?;
+async fn create(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, OperatorNewAccount>,
+) -> Result<Created<Opened>, Problem> {
+    let OperatorNewAccount { email, password, name, first_name, last_name, slug } = body.parse()?;
     let person = NewAccount { email, password, name, first_name, last_name }.root_user()?;
     let slug = given(slug.as_deref(), Slug::parse)?;
     let (id, root, done) = api.app.create_account(person, slug, &call.request("", "operator")?).await?;
     accounts::created(api, id, root, &done)
 }
 
-async fn update(api: &Api, call: &Call, account: &str) -> Answer {
-    let AccountPatch { slug, main } = call.json()?;
+async fn update(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    body: Json<'_, AccountPatch>,
+) -> Result<Shown<ListedAccount>, Problem> {
+    let AccountPatch { slug, main } = body.parse()?;
     let slug = if let Patch::Set(text) = &slug {
         Some(SlugChange(given(Some(text), Slug::parse)?))
     } else {
         slug.is_removal().then_some(SlugChange(None))
     };
     let account = account_id(account)?;
+
     let done = api.app.update_account(account, slug, main, &call.request("", "operator")?).await?;
     let stored = account::find(&done.view, account)?.ok_or_else(bad_id)?;
-    Ok(reply::at(done.revision, StatusCode::OK, &ListedAccount::new(&done.view, &stored.value)?))
+    Ok(Shown::new(done.revision, &ListedAccount::new(&done.view, &stored.value)?))
 }
