@@ -2,34 +2,33 @@
 
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 use warp::http::header::HeaderValue;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Operator;
 use crate::app::backups::{NotRestored, RestoreLimits, Restored};
 use crate::body::UploadMode;
 use crate::call::REVISION;
 use crate::domain::federation::ProviderId;
 use crate::domain::restore::{Item, Items, Report, RestoreOptions};
+use crate::handler::{Query, RawResponse, Shown};
 use crate::http::problem::Problem;
 use crate::http::stream;
-use crate::reply::{self, time};
+use crate::reply::time;
 use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/cluster/backup", operator => save)
+        route!(GET "/v1/cluster/backup" => save)
             .local("saveBackup", "Saves a backup of everything, or of one account")
             .about(
                 "All data at the revision in the header `Conclave-Revision`, encrypted with the cluster's key. A \
                  truncated response looks complete: check the backup with `conclave backup verify`. A node that \
                  is still copying archived audit records from other nodes responds with status 409.",
             )
-            .stamped()
-            .query::<BackupQuery>()
             .refuses(&[400, 404, 409, 429, 503])
             .gives_bytes("application/octet-stream"),
-        route!(POST "/v1/cluster/accounts/{account}/restore", operator => restore, account)
+        route!(POST "/v1/cluster/accounts/{account}/restore" => restore, account)
             .upload(UploadMode::Stream)
             .local("restoreAccount", "Restores an account from a backup")
             .about(
@@ -38,11 +37,7 @@ pub(super) fn operations() -> Vec<Operation> {
                  and the audit log do not change. Users and service accounts that were disabled since are enabled again: \
                  `changes` lists them, and `dry_run` shows that beforehand.",
             )
-            .stamped()
-            .query::<RestoreQuery>()
-            .takes_bytes()
-            .refuses(&[400, 409, 422, 429, 503])
-            .gives::<RestoredView>(),
+            .refuses(&[400, 409, 422, 429, 503]),
     ]
 }
 
@@ -150,21 +145,33 @@ impl From<Items> for ListView {
     }
 }
 
-async fn save(api: &Api, call: &Call) -> Answer {
-    let query: BackupQuery = call.query()?;
+async fn save(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, BackupQuery>,
+) -> Result<RawResponse, Problem> {
+    let query = query.parse()?;
     let account = query.account.as_deref().map(account_id).transpose()?;
     let backup = api.app.backup(account, call.context.deadline).await?;
+
     let mut response = stream::reply("application/octet-stream", backup.parts);
     response.headers_mut().insert(REVISION, HeaderValue::from(backup.revision));
-    Ok(response)
+    Ok(RawResponse(response))
 }
 
-async fn restore(api: &Api, call: &Call, account: &str) -> Answer {
+async fn restore(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    account: &str,
+    query: Query<'_, RestoreQuery>,
+) -> Result<Shown<RestoredView>, Problem> {
     let account = account_id(account)?;
     let Some(upload) = &call.context.upload else {
         return Err(Problem::bad_request("no_backup", "The body must be a backup."));
     };
-    let query: RestoreQuery = call.query()?;
+    let query = query.parse()?;
     let dry_run = query.dry_run.unwrap_or_default();
     let providers = query.providers.iter().flat_map(|list| list.split(',')).map(ProviderId::parse);
     let options = RestoreOptions {
@@ -190,7 +197,7 @@ async fn restore(api: &Api, call: &Call, account: &str) -> Answer {
         dry_run,
         changes: report.map(ChangesView::from),
     };
-    Ok(reply::at(revision, StatusCode::OK, &body))
+    Ok(Shown::new(revision, &body))
 }
 
 fn not_restored(error: NotRestored) -> Problem {

@@ -6,25 +6,24 @@ use std::time::Duration;
 use serde::Serialize;
 use tokio::time::Instant;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
+use crate::access::Operator;
 use crate::app::nodes::messages::Seen;
 use crate::app::nodes::report::Reported;
 use crate::app::trails::TrailStatus;
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::node::{self, MemberRole, Node, NodeNumber};
-use crate::reply;
+use crate::handler::Shown;
+use crate::http::problem::Problem;
 use conclave_cluster::{Condition, MemberStatus, Role, Status};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/cluster/members", operator => members)
+        route!(GET "/v1/cluster/members" => members)
             .local("listMembers", "Shows the members of the cluster")
             .about("Works without a leader too. If a member does not respond within two seconds, some fields are \
-                missing.")
-            .stamped()
-            .gives::<MembersView>(),
+                missing."),
     ]
 }
 
@@ -207,7 +206,7 @@ pub(super) const fn role_of(role: MemberRole) -> &'static str {
 
 /// Reports what this node knows, and what the other nodes answer within two seconds. It needs no leader, because
 /// operators ask most when there is none.
-async fn members(api: &Api, call: &Call) -> Answer {
+async fn members(_: Operator, api: &Api, call: &Call) -> Result<Shown<MembersView>, Problem> {
     let deadline = call.context.deadline.min(Instant::now() + REPORT_TIMEOUT);
     let (seen, reports, trails) = tokio::join!(
         api.app.seen_members(deadline),
@@ -217,7 +216,7 @@ async fn members(api: &Api, call: &Call) -> Answer {
     let rows = node::list(&api.app.cluster.view())?;
     let status = api.app.cluster.status();
     let known = Known { seen, reports, trails, rows };
-    Ok(reply::at(status.revision, StatusCode::OK, &MembersView::new(&status, &known)))
+    Ok(Shown::new(status.revision, &MembersView::new(&status, &known)))
 }
 
 const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
