@@ -6,9 +6,9 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use tokio::time::Instant;
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, not_named, route};
+use super::{Api, Call, Operation, not_named, route};
+use crate::access::Operator;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{ChangeView, HeadView, RecordView, TrailName};
 use crate::app::{App, Caller};
@@ -19,6 +19,7 @@ use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::user::deleted_logins;
 use crate::domain::{AccountId, Actor, Noun, Principal, Rejection, Timestamp, UserId, account};
+use crate::handler::{Listed, Query, Shown};
 use crate::http::problem::Problem;
 use crate::reply::{self, Page, PageQuery};
 use crate::sentence::names::Names;
@@ -27,7 +28,7 @@ use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/audit", Reader<ReadAudit> => list)
+        route!(GET "/v1/accounts/{account}/audit" => list)
             .read("listAudit", "Reads an audit log")
             .about(
                 "Each record contains the hash of the previous one, so a missing or changed record can be \
@@ -37,24 +38,16 @@ pub(super) fn operations() -> Vec<Operation> {
                  agent (`session.refresh`). If records are lost on all nodes, a page ends before them, and the \
                  next page fails with status 410 and the code `records_lost`; `first` and `last` are the sequence \
                  numbers of the lost records. Continue with `after`.",
-            )
-            .query::<AuditQuery>()
-            .lists::<RecordView>(),
-        route!(GET "/v1/accounts/{account}/audit/head", Reader<ReadAudit> => show_head)
-            .read("getAuditHead", "Shows the first and the last record of an audit log")
-            .query::<HeadQuery>()
-            .gives::<HeadView>(),
-        route!(GET "/v1/cluster/audit", operator => list_for_operator)
+            ),
+        route!(GET "/v1/accounts/{account}/audit/head" => show_head)
+            .read("getAuditHead", "Shows the first and the last record of an audit log"),
+        route!(GET "/v1/cluster/audit" => list_for_operator)
             .read("listClusterAudit", "Reads an audit log, as an operator")
             .about("The log of an account, or the cluster's own log, for events that belong to no account.")
-            .query::<OperatorAuditQuery>()
-            .lists::<RecordView>()
             .refuses(&[404]),
-        route!(GET "/v1/cluster/audit/head", operator => show_head_for_operator)
+        route!(GET "/v1/cluster/audit/head" => show_head_for_operator)
             .read("getClusterAuditHead", "Shows the first and the last record of an audit log, to an operator")
             .about("Keep the `hash` elsewhere to prove later that the log was not rewritten.")
-            .query::<OperatorHeadQuery>()
-            .gives::<HeadView>()
             .refuses(&[404]),
     ]
 }
@@ -216,10 +209,16 @@ struct OperatorHeadQuery {
     trail: Option<TrailName>,
 }
 
-async fn list(api: &Api, call: &Call, by: &Reader<ReadAudit>) -> Answer {
-    let Reader { signed, permit } = by;
-    let query: AuditQuery = call.query()?;
-    let parsed = query.parse()?;
+async fn list(
+    by: Reader<ReadAudit>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, AuditQuery>,
+) -> Result<Listed<RecordView>, Problem> {
+    let Reader { signed, permit } = &by;
+    let query = query.parse()?;
+    let parsed = query.validate()?;
+
     let context = QueryContext {
         rows: permit.rows(),
         account: permit.account(),
@@ -227,36 +226,50 @@ async fn list(api: &Api, call: &Call, by: &Reader<ReadAudit>) -> Answer {
         deadline: call.context.deadline,
     };
     let found = query.find(api, &context, &parsed).await?;
+
     api.saw(call, signed.caller.asks(), "audit.read", query.trail().text().to_owned(), true);
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &found))
+    Ok(Listed::new(signed.rows.revision(), &found))
 }
 
-async fn show_head(_: &Api, call: &Call, by: &Reader<ReadAudit>) -> Answer {
-    let Reader { signed, permit } = by;
-    let trail = call.query::<HeadQuery>()?.trail.unwrap_or_default();
+async fn show_head(by: Reader<ReadAudit>, query: Query<'_, HeadQuery>) -> Result<Shown<HeadView>, Problem> {
+    let Reader { signed, permit } = &by;
+    let trail = query.parse()?.trail.unwrap_or_default();
     let head = audit::head(permit.rows(), permit.account(), trail.into())?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &HeadView::new(permit.account(), trail, &head)))
+    Ok(Shown::new(signed.rows.revision(), &HeadView::new(permit.account(), trail, &head)))
 }
 
-async fn list_for_operator(api: &Api, call: &Call) -> Answer {
-    let (account, query) = call.query::<OperatorAuditQuery>()?.split();
-    let parsed = query.parse()?;
+async fn list_for_operator(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, OperatorAuditQuery>,
+) -> Result<Listed<RecordView>, Problem> {
+    let (account, query) = query.parse()?.split();
+    let parsed = query.validate()?;
+
     let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
     let account = existing(&rows, account.as_deref())?;
     let context = QueryContext { rows: &rows, account, caller: None, deadline: call.context.deadline };
     let found = query.find(api, &context, &parsed).await?;
+
     let seen = call.seen(Actor::System, "audit.read", query.trail().text().to_owned(), true);
     api.app.observe(account, Observation { detail: "by an operator".to_owned(), ..seen });
-    Ok(reply::at(rows.revision(), StatusCode::OK, &found))
+    Ok(Listed::new(rows.revision(), &found))
 }
 
-async fn show_head_for_operator(api: &Api, call: &Call) -> Answer {
-    let query: OperatorHeadQuery = call.query()?;
+async fn show_head_for_operator(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, OperatorHeadQuery>,
+) -> Result<Shown<HeadView>, Problem> {
+    let query = query.parse()?;
     let trail = query.trail.unwrap_or_default();
+
     let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
     let account = existing(&rows, query.account.as_deref())?;
     let head = audit::head(&rows, account, trail.into())?;
-    Ok(reply::at(rows.revision(), StatusCode::OK, &HeadView::new(account, trail, &head)))
+    Ok(Shown::new(rows.revision(), &HeadView::new(account, trail, &head)))
 }
 
 /// The account that an operator names, open or closed.
@@ -293,7 +306,7 @@ impl AuditQuery {
     }
 
     /// Checks all that needs no rows, before any name is looked up.
-    fn parse(&self) -> Result<ParsedQuery, Problem> {
+    fn validate(&self) -> Result<ParsedQuery, Problem> {
         let paging = PageQuery { limit: self.limit.clone(), cursor: self.cursor.clone() };
         let cursor = paging.after()?;
         if cursor.is_some() && self.after.is_some() {

@@ -12,12 +12,14 @@ use warp::http::header::{HeaderName, HeaderValue};
 
 use super::audit::Filters;
 use super::{Answer, Api, Call, Operation, route};
+use crate::access::Operator;
 use crate::app::feed::{End, Event, Listener, NotOpened, Position, Subscription};
 use crate::app::permit::ReadAudit;
 use crate::app::record::RecordView;
 use crate::call::REVISION;
 use crate::domain::audit::Observation;
 use crate::domain::{AccountId, Actor, Timestamp};
+use crate::handler::{Query, RawResponse};
 use crate::http::problem::Problem;
 use crate::http::stream;
 use crate::http::websocket::{Batch, Handshake};
@@ -26,7 +28,7 @@ use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/events", Reader<ReadAudit> => follow)
+        route!(GET "/v1/accounts/{account}/events" => follow)
             .websocket()
             .read("followEvents", "Streams the audit log of changes and sign-ins")
             .about(
@@ -41,13 +43,11 @@ pub(super) fn operations() -> Vec<Operation> {
                  browsers send their token as a second subprotocol, `bearer.TOKEN`. Each message is JSON with \
                  `id`, `event` (`message`, `heartbeat` or one of the names above) and `data`.",
             )
-            .query::<EventsQuery>()
             .gives_text(FORMAT),
-        route!(GET "/v1/cluster/events", operator => follow_cluster)
+        route!(GET "/v1/cluster/events" => follow_cluster)
             .websocket()
             .read("followClusterEvents", "Streams the cluster's own audit log, as an operator")
             .about("For events that belong to no account. Otherwise like the events of an account.")
-            .query::<EventsQuery>()
             .gives_text(FORMAT),
     ]
 }
@@ -84,25 +84,44 @@ struct EventsQuery {
     until: Option<u64>,
 }
 
-async fn follow(api: &Api, call: &Call, by: &Reader<ReadAudit>) -> Answer {
-    let Reader { signed, permit } = by;
+async fn follow(
+    by: Reader<ReadAudit>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, EventsQuery>,
+) -> Result<RawResponse, Problem> {
+    let Reader { signed, permit } = &by;
     let listener = Listener::SignedIn { caller: signed.caller.clone(), until: Timestamp(u64::MAX) };
-    open_or_upgrade(api, call, permit.account(), listener).await
+    open_or_upgrade(api, call, query, permit.account(), listener).await
 }
 
-async fn follow_cluster(api: &Api, call: &Call) -> Answer {
-    open_or_upgrade(api, call, AccountId::CLUSTER, Listener::Operator).await
+async fn follow_cluster(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, EventsQuery>,
+) -> Result<RawResponse, Problem> {
+    open_or_upgrade(api, call, query, AccountId::CLUSTER, Listener::Operator).await
 }
 
 /// Only for listeners with a token: CORS does not apply to a WebSocket, so other sites could open one with a cookie.
-async fn open_or_upgrade(api: &Api, call: &Call, account: AccountId, listener: Listener) -> Answer {
-    let Some(handshake) = Handshake::read(call.headers(), SUBPROTOCOL)? else {
-        return open(api, call, account, listener).await;
+async fn open_or_upgrade(
+    api: &Api,
+    call: &Call,
+    query: Query<'_, EventsQuery>,
+    account: AccountId,
+    listener: Listener,
+) -> Result<RawResponse, Problem> {
+    let handshake = Handshake::read(call.headers(), SUBPROTOCOL)?;
+    let query = query.parse()?;
+    let Some(handshake) = handshake else {
+        return open_event_stream(api, call, query, account, listener).await.map(RawResponse);
     };
-    let (batches, revision) = subscribe(api, call, account, listener, websocket_batch).await?;
+
+    let (batches, revision) = subscribe(api, call, query, account, listener, websocket_batch).await?;
     let mut response = handshake.accept(batches);
     response.headers_mut().insert(REVISION, HeaderValue::from(revision));
-    Ok(response)
+    Ok(RawResponse(response))
 }
 
 /// Opens a feed of server-sent events, for an authorized listener.
@@ -110,10 +129,20 @@ async fn open_or_upgrade(api: &Api, call: &Call, account: AccountId, listener: L
 /// # Errors
 /// For an invalid query, too many feeds, and a log that cannot be read now.
 pub async fn open(api: &Api, call: &Call, account: AccountId, listener: Listener) -> Answer {
+    open_event_stream(api, call, call.query()?, account, listener).await
+}
+
+async fn open_event_stream(
+    api: &Api,
+    call: &Call,
+    query: EventsQuery,
+    account: AccountId,
+    listener: Listener,
+) -> Answer {
     let write = |events: Vec<Event>| {
         io::Result::Ok(Bytes::from(events.into_iter().map(server_sent).collect::<String>()))
     };
-    let (texts, revision) = subscribe(api, call, account, listener, write).await?;
+    let (texts, revision) = subscribe(api, call, query, account, listener, write).await?;
     let mut response = stream::reply(FORMAT, texts);
     let headers = response.headers_mut();
     headers.insert(REVISION, HeaderValue::from(revision));
@@ -126,11 +155,11 @@ pub async fn open(api: &Api, call: &Call, account: AccountId, listener: Listener
 async fn subscribe<T: Send + 'static>(
     api: &Api,
     call: &Call,
+    query: EventsQuery,
     account: AccountId,
     listener: Listener,
     write: fn(Vec<Event>) -> T,
 ) -> Result<(mpsc::Receiver<T>, u64), Problem> {
-    let query: EventsQuery = call.query()?;
     let last = call.headers().get(LAST_EVENT_ID).map(HeaderValue::to_str).transpose();
     let last = last.map_err(|_| not_an_id())?.filter(|id| !id.is_empty());
     // A browser repeats the query when it reconnects, so the header is newer.

@@ -8,20 +8,21 @@ use warp::http::StatusCode;
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 use warp::reply::Response;
 
-use super::{Answer, Api, Call, Operation, client_json, route};
+use super::{Api, Call, Operation, client_json, route};
 use crate::app::admit::reads::{LongRead, TooManyReads};
 use crate::app::exports::Export;
 use crate::app::permit::ReadUsers;
 use crate::app::{App, Caller, Failure, Request};
 use crate::call::REVISION;
 use crate::domain::{Rejection, slug};
+use crate::handler::{Query, RawResponse};
 use crate::http::problem::Problem;
 use crate::http::stream;
 use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/export", Reader<ReadUsers> => export)
+        route!(GET "/v1/accounts/{account}/export" => export)
             .read("exportAccount", "Exports users, groups, roles and clients as a file")
             .about(
                 "The file shows the revision in the header `Conclave-Revision`, and is streamed. If the export fails, \
@@ -30,7 +31,6 @@ pub(super) fn operations() -> Vec<Operation> {
                  password hash that the format cannot carry is marked with `password_left_out`. No format has \
                  registered resources, so roles on their parents do not reach them after an import.",
             )
-            .query::<ExportQuery>()
             .refuses(&[429])
             .gives_bytes("*/*"),
     ]
@@ -55,12 +55,18 @@ pub enum ExportError {
     Invalid(Problem),
 }
 
-async fn export(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
-    let query: ExportQuery = call.query()?;
-    download(api, call, &by.signed.caller, by.permit.rows(), &query).await.map_err(|error| match error {
-        ExportError::Failed(failure) => failure.into(),
-        ExportError::Invalid(problem) => problem,
-    })
+async fn export(
+    by: Reader<ReadUsers>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, ExportQuery>,
+) -> Result<RawResponse, Problem> {
+    let query = query.parse()?;
+    match download(api, call, &by.signed.caller, by.permit.rows(), &query).await {
+        Ok(file) => Ok(RawResponse(file)),
+        Err(ExportError::Failed(failure)) => Err(failure.into()),
+        Err(ExportError::Invalid(problem)) => Err(problem),
+    }
 }
 
 /// Authorizes and audits an export of `rows`, and responds with the file.
