@@ -8,36 +8,34 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, find_principal, references, route};
+use super::{Api, Operation, find_principal, references, route};
 use crate::app::Caller;
 use crate::app::permit::ReadRoles;
 use crate::call::bad_id;
 use crate::clock::parse_rfc3339;
 use crate::domain::binding::{self, Binding, BindingKey, Filter, Grantee, Target};
 use crate::domain::{Action, Noun, Principal, Rejection, Reply, Timestamp, role};
+use crate::handler::{Issued, Json, Listed, NewOrExisting, NoContent, Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{AssignRoles, Lister, Writer, signed_command};
+use crate::reply::{Page, PageQuery, time};
+use crate::signed::{AssignRoles, Lister, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"principal": "users/me", "role": "editor", "on": "record/42"});
     vec![
-        route!(GET "/v1/accounts/{account}/bindings", Lister<ReadRoles> => list)
+        route!(GET "/v1/accounts/{account}/bindings" => list)
             .read("listBindings", "Lists role bindings")
             .about(
                 "Roles that are assigned to users and service accounts are listed as bindings on `*`. Without the \
                  permission, a manager of named roles must pass one of them as `role`.",
-            )
-            .query::<BindingQuery>()
-            .lists::<BindingView>(),
-        route!(POST "/v1/accounts/{account}/bindings", Writer<AssignRoles> => create)
+            ),
+        route!(POST "/v1/accounts/{account}/bindings" => create)
             .write("createBinding", "Binds a role to a user, service account or group")
             .about("If the binding exists, the status is 200, and it gets the `expires_at` of this request.")
-            .takes::<NewBinding>(new)
-            .hands_out::<BindingView>()
-            .or_gives::<BindingView>("The binding existed already.")
+            .example(new)
+            .if_existing("The binding existed already.")
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/bindings/{binding}", Writer<AssignRoles> => remove, binding)
+        route!(DELETE "/v1/accounts/{account}/bindings/{binding}" => remove, binding)
             .write("deleteBinding", "Deletes a role binding")
             .about("The change is in effect on every node before the response."),
     ]
@@ -134,51 +132,65 @@ struct BindingQuery {
     cursor: Option<String>,
 }
 
-async fn list(api: &Api, call: &Call, by: &Lister<ReadRoles>) -> Answer {
+async fn list(
+    by: Lister<ReadRoles>,
+    api: &Api,
+    query: Query<'_, BindingQuery>,
+) -> Result<Listed<BindingView>, Problem> {
     let signed = &by.signed;
-    let BindingQuery { principal, role, on, limit, cursor } = call.query()?;
+    let BindingQuery { principal, role, on, limit, cursor } = query.parse()?;
     let about = (role.as_deref().unwrap_or_default(), "");
     let permit = signed.caller.authorize_managed::<ReadRoles>(about, &signed.now, &signed.rows)?;
-    let (rows, account) = (permit.rows(), permit.account());
+    let rows = permit.rows();
+
     let page = PageQuery { limit, cursor };
-    let (limit, after) = (page.limit()?, page.after::<Id>()?.map(|id| id.0));
+    let limit = page.limit()?;
+    let after = page.after::<Id>()?.map(|id| id.0);
     let filter = Filter {
         grantee: principal.map(|text| grantee(rows, &signed.caller, &text, "principal")).transpose()?,
         role: role.map(|text| references::role(&text, "role")).transpose()?,
         on: on.as_deref().map(Target::parse).transpose()?,
     };
+
     // A script with an unset variable must not get everybody's bindings, and then delete them.
-    let found = if ["principal", "role", "on"].into_iter().any(|name| call.leaves_empty(name)) {
+    let found = if ["principal", "role", "on"].into_iter().any(|name| query.leaves_empty(name)) {
         Vec::new()
     } else {
-        binding::list(rows, account, &filter, after.as_ref(), limit + 1)?
+        binding::list(rows, permit.account(), &filter, after.as_ref(), limit + 1)?
     };
     let page = Page::new(found, limit, |one| id_of(&one.key), |one| BindingView::new(api, rows, &one));
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<AssignRoles>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: NewBinding = call.json()?;
-    let rows = api.app.rows_for(request).await?;
-    let (key, action) = body.parse(api, &rows, caller, &[])?;
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    let existed =
-        done.reply == Reply::Changed(false) || binding::find(&rows, caller.account(), &key)?.is_some();
-    let stored = binding::find(&done.view, caller.account(), &key)?.ok_or_else(bad_id)?;
-    let status = if existed { StatusCode::OK } else { StatusCode::CREATED };
-    Ok(reply::at(done.revision, status, &BindingView::new(api, &done.view, &stored)))
+async fn create(
+    by: Writer<AssignRoles>,
+    api: &Api,
+    body: Json<'_, NewBinding>,
+) -> Result<NewOrExisting<Issued<BindingView>, Shown<BindingView>>, Problem> {
+    let body = body.parse()?;
+    let rows = by.read_rows().await?;
+    let (key, action) = body.parse(api, &rows, &by.caller, &[])?;
+
+    let done = by.execute(action).await?;
+
+    let existed = done.reply == Reply::Changed(false) || binding::find(&rows, by.account(), &key)?.is_some();
+    let stored = binding::find(&done.view, by.account(), &key)?.ok_or_else(bad_id)?;
+    let view = BindingView::new(api, &done.view, &stored);
+    Ok(if existed {
+        NewOrExisting::Existing(Shown::new(done.revision, &view))
+    } else {
+        NewOrExisting::New(Issued::new(done.revision, &view))
+    })
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<AssignRoles>, id: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn remove(by: Writer<AssignRoles>, id: &str) -> Result<NoContent, Problem> {
     let Id(key) = id.parse::<Id>()?;
-    let done = api.app.execute(&signed_command(call, caller, request, None, key.delete())?, request).await?;
+    let done = by.execute(key.delete()).await?;
     // Removing a role that a principal does not have is no error for the command.
     if done.reply == Reply::Changed(false) {
         return Err(Rejection::NotFound(Noun::Binding).into());
     }
-    Ok(reply::empty(done.revision))
+    Ok(NoContent(done.revision))
 }
 
 /// The binding that the fields of a request name.

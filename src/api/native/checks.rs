@@ -7,14 +7,14 @@ use warp::http::StatusCode;
 
 use super::bindings::path_of;
 use super::memberships::PrincipalView;
-use super::{Answer, Api, Call, Operation, find_service, find_user, route};
+use super::{Api, Call, Operation, find_service, find_user, route};
 use crate::app::permit::Check;
 use crate::app::{Permit, checks};
 use crate::checked::Checked;
 use crate::domain::binding::{Grantee, Target};
 use crate::domain::{Permission, Principal, decision};
+use crate::handler::{Json, Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply;
 use crate::signed::{Asker, Reader, Signed};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -26,25 +26,19 @@ pub(super) fn operations() -> Vec<Operation> {
         ],
     });
     vec![
-        route!(GET "/v1/accounts/{account}/check", Asker<Check> => check_one)
+        route!(GET "/v1/accounts/{account}/check" => check_one)
             .read("check", "Checks whether a user or service account has a permission")
-            .about("By default, the check is about the caller.")
-            .query::<CheckQuery>()
-            .gives::<Verdict>(),
-        route!(POST "/v1/accounts/{account}/check", Asker<Check> => check_body)
+            .about("By default, the check is about the caller."),
+        route!(POST "/v1/accounts/{account}/check" => check_body)
             .read("checkInBody", "Checks a permission, optionally on a resource")
             .about("Also for names that should not appear in the logs of proxies.")
-            .takes::<Question>(question)
-            .gives::<Verdict>(),
-        route!(POST "/v1/accounts/{account}/check/batch", Asker<Check> => check_many)
+            .example(question),
+        route!(POST "/v1/accounts/{account}/check/batch" => check_many)
             .read("checkMany", "Runs up to 200 permission checks at once")
-            .takes::<Batch>(batch)
-            .gives::<Verdicts>(),
-        route!(GET "/v1/accounts/{account}/who-can", Reader<Check> => who_can)
+            .example(batch),
+        route!(GET "/v1/accounts/{account}/who-can" => who_can)
             .read("whoCan", "Lists who has a permission, and by which role")
-            .about("At most 1000 entries. Roles on resources, and the root user, who may do everything, are not listed.")
-            .query::<WhoCan>()
-            .gives::<Holders>(),
+            .about("At most 1000 entries. Roles on resources, and the root user, who may do everything, are not listed."),
     ]
 }
 
@@ -115,40 +109,56 @@ struct Verdicts {
 /// The most questions in a batch.
 const MAX_BATCH: usize = 200;
 
-async fn check_one(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>) -> Answer {
-    let CheckQuery { user, service_account, permission } = call.query()?;
+async fn check_one(
+    by: Asker<Check>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, CheckQuery>,
+) -> Result<Shown<Verdict>, Problem> {
+    let CheckQuery { user, service_account, permission } = query.parse()?;
     let mut question = Question { user, service_account, permission, resource: None };
     let is_unnamed = question.user.is_none() && question.service_account.is_none();
-    if is_unnamed && (call.leaves_empty("user") || call.leaves_empty("service_account")) {
+    if is_unnamed && (query.leaves_empty("user") || query.leaves_empty("service_account")) {
         question.user = Some(String::new());
     }
-    check(api, call, signed, &question)
+    check(api, call, &by.signed, &question)
 }
 
-async fn check_body(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>) -> Answer {
-    let question: Question = call.json()?;
-    check(api, call, signed, &question)
+async fn check_body(
+    by: Asker<Check>,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, Question>,
+) -> Result<Shown<Verdict>, Problem> {
+    check(api, call, &by.signed, &body.parse()?)
 }
 
-fn check(api: &Api, call: &Call, signed: &Signed, question: &Question) -> Answer {
+fn check(api: &Api, call: &Call, signed: &Signed, question: &Question) -> Result<Shown<Verdict>, Problem> {
     let answered = answer(api, signed, question)?;
     let verdict = Verdict { allowed: answered.allowed };
     answered.checked.record(api, call, &signed.caller, answered.allowed);
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &verdict))
+    Ok(Shown::new(signed.rows.revision(), &verdict))
 }
 
-async fn check_many(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>) -> Answer {
-    let batch: Batch = call.json()?;
+async fn check_many(
+    by: Asker<Check>,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, Batch>,
+) -> Result<Shown<Verdicts>, Problem> {
+    let batch = body.parse()?;
     if batch.checks.len() > MAX_BATCH {
         return Err(Problem::bad_request("invalid_value", "checks: at most 200 at once."));
     }
-    let answered = batch.checks.iter().map(|question| answer(api, signed, question));
+
+    let answered = batch.checks.iter().map(|question| answer(api, &by.signed, question));
     let answered = answered.collect::<Result<Vec<Answered>, Problem>>()?;
     let results = Verdicts { results: answered.iter().map(|one| Verdict { allowed: one.allowed }).collect() };
+
     for one in answered {
-        one.checked.record(api, call, &signed.caller, one.allowed);
+        one.checked.record(api, call, &by.signed.caller, one.allowed);
     }
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &results))
+    Ok(Shown::new(by.signed.rows.revision(), &results))
 }
 
 /// The answer to a check, and its record for the audit trail.
@@ -265,10 +275,15 @@ struct Holders {
 /// The most rows of a `who-can` answer.
 const MAX_HOLDERS: usize = 1_000;
 
-async fn who_can(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
-    let Reader { signed, permit } = by;
-    let query: WhoCan = call.query()?;
-    let permission = Permission::parse(&query.permission)?;
+async fn who_can(
+    by: Reader<Check>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, WhoCan>,
+) -> Result<Shown<Holders>, Problem> {
+    let Reader { signed, permit } = &by;
+    let permission = Permission::parse(&query.parse()?.permission)?;
+
     let found = api.app.list_holders(permit, &permission, MAX_HOLDERS).await?;
     let holder = |checks::Holder { principal, role, through }: &checks::Holder| Holder {
         principal: PrincipalView::new(principal),
@@ -277,6 +292,7 @@ async fn who_can(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
             .then(|| through.iter().map(|group| path_of(Grantee::Group(*group))).collect()),
     };
     let items: Vec<Holder> = found.holders.iter().map(holder).collect();
+
     Checked::holders(&permission, None).record(api, call, &signed.caller, !items.is_empty());
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Holders { items, truncated: found.is_cut }))
+    Ok(Shown::new(signed.rows.revision(), &Holders { items, truncated: found.is_cut }))
 }

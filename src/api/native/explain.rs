@@ -4,10 +4,9 @@ use conclave_cluster::state::View;
 use serde::Serialize;
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::bindings::{id_of, path_of};
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Call, Operation, route};
 use crate::app::checks::Explained;
 use crate::app::permit::{Check, ReadRoles};
 use crate::authzen::question::{Evaluation, Subject};
@@ -15,7 +14,9 @@ use crate::checked::Checked;
 use crate::domain::binding::Grantee;
 use crate::domain::decision::{NearMiss, Question};
 use crate::domain::effective::Grant;
-use crate::reply::{self, time};
+use crate::handler::{Json, Shown};
+use crate::http::problem::Problem;
+use crate::reply::time;
 use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -25,14 +26,13 @@ pub(super) fn operations() -> Vec<Operation> {
         "resource": {"type": "record", "id": "42"},
     });
     vec![
-        route!(POST "/v1/accounts/{account}/explain", Reader<Check> => explain)
+        route!(POST "/v1/accounts/{account}/explain" => explain)
             .read("explain", "Explains why a subject may or may not perform an action on a resource")
             .about(
                 "The body is that of an AuthZEN evaluation, and the decision is the same. It also requires \
                  `iam:roles:read`.",
             )
-            .takes::<Evaluation>(example)
-            .gives::<ExplanationView>(),
+            .example(example),
     ]
 }
 
@@ -160,12 +160,18 @@ impl NearMissView {
     }
 }
 
-async fn explain(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
-    let Reader { signed, permit } = by;
+async fn explain(
+    by: Reader<Check>,
+    api: &Api,
+    call: &Call,
+    body: Json<'_, Evaluation>,
+) -> Result<Shown<ExplanationView>, Problem> {
+    let Reader { signed, permit } = &by;
     signed.caller.authorize::<ReadRoles>(&signed.now, &signed.rows)?;
 
-    let (rows, account) = (permit.rows(), permit.account());
-    let evaluation: Evaluation = call.json()?;
+    let rows = permit.rows();
+    let account = permit.account();
+    let evaluation = body.parse()?;
     let (permission, resource) = evaluation.resource.parse_access(&evaluation.action)?;
     let subject = evaluation.subject.find(rows, account)?;
 
@@ -184,7 +190,7 @@ async fn explain(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
         &signed.caller,
         view.decision,
     );
-    Ok(reply::at(rows.revision(), StatusCode::OK, &view))
+    Ok(Shown::new(rows.revision(), &view))
 }
 
 fn list_groups(grant: &Grant) -> Vec<String> {
