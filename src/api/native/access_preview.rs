@@ -7,16 +7,15 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::config::in_background;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Operation, route};
 use crate::app::access_preview::compare_access;
 use crate::app::permit::{ReadGroups, ReadRoles, ReadUsers};
 use crate::app::{App, Caller};
 use crate::domain::{MAX_TRANSACTION, Rejection};
+use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
-use crate::reply;
 use crate::signed::{Reader, Signed};
 use step::PreviewStep;
 use view::PreviewView;
@@ -25,7 +24,7 @@ pub(super) fn operations() -> Vec<Operation> {
     let example = json!({"actions": [{"action": "create_role", "name": "reviewer", "permissions": ["orders:read"]},
         {"action": "assign_role", "principal": "users/me", "role": "reviewer"}]});
     vec![
-        route!(POST "/v1/accounts/{account}/access/preview", Reader<ReadUsers> => preview)
+        route!(POST "/v1/accounts/{account}/access/preview" => preview)
             .read("previewAccess", "Shows who would gain and lose what by a change")
             .about(
                 "Nothing is changed, and no permission to make the change is required. It also requires \
@@ -36,8 +35,7 @@ pub(super) fn operations() -> Vec<Operation> {
                  that factor must add it at their next sign-in. Nor are the groups compared that an application gets, \
                  which follow `access.groups` unless `shared_groups` is set.",
             )
-            .takes::<PreviewRequest>(example)
-            .gives::<PreviewView>()
+            .example(example)
             .refuses(&[409, 429]),
     ]
 }
@@ -51,21 +49,26 @@ struct PreviewRequest {
     actions: Vec<PreviewStep>,
 }
 
-async fn preview(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
+async fn preview(
+    by: Reader<ReadUsers>,
+    api: &Api,
+    body: Json<'_, PreviewRequest>,
+) -> Result<Shown<PreviewView>, Problem> {
     let Signed { caller, now: rows, .. } = &by.signed;
     // The result of a chosen change tells who is in a group or has a role.
     caller.authorize::<ReadGroups>(rows, rows)?;
     caller.authorize::<ReadRoles>(rows, rows)?;
 
-    let PreviewRequest { actions: steps } = call.json()?;
+    let PreviewRequest { actions: steps } = body.parse()?;
     if steps.is_empty() || steps.len() > MAX_TRANSACTION {
         return Err(Rejection::invalid("actions", "must have 1 to 100 actions").into());
     }
 
-    let (shared, copy) = (api.clone(), rows.clone());
+    let shared = api.clone();
+    let copy = rows.clone();
     let work = move |_: &App, caller: &Caller| preview_steps(&shared, &copy, caller, steps);
     let view = in_background(api, caller, work).await?;
-    Ok(reply::at(rows.revision(), StatusCode::OK, &view))
+    Ok(Shown::new(rows.revision(), &view))
 }
 
 /// Blocks: the steps alone can name 100,000 members.

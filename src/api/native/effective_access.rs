@@ -4,7 +4,6 @@ mod views;
 
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
 use super::clients::client_id;
@@ -18,6 +17,7 @@ use crate::body::BodyLimit;
 use crate::call::{REVISION, bad_id};
 use crate::domain::RoleName;
 use crate::domain::effective::{Audience, Entitlement};
+use crate::handler::{JsonOrCsv, Listed, Query, Shown};
 use crate::http::problem::Problem;
 use crate::http::stream;
 use crate::reply::{self, Page, PageQuery};
@@ -25,45 +25,32 @@ use crate::signed::{Reader, Signed};
 use views::{ListedUserView, UserAccessView};
 
 pub(super) fn operations() -> Vec<Operation> {
-    let lists_users =
-        |operation: Operation| operation.query::<UsersQuery>().lists::<ListedUserView>().or_gives_csv();
     vec![
-        lists_users(
-            route!(GET "/v1/accounts/{account}/clients/{client}/users", Reader<ReadClients> => list_of_client, client)
-                .body_limit(BodyLimit::WITH_METADATA)
-                .read("listClientUsers", "Lists the users who may use an application, and why")
-                .about(
-                    "These are the users whom its access rule allows, also while they or the application are disabled. A \
-                     machine-to-machine client has none. It also requires `iam:users:read`.",
-                ),
-        ),
-        lists_users(
-            route!(GET "/v1/accounts/{account}/groups/{group}/users", Reader<ReadGroups> => list_of_group, group)
-                .read("listGroupUsers", "Lists the users of a group and of the groups in it")
-                .about("It also requires `iam:users:read`."),
-        ),
-        lists_users(
-            route!(GET "/v1/accounts/{account}/roles/{role}/users", Reader<ReadRoles> => list_of_role, role)
-                .read("listRoleUsers", "Lists the users who have a role, directly or through a group")
-                .about("For roles on a type or a resource, see `GET /bindings`. It also requires `iam:users:read`."),
-        ),
-        lists_users(
-            route!(GET "/v1/accounts/{account}/administrators", Reader<ReadRoles> => list_administrators)
-                .read("listAdministrators", "Lists the users with administrative rights")
-                .about(
-                    "These are the root user, the cluster's operators, and all users with a role that has an administrative \
-                     permission or manages roles or groups. It also requires `iam:users:read`.",
-                ),
-        ),
-        route!(GET "/v1/accounts/{account}/users/{user}/access", Reader<ReadUsers> => show_user_access, user)
+        route!(GET "/v1/accounts/{account}/clients/{client}/users" => list_of_client, client)
+            .body_limit(BodyLimit::WITH_METADATA)
+            .read("listClientUsers", "Lists the users who may use an application, and why")
+            .about(
+                "These are the users whom its access rule allows, also while they or the application are disabled. A \
+                 machine-to-machine client has none. It also requires `iam:users:read`.",
+            ),
+        route!(GET "/v1/accounts/{account}/groups/{group}/users" => list_of_group, group)
+            .read("listGroupUsers", "Lists the users of a group and of the groups in it")
+            .about("It also requires `iam:users:read`."),
+        route!(GET "/v1/accounts/{account}/roles/{role}/users" => list_of_role, role)
+            .read("listRoleUsers", "Lists the users who have a role, directly or through a group")
+            .about("For roles on a type or a resource, see `GET /bindings`. It also requires `iam:users:read`."),
+        route!(GET "/v1/accounts/{account}/administrators" => list_administrators)
+            .read("listAdministrators", "Lists the users with administrative rights")
+            .about(
+                "These are the root user, the cluster's operators, and all users with a role that has an administrative \
+                 permission or manages roles or groups. It also requires `iam:users:read`.",
+            ),
+        route!(GET "/v1/accounts/{account}/users/{user}/access" => show_user_access, user)
             .read("getUserAccess", "Shows a user's applications, groups and roles, and why the user has them")
             .about(
                 "It has only the groups and roles that the caller may read. Without `iam:clients:read`, applications have \
                  only their names and paths.",
-            )
-            .query::<FormatQuery>()
-            .gives::<UserAccessView>()
-            .or_gives_csv(),
+            ),
     ]
 }
 
@@ -120,28 +107,57 @@ pub fn download(api: &Api, call: &Call, reader: AccessReader, report: Report) ->
     Ok(response)
 }
 
-async fn list_of_client(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
+async fn list_of_client(
+    by: Reader<ReadClients>,
+    api: &Api,
+    call: &Call,
+    client: &str,
+    query: Query<'_, UsersQuery>,
+) -> Result<JsonOrCsv<Listed<ListedUserView>>, Problem> {
     let audience = Audience::Of(Entitlement::Application(client_id(client)?));
-    list_users(api, call, &by.signed, audience).await
+    list_users(api, call, &by.signed, query, audience).await
 }
 
-async fn list_of_group(api: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str) -> Answer {
+async fn list_of_group(
+    by: Reader<ReadGroups>,
+    api: &Api,
+    call: &Call,
+    group: &str,
+    query: Query<'_, UsersQuery>,
+) -> Result<JsonOrCsv<Listed<ListedUserView>>, Problem> {
     let group = resolve_group(by.permit.rows(), by.permit.account(), group)?.ok_or_else(bad_id)?;
-    list_users(api, call, &by.signed, Audience::Of(Entitlement::Group(group))).await
+    list_users(api, call, &by.signed, query, Audience::Of(Entitlement::Group(group))).await
 }
 
-async fn list_of_role(api: &Api, call: &Call, by: &Reader<ReadRoles>, role: &str) -> Answer {
+async fn list_of_role(
+    by: Reader<ReadRoles>,
+    api: &Api,
+    call: &Call,
+    role: &str,
+    query: Query<'_, UsersQuery>,
+) -> Result<JsonOrCsv<Listed<ListedUserView>>, Problem> {
     let role = RoleName::parse(role).map_err(|_| bad_id())?;
-    list_users(api, call, &by.signed, Audience::Of(Entitlement::Role(role))).await
+    list_users(api, call, &by.signed, query, Audience::Of(Entitlement::Role(role))).await
 }
 
-async fn list_administrators(api: &Api, call: &Call, by: &Reader<ReadRoles>) -> Answer {
-    list_users(api, call, &by.signed, Audience::Administrators).await
+async fn list_administrators(
+    by: Reader<ReadRoles>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, UsersQuery>,
+) -> Result<JsonOrCsv<Listed<ListedUserView>>, Problem> {
+    list_users(api, call, &by.signed, query, Audience::Administrators).await
 }
 
-async fn list_users(api: &Api, call: &Call, signed: &Signed, audience: Audience) -> Answer {
+async fn list_users(
+    api: &Api,
+    call: &Call,
+    signed: &Signed,
+    query: Query<'_, UsersQuery>,
+    audience: Audience,
+) -> Result<JsonOrCsv<Listed<ListedUserView>>, Problem> {
     let reader = AccessReader::new(&api.app, &signed.caller, &signed.now, &signed.rows)?;
-    let UsersQuery { search, without_mfa, status, format, limit, cursor } = call.query()?;
+    let UsersQuery { search, without_mfa, status, format, limit, cursor } = query.parse()?;
     let filter =
         Wanted { lacks_mfa: without_mfa == Some(true), ..parse_filter(search.as_deref(), None, status)? };
 
@@ -150,24 +166,31 @@ async fn list_users(api: &Api, call: &Call, signed: &Signed, audience: Audience)
             let detail = "A CSV file has no pages: remove `limit` and `cursor`.";
             return Err(Problem::bad_request("invalid_value", detail).with("field", "format"));
         }
-        return download(api, call, reader, Report::Users { audience, filter });
+        return download(api, call, reader, Report::Users { audience, filter }).map(JsonOrCsv::Csv);
     }
 
     let query = PageQuery { limit, cursor };
     let page = reader.list_users(&audience, &filter, query.after()?, query.limit()?).await?;
     let items: Vec<_> = page.users.into_iter().map(ListedUserView::from).collect();
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: page.next.map(reply::cursor) }))
+    let page = Page { items, next: page.next.map(reply::cursor) };
+    Ok(JsonOrCsv::Json(Listed::new(signed.rows.revision(), &page)))
 }
 
-async fn show_user_access(api: &Api, call: &Call, by: &Reader<ReadUsers>, user: &str) -> Answer {
+async fn show_user_access(
+    by: Reader<ReadUsers>,
+    api: &Api,
+    call: &Call,
+    user: &str,
+    query: Query<'_, FormatQuery>,
+) -> Result<JsonOrCsv<Shown<UserAccessView>>, Problem> {
     let Signed { caller, now, rows } = &by.signed;
     let reader = AccessReader::new(&api.app, caller, now, rows)?;
-    let FormatQuery { format } = call.query()?;
+    let FormatQuery { format } = query.parse()?;
     let user = find_user(rows, caller, user)?;
 
     if format == Some(Format::Csv) {
-        return download(api, call, reader, Report::User(user));
+        return download(api, call, reader, Report::User(user)).map(JsonOrCsv::Csv);
     }
     let access = reader.access_of(user).await?;
-    Ok(reply::at(rows.revision(), StatusCode::OK, &UserAccessView::from(access)))
+    Ok(JsonOrCsv::Json(Shown::new(rows.revision(), &UserAccessView::from(access))))
 }
