@@ -3,10 +3,9 @@
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
 use super::clients::client_id;
-use super::{Answer, Api, Call, Operation, find_user, route};
+use super::{Api, Operation, find_user, route};
 use crate::app::permit::ReadClients;
 use crate::app::{App, Caller};
 use crate::body::BodyLimit;
@@ -18,25 +17,22 @@ use crate::domain::openid::client::{self, Client};
 use crate::domain::openid::launcher::{self, Tile};
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{Principal, group};
+use crate::handler::{Listed, Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply::{self, Page};
 use crate::signed::{Reader, ReaderOf};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/clients/{client}/access", Reader<ReadClients> => test, client)
+        route!(GET "/v1/accounts/{account}/clients/{client}/access" => test, client)
             .body_limit(BodyLimit::WITH_METADATA)
             .read("getClientAccess", "Tests whether a user may use an application")
-            .about("It applies the client's own access rule, not those of the APIs that it requests.")
-            .query::<AccessQuery>()
-            .gives::<Decision>(),
-        route!(GET "/v1/accounts/{account}/users/{user}/applications", ReaderOf<ReadClients> => list)
+            .about("It applies the client's own access rule, not those of the APIs that it requests."),
+        route!(GET "/v1/accounts/{account}/users/{user}/applications" => list)
             .read("listUserApplications", "Lists the applications in a user's launcher")
             .about(
                 "The enabled clients that admit the user, are not hidden, and have a `home_page`, a SAML start URL \
                  or a forward auth origin. They are ordered by name.",
-            )
-            .lists::<TileView>(),
+            ),
     ]
 }
 
@@ -130,20 +126,25 @@ impl Decision {
     }
 }
 
-async fn test(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let Reader { signed, permit } = by;
-    let AccessQuery { user } = call.query()?;
+async fn test(
+    by: Reader<ReadClients>,
+    api: &Api,
+    client: &str,
+    query: Query<'_, AccessQuery>,
+) -> Result<Shown<Decision>, Problem> {
+    let Reader { signed, permit } = &by;
+    let AccessQuery { user } = query.parse()?;
     let client =
         client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?.value;
     let decision =
         Decision::new(&api.app, permit.rows(), &signed.caller, &client, user.as_deref().unwrap_or("me"))?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &decision))
+    Ok(Shown::new(signed.rows.revision(), &decision))
 }
 
-async fn list(_: &Api, _: &Call, by: &ReaderOf<ReadClients>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn list(by: ReaderOf<ReadClients>) -> Result<Listed<TileView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::User(user) = about else { return Err(bad_id()) };
     let items =
         launcher::tiles(permit.rows(), permit.account(), *user)?.into_iter().map(TileView::from).collect();
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }

@@ -3,28 +3,26 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::clients::client_id;
-use super::{Answer, Api, Call, Operation, references, route};
+use super::{Api, Operation, references, route};
 use crate::app::openid::preview::{Preview, PreviewRequest};
 use crate::app::permit::{ReadClients, ReadUsers};
 use crate::call::bad_id;
 use crate::domain::openid::client;
+use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
-use crate::reply;
 use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(POST "/v1/accounts/{account}/clients/{client}/preview", Reader<ReadClients> => preview, client)
+        route!(POST "/v1/accounts/{account}/clients/{client}/preview" => preview, client)
             .read("previewTokens", "Shows the claims that a client would get for a user")
             .about(
                 "It also requires `iam:users:read`. The claims are those after a sign-in with a password, whether or not \
                  the client's access rule admits the user. No token is issued.",
             )
-            .takes::<PreviewBody>(json!({"user": "me", "scope": "openid profile email"}))
-            .gives::<PreviewView>()
+            .example(json!({"user": "me", "scope": "openid profile email"}))
             .refuses(&[409]),
     ]
 }
@@ -61,10 +59,16 @@ struct PreviewView {
     omitted: Vec<String>,
 }
 
-async fn preview(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let Reader { signed, permit } = by;
+async fn preview(
+    by: Reader<ReadClients>,
+    api: &Api,
+    client: &str,
+    body: Json<'_, PreviewBody>,
+) -> Result<Shown<PreviewView>, Problem> {
+    let Reader { signed, permit } = &by;
     let users = signed.caller.authorize::<ReadUsers>(&signed.now, &signed.rows)?;
-    let body: PreviewBody = call.json()?;
+
+    let body = body.parse()?;
     let client =
         client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?.value;
     let user = references::user(users.rows(), &signed.caller, &body.user, "user")?;
@@ -73,9 +77,10 @@ async fn preview(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str)
             "Tokens have no issuer until an operator has set the cluster's URL with `conclave openid base`.";
         return Err(Problem::conflict("openid_not_configured", how));
     }
+
     let request = PreviewRequest { user, scope: body.scope.as_deref(), resource: body.resource.as_deref() };
     let Preview { id_token, access_token, userinfo, omitted } =
         api.app.preview_tokens((permit, &users), client, request)?;
     let body = PreviewView { id_token, access_token, userinfo, omitted };
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &body))
+    Ok(Shown::new(signed.rows.revision(), &body))
 }

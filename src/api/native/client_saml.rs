@@ -2,51 +2,44 @@
 
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::saml_keys::{self, KeyView};
-use super::{Answer, Api, Call, Operation, references, route};
+use super::{Api, Call, Operation, references, route};
 use crate::app::Permit;
 use crate::app::permit::{ReadClients, ReadUsers};
 use crate::app::saml::{Preview, ServiceProvider, pem};
 use crate::call::bad_id;
 use crate::domain::openid;
 use crate::domain::saml::key::Owner;
+use crate::handler::{Issued, Listed, NoContent, Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply;
 use crate::signed::{Reader, WriteClients, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/clients/{client}/saml", Reader<ReadClients> => show, client)
+        route!(GET "/v1/accounts/{account}/clients/{client}/saml" => show, client)
             .read("getSamlEndpoints", "Shows the values to enter in a SAML application")
             .about("Each application has its own entity ID, URLs and keys. A client without `saml` gets 404.")
-            .gives::<EndpointsView>()
             .refuses(&[409]),
-        route!(GET "/v1/accounts/{account}/clients/{client}/saml/preview", Reader<ReadClients> => preview, client)
+        route!(GET "/v1/accounts/{account}/clients/{client}/saml/preview" => preview, client)
             .read("previewSamlAssertion", "Shows what a SAML application would be told about a user")
             .about(
                 "It also requires `iam:users:read`. The values are those after a sign-in with a password, whether or not \
                  the client's access rule admits the user. Nothing is signed.",
             )
-            .query::<PreviewQuery>()
-            .gives::<PreviewView>()
             .refuses(&[409]),
-        route!(GET "/v1/accounts/{account}/clients/{client}/saml/keys", Reader<ReadClients> => list_keys, client)
+        route!(GET "/v1/accounts/{account}/clients/{client}/saml/keys" => list_keys, client)
             .read("listClientSamlKeys", "Lists the SAML keys of a client")
-            .about("The active key comes first.")
-            .lists::<KeyView>(),
-        route!(POST "/v1/accounts/{account}/clients/{client}/saml/keys", Writer<WriteClients> => add_key, client)
+            .about("The active key comes first."),
+        route!(POST "/v1/accounts/{account}/clients/{client}/saml/keys" => add_key, client)
             .write("createClientSamlKey", "Creates another SAML key for a client")
             .about("It is published in the metadata at once, and signs only when it is activated. A client has at most 3 keys.")
-            .hands_out::<KeyView>()
             .refuses(&[409]),
-        route!(POST "/v1/accounts/{account}/clients/{client}/saml/keys/{key}/activate", Writer<WriteClients> => activate_key, client)
+        route!(POST "/v1/accounts/{account}/clients/{client}/saml/keys/{key}/activate" => activate_key, client, key)
             .write("activateClientSamlKey", "Signs with this SAML key from now on")
-            .about("Give its certificate to the application first, or sign-ins there fail.")
-            .gives::<KeyView>(),
-        route!(DELETE "/v1/accounts/{account}/clients/{client}/saml/keys/{key}", Writer<WriteClients> => delete_key, client)
+            .about("Give its certificate to the application first, or sign-ins there fail."),
+        route!(DELETE "/v1/accounts/{account}/clients/{client}/saml/keys/{key}" => delete_key, client, key)
             .write("deleteClientSamlKey", "Deletes a SAML key that is not active"),
     ]
 }
@@ -105,13 +98,19 @@ struct AttributeView {
     values: Vec<String>,
 }
 
-async fn show(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let Reader { signed, permit } = by;
+async fn show(
+    by: Reader<ReadClients>,
+    api: &Api,
+    call: &Call,
+    client: &str,
+) -> Result<Shown<EndpointsView>, Problem> {
+    let Reader { signed, permit } = &by;
     let application = existing(permit, client)?;
     let keys = api
         .app
         .saml_keys(permit.rows(), permit.account(), &application.owner(), &call.request_once())
         .await?;
+
     let body = EndpointsView {
         metadata_url: application.endpoint("metadata"),
         sso_url: application.endpoint("sso"),
@@ -120,39 +119,46 @@ async fn show(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) ->
         certificate: pem(&keys.first().ok_or_else(bad_id)?.certificate),
         entity_id: application.issuer,
     };
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &body))
+    Ok(Shown::new(signed.rows.revision(), &body))
 }
 
-async fn preview(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let Reader { signed, permit } = by;
+async fn preview(
+    by: Reader<ReadClients>,
+    api: &Api,
+    client: &str,
+    query: Query<'_, PreviewQuery>,
+) -> Result<Shown<PreviewView>, Problem> {
+    let Reader { signed, permit } = &by;
     let users = signed.caller.authorize::<ReadUsers>(&signed.now, &signed.rows)?;
-    let PreviewQuery { user } = call.query()?;
+    let PreviewQuery { user } = query.parse()?;
     let client = existing(permit, client)?.client.id;
     let user = references::user(users.rows(), &signed.caller, user.as_deref().unwrap_or("me"), "user")?;
+
     let Preview { name_id, name_id_format, attributes, xml } =
         api.app.preview_saml((permit, &users), &client, user)?;
     let attributes = attributes.into_iter().map(|(name, values)| AttributeView { name, values }).collect();
-    Ok(reply::at(
-        signed.rows.revision(),
-        StatusCode::OK,
-        &PreviewView { name_id, name_id_format, attributes, xml },
-    ))
+    Ok(Shown::new(signed.rows.revision(), &PreviewView { name_id, name_id_format, attributes, xml }))
 }
 
-async fn list_keys(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
+async fn list_keys(
+    by: Reader<ReadClients>,
+    api: &Api,
+    call: &Call,
+    client: &str,
+) -> Result<Listed<KeyView>, Problem> {
     saml_keys::list(api, call, (&by.signed, by.permit.rows()), owner(client)?).await
 }
 
-async fn add_key(api: &Api, _: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    saml_keys::add(api, (&by.caller, &by.request), owner(client)?).await
+async fn add_key(by: Writer<WriteClients>, client: &str) -> Result<Issued<KeyView>, Problem> {
+    saml_keys::add(&by, owner(client)?).await
 }
 
-async fn activate_key(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    saml_keys::activate(api, call, (&by.caller, &by.request), owner(client)?).await
+async fn activate_key(by: Writer<WriteClients>, client: &str, key: &str) -> Result<Shown<KeyView>, Problem> {
+    saml_keys::activate(&by, owner(client)?, key).await
 }
 
-async fn delete_key(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    saml_keys::delete(api, call, (&by.caller, &by.request), owner(client)?).await
+async fn delete_key(by: Writer<WriteClients>, client: &str, key: &str) -> Result<NoContent, Problem> {
+    saml_keys::delete(&by, owner(client)?, key).await
 }
 
 fn owner(client: &str) -> Result<Owner, Problem> {

@@ -3,13 +3,13 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::client_body::{ClientPatch, ClientRequest, settings_of};
 use super::client_view::ClientView;
 use super::federated_credentials::body::parse_all;
 use super::memberships::Changed;
-use super::{Answer, Api, Call, Operation, location, route};
+use super::{Operation, location, route};
+use crate::app::App;
 use crate::app::openid::clients::MintedSecret;
 use crate::app::permit::ReadClients;
 use crate::app::saml::check_encryption;
@@ -18,53 +18,46 @@ use crate::domain::openid::client::{self, ClientId, ClientSetting, GroupsClaim, 
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, SecretTerms};
 use crate::domain::openid::{OpenIdCommand, options, pattern};
 use crate::domain::{Action, Label, Lifetime, Rejection, Reply, Resource, level};
+use crate::handler::{Created, Issued, Json, Listed, NoContent, OptionalJson, Query, Shown, Tagged};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{self, Page, PageQuery, time};
-use crate::signed::{Reader, WriteClients, Writer, signed_command};
+use crate::reply::{Page, PageQuery, time};
+use crate::signed::{Reader, WriteClients, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"name": "Orders", "redirect_uris": ["https://orders.example.com/callback"]});
     let changes =
         json!({"redirect_uris": ["https://orders.example.com/callback", "http://127.0.0.1/callback"]});
     vec![
-        route!(GET "/v1/accounts/{account}/clients", Reader<ReadClients> => list)
-            .read("listClients", "Lists the clients")
-            .query::<PageQuery>()
-            .lists::<ClientView>(),
-        route!(POST "/v1/accounts/{account}/clients", Writer<WriteClients> => create)
+        route!(GET "/v1/accounts/{account}/clients" => list)
+            .read("listClients", "Lists the clients"),
+        route!(POST "/v1/accounts/{account}/clients" => create)
             .write("createClient", "Creates a client: an application that signs its users in with OIDC")
             .about(
                 "Configure the application's OpenID Connect library with the issuer, client ID and secret. The \
                  secret is shown only in this response. Browser, mobile and command-line applications are \
                  `public` and have no secret. Nor does a client that is created with `federated_credentials`.",
             )
-            .takes::<ClientRequest>(new)
-            .creates::<Created<'_>>()
+            .example(new)
             .refuses(&[409]),
-        route!(GET "/v1/accounts/{account}/clients/{client}", Reader<ReadClients> => show, client)
-            .read("getClient", "Shows a client")
-            .gives_tagged::<ClientView>(),
-        route!(PATCH "/v1/accounts/{account}/clients/{client}", Writer<WriteClients> => change, client)
+        route!(GET "/v1/accounts/{account}/clients/{client}" => show, client)
+            .read("getClient", "Shows a client"),
+        route!(PATCH "/v1/accounts/{account}/clients/{client}" => change, client)
             .write("updateClient", "Changes a client")
             .guarded()
-            .takes::<ClientPatch>(changes)
-            .gives_tagged::<ClientView>(),
-        route!(DELETE "/v1/accounts/{account}/clients/{client}", Writer<WriteClients> => remove, client)
+            .example(changes),
+        route!(DELETE "/v1/accounts/{account}/clients/{client}" => remove, client)
             .write("deleteClient", "Deletes a client, its secrets and its sessions")
             .guarded(),
-        route!(GET "/v1/accounts/{account}/clients/{client}/secrets", Reader<ReadClients> => list_secrets, client)
+        route!(GET "/v1/accounts/{account}/clients/{client}/secrets" => list_secrets, client)
             .read("listClientSecrets", "Lists the secrets of a client")
-            .about("It does not show the secrets themselves. The first one was created with the client.")
-            .lists::<SecretView>(),
-        route!(POST "/v1/accounts/{account}/clients/{client}/secrets", Writer<WriteClients> => add_secret, client)
+            .about("It does not show the secrets themselves. The first one was created with the client."),
+        route!(POST "/v1/accounts/{account}/clients/{client}/secrets" => add_secret, client)
             .write("createClientSecret", "Creates another client secret")
             .about("Existing secrets stay valid until they expire or are revoked.")
-            .may_take::<SecretRequest>(json!({"label": "since March", "expires_in": 31_536_000}))
-            .hands_out::<NewSecretView<'_>>(),
-        route!(DELETE "/v1/accounts/{account}/clients/{client}/secrets/{key}", Writer<WriteClients> => revoke_secret, client, key)
-            .write("revokeClientSecret", "Revokes a secret of a client")
-            .gives::<Changed>(),
+            .example(json!({"label": "since March", "expires_in": 31_536_000})),
+        route!(DELETE "/v1/accounts/{account}/clients/{client}/secrets/{key}" => revoke_secret, client, key)
+            .write("revokeClientSecret", "Revokes a secret of a client"),
     ]
 }
 
@@ -129,7 +122,7 @@ impl<'s> NewSecretView<'s> {
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = NewClientWithSecret)]
-struct Created<'s> {
+struct CreatedClient<'s> {
     #[serde(flatten)]
     client: ClientView,
     #[serde(flatten)]
@@ -140,25 +133,29 @@ struct Created<'s> {
     issuer: Option<String>,
 }
 
-async fn list(_: &Api, call: &Call, by: &Reader<ReadClients>) -> Answer {
-    let Reader { signed, permit } = by;
-    let page: PageQuery = call.query()?;
+async fn list(by: Reader<ReadClients>, query: Query<'_, PageQuery>) -> Result<Listed<ClientView>, Problem> {
+    let Reader { signed, permit } = &by;
+    let page = query.parse()?;
     let limit = page.limit()?;
     let after = page.after::<String>()?.map(|id| client_id(&id)).transpose()?;
+
     let rows = client::list(permit.rows(), permit.account(), after.as_ref(), limit + 1)?;
     let views = rows.iter().map(|row| ClientView::new(permit.rows(), permit.account(), &row.value));
     let page = Page::new(views.collect::<Result<Vec<_>, _>>()?, limit, |view| view.id.clone(), |view| view);
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    Ok(Listed::new(signed.rows.revision(), &page))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let mut body: ClientRequest = call.json()?;
+async fn create(
+    by: Writer<WriteClients>,
+    body: Json<'_, ClientRequest>,
+) -> Result<Created<CreatedClient<'static>>, Problem> {
+    let mut body = body.parse()?;
     let id = match given(body.id.as_deref(), ClientId::parse)? {
         Some(id) => id,
-        None => ClientId::parse(&api.app.draw_id(request)?.simple().to_string())?,
+        None => ClientId::parse(&by.app.draw_id(&by.request)?.simple().to_string())?,
     };
-    let (client_type, chosen) = (body.client_type(), body.client_secret.take());
+    let client_type = body.client_type();
+    let chosen = body.client_secret.take();
     let trusts = body.federated_credentials.take().map(parse_all).transpose()?;
     if trusts.is_some() && chosen.is_some() {
         let rule =
@@ -166,107 +163,114 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>) -> Answer {
         return Err(Rejection::invalid("client_secret", rule).into());
     }
 
-    let patch = ClientPatch::from(body).with_saml_metadata(&api.app, caller.account()).await?;
-    let rows = api.app.rows_for(request).await?;
-    let settings = without_new_defaults(api, settings_of(patch, false, &rows, caller)?)?;
+    let patch = ClientPatch::from(body).with_saml_metadata(&by.app, by.account()).await?;
+    let rows = by.read_rows().await?;
+    let settings = without_new_defaults(&by.app, settings_of(patch, false, &rows, &by.caller)?)?;
     pattern::check_settings(&settings, None)?;
-    check_encryption(&rows, caller.account(), &id, &settings)?;
+    check_encryption(&rows, by.account(), &id, &settings)?;
     let new = NewClient { id: id.clone(), client_type, settings, secret: None };
     let (minted, done) = match trusts {
-        Some(trusts) => (None, api.app.create_workload_client(caller, new, None, trusts, request).await?),
-        None => api.app.create_client_with_secret(caller, new, chosen, request).await?,
+        Some(trusts) => {
+            (None, by.app.create_workload_client(&by.caller, new, None, trusts, &by.request).await?)
+        }
+        None => by.app.create_client_with_secret(&by.caller, new, chosen, &by.request).await?,
     };
 
-    let stored = client::find(&done.view, caller.account(), &id)?.ok_or_else(bad_id)?;
-    let body = Created {
-        client: ClientView::new(&done.view, caller.account(), &stored.value)?,
+    let stored = client::find(&done.view, by.account(), &id)?.ok_or_else(bad_id)?;
+    let body = CreatedClient {
+        client: ClientView::new(&done.view, by.account(), &stored.value)?,
         secret: minted.as_ref().map(NewSecretView::new),
-        issuer: api.app.openid_issuer(&done.view, caller.account())?,
+        issuer: by.app.openid_issuer(&done.view, by.account())?,
     };
-    let location = location(caller.account(), "clients", &id);
-    Ok(reply::created(done.revision, stored.revision, &location, &body))
+    let location = location(by.account(), "clients", &id);
+    Ok(Created::new(done.revision, stored.revision, &location, &body))
 }
 
 /// During a rolling upgrade, a client that sends back what it has read must not fail on the defaults of newer settings.
-fn without_new_defaults(api: &Api, mut settings: Vec<ClientSetting>) -> Result<Vec<ClientSetting>, Problem> {
-    if api.app.level()? < level::CLIENT_SESSIONS {
+fn without_new_defaults(app: &App, mut settings: Vec<ClientSetting>) -> Result<Vec<ClientSetting>, Problem> {
+    if app.level()? < level::CLIENT_SESSIONS {
         settings.retain(|setting| *setting != ClientSetting::GroupsClaim(GroupsClaim::default()));
     }
     Ok(settings)
 }
 
-async fn show(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let Reader { signed, permit } = by;
+async fn show(by: Reader<ReadClients>, client: &str) -> Result<Tagged<ClientView>, Problem> {
+    let Reader { signed, permit } = &by;
     let stored = client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?;
     let body = ClientView::new(permit.rows(), permit.account(), &stored.value)?;
-    Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
+    Ok(Tagged::new(signed.rows.revision(), stored.revision, &body))
 }
 
-async fn change(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let patch = call.json::<ClientPatch>()?.with_saml_metadata(&api.app, caller.account()).await?;
-    let (client, rows) = (client_id(client)?, api.app.rows_for(request).await?);
-    let allows_http = options::integration(&rows, caller.account(), &client)?.allows_http;
-    let settings = without_new_defaults(api, settings_of(patch, allows_http, &rows, caller)?)?;
-    let before = client::find(&rows, caller.account(), &client)?.map(|row| row.value);
+async fn change(
+    by: Writer<WriteClients>,
+    client: &str,
+    body: Json<'_, ClientPatch>,
+) -> Result<Tagged<ClientView>, Problem> {
+    let patch = body.parse()?.with_saml_metadata(&by.app, by.account()).await?;
+    let client = client_id(client)?;
+    let rows = by.read_rows().await?;
+    let allows_http = options::integration(&rows, by.account(), &client)?.allows_http;
+    let settings = without_new_defaults(&by.app, settings_of(patch, allows_http, &rows, &by.caller)?)?;
+    let before = client::find(&rows, by.account(), &client)?.map(|row| row.value);
     pattern::check_settings(&settings, before.as_ref())?;
-    check_encryption(&rows, caller.account(), &client, &settings)?;
+    check_encryption(&rows, by.account(), &client, &settings)?;
+
     let action = Action::OpenId(OpenIdCommand::UpdateClient { client: client.clone(), settings });
-    let command = signed_command(call, caller, request, Some(Resource::Client(client.clone())), action)?;
-    let done = api.app.execute(&command, request).await?;
-    api.app.complete_saml(caller.account(), &command.action, request).await;
-    let stored = client::find(&done.view, caller.account(), &client)?.ok_or_else(bad_id)?;
-    let body = ClientView::new(&done.view, caller.account(), &stored.value)?;
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
+    let command = by.build_command(Some(Resource::Client(client.clone())), action)?;
+    let done = by.app.execute(&command, &by.request).await?;
+    by.app.complete_saml(by.account(), &command.action, &by.request).await;
+
+    let stored = client::find(&done.view, by.account(), &client)?.ok_or_else(bad_id)?;
+    let body = ClientView::new(&done.view, by.account(), &stored.value)?;
+    Ok(Tagged::new(done.revision, stored.revision, &body))
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn remove(by: Writer<WriteClients>, client: &str) -> Result<NoContent, Problem> {
     let client = client_id(client)?;
     let action = Action::OpenId(OpenIdCommand::DeleteClient { client: client.clone() });
-    let command = signed_command(call, caller, request, Some(Resource::Client(client)), action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    Ok(NoContent(by.execute_on(Resource::Client(client), action).await?.revision))
 }
 
-async fn list_secrets(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
-    let Reader { signed, permit } = by;
+async fn list_secrets(by: Reader<ReadClients>, client: &str) -> Result<Listed<SecretView>, Problem> {
+    let Reader { signed, permit } = &by;
     let id = client_id(client)?;
     client::find(permit.rows(), permit.account(), &id)?.ok_or_else(bad_id)?;
     let mut secrets = secret::list(permit.rows(), permit.account(), &id)?;
     secrets.sort_by_key(|secret| secret.created_at);
     let items: Vec<SecretView> = secrets.into_iter().map(SecretView::from).collect();
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
-async fn add_secret(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let SecretRequest { label, expires_in } = call.json_or_default()?;
+async fn add_secret(
+    by: Writer<WriteClients>,
+    client: &str,
+    body: OptionalJson<'_, SecretRequest>,
+) -> Result<Issued<NewSecretView<'static>>, Problem> {
+    let SecretRequest { label, expires_in } = body.parse()?;
     if expires_in.is_some_and(|seconds| !(1..=MAX_SECRET_SECS).contains(&seconds)) {
         let how = "a secret must be valid for 1 to 315360000 seconds, or until it is revoked";
         return Err(Rejection::invalid("expires_in", how).into());
     }
     let label = given(label.as_deref(), Label::parse)?;
     let terms = SecretTerms { label, lifetime: expires_in.map(Lifetime::from_secs) };
-    let (minted, done) = api.app.add_client_secret(caller, client_id(client)?, terms, request).await?;
-    Ok(reply::at(done.revision, StatusCode::CREATED, &NewSecretView::new(&minted)))
+
+    let (minted, done) = by.app.add_client_secret(&by.caller, client_id(client)?, terms, &by.request).await?;
+    Ok(Issued::new(done.revision, &NewSecretView::new(&minted)))
 }
 
 /// Ten years.
 const MAX_SECRET_SECS: u64 = 10 * 365 * 24 * 3_600;
 
 async fn revoke_secret(
-    api: &Api,
-    call: &Call,
-    by: &Writer<WriteClients>,
+    by: Writer<WriteClients>,
     client: &str,
     secret: &str,
-) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+) -> Result<Shown<Changed>, Problem> {
     let secret = ClientSecretId(secret.parse().map_err(|_| bad_id())?);
     let action = Action::OpenId(OpenIdCommand::RevokeSecret { client: client_id(client)?, secret });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
+    let done = by.execute(action).await?;
     let changed = done.reply != Reply::Changed(false);
-    Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed }))
+    Ok(Shown::new(done.revision, &Changed { changed }))
 }
 
 /// The client in a path; an invalid id counts as a client that does not exist.

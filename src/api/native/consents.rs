@@ -2,33 +2,32 @@
 
 use serde::Serialize;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::clients::client_id;
 use super::memberships::Changed;
-use super::{Answer, Api, Call, Operation, find_for_writing, route};
+use super::{Api, Operation, route};
 use crate::app::permit::ReadClients;
 use crate::call::bad_id;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::consent::{self, Consent};
 use crate::domain::{Action, Principal, Reply};
-use crate::reply::{self, Page, time};
-use crate::signed::{OrOwn, ReaderOf, WriteClients, Writer, signed_command};
+use crate::handler::{Listed, Shown};
+use crate::http::problem::Problem;
+use crate::reply::time;
+use crate::signed::{OrOwn, ReaderOf, WriteClients, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/users/{user}/consents", ReaderOf<ReadClients> => list)
+        route!(GET "/v1/accounts/{account}/users/{user}/consents" => list)
             .read("listUserConsents", "Lists a user's consents")
             .about(
                 "The clients that the user has consented to, and those that need no consent and that the user is \
                  signed in to.",
-            )
-            .lists::<ConsentView>(),
-        route!(DELETE "/v1/accounts/{account}/users/{user}/consents/{client}", Writer<OrOwn<WriteClients>> => withdraw, user, client)
+            ),
+        route!(DELETE "/v1/accounts/{account}/users/{user}/consents/{client}" => withdraw, user, client)
             .write("withdrawUserConsent", "Revokes a user's consent for a client, and ends the user's sessions with it")
-            .about("If the client requires consent, the user is asked again at the next sign-in.")
-            .gives::<Changed>(),
+            .about("If the client requires consent, the user is asked again at the next sign-in."),
     ]
 }
 
@@ -60,31 +59,28 @@ impl ConsentView {
     }
 }
 
-async fn list(api: &Api, _: &Call, by: &ReaderOf<ReadClients>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn list(by: ReaderOf<ReadClients>, api: &Api) -> Result<Listed<ConsentView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::User(user) = about else { return Err(bad_id()) };
     let connected = consent::connected(permit.rows(), permit.account(), *user, api.app.now(&signed.rows))?;
     let items = connected.iter().map(|(client, consent)| ConsentView::new(client, consent)).collect();
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
 async fn withdraw(
-    api: &Api,
-    call: &Call,
-    by: &Writer<OrOwn<WriteClients>>,
+    by: Writer<OrOwn<WriteClients>>,
     user: &str,
     client: &str,
-) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let found = find_for_writing(api, call, caller, "users", user).await?;
+) -> Result<Shown<Changed>, Problem> {
+    let found = by.resolve_principal("users", user).await?;
     let Principal::User(user) = found else { return Err(bad_id()) };
     let client = client_id(client)?;
-    let command = if caller.principal() == found {
+
+    let command = if by.caller.principal() == found {
         OpenIdCommand::Disconnect { client }
     } else {
         OpenIdCommand::Withdraw { user, client }
     };
-    let command = signed_command(call, caller, request, None, Action::OpenId(command))?;
-    let done = api.app.execute(&command, request).await?;
-    Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed: done.reply != Reply::Changed(false) }))
+    let done = by.execute(Action::OpenId(command)).await?;
+    Ok(Shown::new(done.revision, &Changed { changed: done.reply != Reply::Changed(false) }))
 }
