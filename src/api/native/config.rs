@@ -26,20 +26,21 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
-use warp::http::StatusCode;
 
 use super::export::begin_long_read;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Operation, route};
+use crate::access::Anonymous;
 use crate::app::permit::ReadSettings;
 use crate::app::{App, Caller, Failure, Request};
 use crate::body::UploadMode;
+use crate::docs::{BodySchema, Contract};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::{Action, Rejection, level};
-use crate::http::json::{self, or_default};
+use crate::handler::{Query, Shown, Unstamped};
+use crate::http::json::or_default;
 use crate::http::problem::Problem;
-use crate::reply;
 use crate::signed::{Reader, Signed};
-use body::Uploaded;
+use body::{Uploaded, UploadedJson};
 use change::Change;
 pub use document::{OwnedObject, export, list_owned};
 use planner::Planned;
@@ -52,16 +53,14 @@ pub(super) fn operations() -> Vec<Operation> {
     let example =
         json!({"config": {"version": 1, "roles": {"engineer": {"permissions": ["deploy:staging"]}}}});
     vec![
-        route!(GET "/v1/accounts/{account}/config", Reader<ReadSettings> => show)
+        route!(GET "/v1/accounts/{account}/config" => show)
             .read("exportConfig", "Exports the account's configuration")
             .about(
                 "It is sorted, and has no users, IDs, times, defaults or secrets. It also requires the permissions to \
                  read roles, groups, service accounts, clients and webhooks.",
             )
-            .query::<ExportQuery>()
-            .refuses(&[429])
-            .gives_schema(json!({"type": "object", "description": "A configuration, as in `/v1/config-schema.json`."})),
-        route!(POST "/v1/accounts/{account}/config/plan", Uploaded => plan)
+            .refuses(&[429]),
+        route!(POST "/v1/accounts/{account}/config/plan" => plan)
             .upload(UploadMode::Stream)
             .read("planConfig", "Shows what applying a configuration would change")
             .about(
@@ -70,10 +69,9 @@ pub(super) fn operations() -> Vec<Operation> {
                  A caller who lists secrets that it may not write gets 429 `too_many_guesses` after 10 different \
                  wrong values in an hour.",
             )
-            .takes::<ConfigRequest>(example.clone())
-            .refuses(&[403, 409, 422, 429])
-            .gives::<PlanView>(),
-        route!(POST "/v1/accounts/{account}/config/apply", Uploaded => apply)
+            .example(example.clone())
+            .refuses(&[403, 409, 422, 429]),
+        route!(POST "/v1/accounts/{account}/config/apply" => apply)
             .upload(UploadMode::Stream)
             .write("applyConfig", "Applies a configuration atomically")
             .about(
@@ -81,13 +79,11 @@ pub(super) fn operations() -> Vec<Operation> {
                  `plan_changed` if `digest` does not match, and with `would_lock_out` if the caller would lose its \
                  session or an administrative permission.",
             )
-            .takes::<ConfigRequest>(example)
-            .refuses(&[403, 409, 422, 429])
-            .gives::<AppliedView>(),
-        route!(GET "/v1/config-schema.json", open => show_schema)
+            .example(example)
+            .refuses(&[403, 409, 422, 429]),
+        route!(GET "/v1/config-schema.json" => show_schema)
             .local("getConfigSchema", "Shows the JSON Schema of a configuration")
-            .about("Editors use it to complete and validate configuration files. It requires no authentication.")
-            .gives_schema(json!({"type": "object", "description": "A JSON Schema (draft 2020-12)."})),
+            .about("Editors use it to complete and validate configuration files. It requires no authentication."),
     ]
 }
 
@@ -138,27 +134,64 @@ struct AppliedView {
     revision: u64,
 }
 
-async fn show(api: &Api, call: &Call, by: &Reader<ReadSettings>) -> Answer {
-    let query = call.query()?;
-    let (now, rows) = (by.signed.now.clone(), by.permit.rows().clone());
+#[derive(Serialize)]
+#[serde(transparent)]
+struct ConfigView(serde_json::Map<String, Value>);
+
+impl BodySchema for ConfigView {
+    fn describe_body(_: &mut Contract) -> Value {
+        json!({"type": "object", "description": "A configuration, as in `/v1/config-schema.json`."})
+    }
+}
+
+#[derive(Serialize)]
+#[serde(transparent)]
+struct ConfigSchemaView(&'static Value);
+
+impl BodySchema for ConfigSchemaView {
+    fn describe_body(_: &mut Contract) -> Value {
+        json!({"type": "object", "description": "A JSON Schema (draft 2020-12)."})
+    }
+}
+
+async fn show(
+    by: Reader<ReadSettings>,
+    api: &Api,
+    query: Query<'_, ExportQuery>,
+) -> Result<Shown<ConfigView>, Problem> {
+    let query = query.parse()?;
+
+    let now = by.signed.now.clone();
+    let rows = by.permit.rows().clone();
     let work = move |app: &App, caller: &Caller| export(app, caller, (&now, &rows), &query);
     let config = in_background(api, &by.signed.caller, work).await?;
-    Ok(reply::at(by.signed.rows.revision(), StatusCode::OK, &config))
+    Ok(Shown::new(by.signed.rows.revision(), &ConfigView(config)))
 }
 
-async fn show_schema(_: &Api, _: &Call) -> Answer {
-    Ok(json::reply(StatusCode::OK, schema::document()))
+async fn show_schema(_: Anonymous) -> Result<Unstamped<ConfigSchemaView>, Problem> {
+    Ok(Unstamped::new(&ConfigSchemaView(schema::document())))
 }
 
-async fn plan(api: &Api, _: &Call, by: &Uploaded) -> Answer {
-    let (body, rows) = (Arc::new(by.json()?), &by.signed.now);
+async fn plan(
+    by: Uploaded,
+    api: &Api,
+    body: UploadedJson<ConfigRequest>,
+) -> Result<Shown<PlanView>, Problem> {
+    let body = Arc::new(body.parse(&by)?);
+    let rows = &by.signed.now;
     let planned = prepare(api, &by.signed, rows, &by.call.request_once(), &body, Planned::rehearsed).await?;
-    Ok(reply::at(rows.revision(), StatusCode::OK, &planned.view))
+    Ok(Shown::new(rows.revision(), &planned.view))
 }
 
-async fn apply(api: &Api, _: &Call, by: &Uploaded) -> Answer {
-    let (body, caller) = (Arc::new(by.json()?), &by.signed.caller);
+async fn apply(
+    by: Uploaded,
+    api: &Api,
+    body: UploadedJson<ConfigRequest>,
+) -> Result<Shown<AppliedView>, Problem> {
+    let body = Arc::new(body.parse(&by)?);
+    let caller = &by.signed.caller;
     let first = by.call.request(caller.account().as_str(), &caller.principal().to_string())?;
+
     for attempt in 0..=RETRIES {
         let request = first.step(attempt);
         let rows = api.app.rows_for(&request).await?;
@@ -172,7 +205,7 @@ async fn apply(api: &Api, _: &Call, by: &Uploaded) -> Answer {
             done => done?.revision,
         };
         api.app.complete_saml(caller.account(), &command.action, &request).await;
-        return Ok(reply::at(revision, StatusCode::OK, &AppliedView { plan: view, revision }));
+        return Ok(Shown::new(revision, &AppliedView { plan: view, revision }));
     }
     Err(Rejection::PlanChanged.into())
 }

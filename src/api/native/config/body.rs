@@ -1,13 +1,17 @@
 //! Reads the body of a plan or an apply. It may be far longer than other bodies, so it is kept only for an authenticated caller.
 
+use std::marker::PhantomData;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
+use utoipa::ToSchema;
 
 use crate::Api;
 use crate::access::{Access, Authorized, Need};
 use crate::call::Call;
+use crate::docs::Contract;
+use crate::handler::{Input, InputSource};
 use crate::http::json;
 use crate::http::problem::Problem;
 use crate::signed::Signed;
@@ -17,6 +21,9 @@ pub(super) struct Uploaded {
     pub(super) signed: Signed,
     pub(super) call: Call,
 }
+
+/// The JSON body that an [`Uploaded`] caller holds.
+pub(super) struct UploadedJson<T>(PhantomData<fn() -> T>);
 
 const MAX_BODY_BYTES: usize = 2 * 1024 * 1024;
 /// For each of the authentication, the upload, and the work. The deadline of an upload is meant for backups.
@@ -38,10 +45,21 @@ impl Authorized for Uploaded {
     }
 }
 
-impl Uploaded {
-    pub(super) fn json<T: DeserializeOwned>(&self) -> Result<T, Problem> {
-        json::check_content_type(self.call.headers())?;
-        json::parse_up_to(self.call.raw_body(), MAX_BODY_BYTES)
+impl<T: DeserializeOwned> UploadedJson<T> {
+    #[expect(clippy::unused_self, reason = "`self` ties the parsed type to the documented one")]
+    pub(super) fn parse(&self, by: &Uploaded) -> Result<T, Problem> {
+        json::check_content_type(by.call.headers())?;
+        json::parse_up_to(by.call.raw_body(), MAX_BODY_BYTES)
+    }
+}
+
+impl<'r, T: DeserializeOwned + ToSchema> Input<'r> for UploadedJson<T> {
+    fn extract(_: &mut InputSource<'r, '_>) -> Self {
+        Self(PhantomData)
+    }
+
+    fn describe(contract: &mut Contract) {
+        contract.set_body::<T>();
     }
 }
 
