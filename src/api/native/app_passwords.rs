@@ -3,9 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
-use super::{Answer, Api, Call, Operation, find_user, route};
+use super::{Api, Operation, find_user, route};
 use crate::app::permit::ReadUsers;
 use crate::call::bad_id;
 use crate::domain::credential::{Basis, Lapse};
@@ -15,25 +14,24 @@ use crate::domain::openid::access::Denial;
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::{AccountId, Action, Label, Principal, Read, Rejection, Timestamp, UserId};
+use crate::handler::{Issued, Json, Listed, NoContent};
 use crate::http::problem::Problem;
-use crate::reply::{self, Page, time};
-use crate::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
+use crate::reply::time;
+use crate::signed::{OrOwn, ReaderOf, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/users/{user}/app-passwords", ReaderOf<ReadUsers> => list)
-            .read("listAppPasswords", "Lists the app passwords of a user")
-            .lists::<AppPasswordView>(),
-        route!(POST "/v1/accounts/{account}/users/{user}/app-passwords", Writer<OrOwn<WriteUsers>> => create, user)
+        route!(GET "/v1/accounts/{account}/users/{user}/app-passwords" => list)
+            .read("listAppPasswords", "Lists the app passwords of a user"),
+        route!(POST "/v1/accounts/{account}/users/{user}/app-passwords" => create, user)
             .write("createAppPassword", "Creates an app password")
             .about(
                 "It lets the user bind to one LDAP application without MFA. Only the user can create one, in a session \
                  with the `assurance` that the application requires. A user has at most 20.",
             )
-            .takes::<NewAppPassword>(json!({"client": "mail", "label": "Phone"}))
-            .hands_out::<CreatedAppPassword<'_>>()
+            .example(json!({"client": "mail", "label": "Phone"}))
             .refuses(&[422]),
-        route!(DELETE "/v1/accounts/{account}/users/{user}/app-passwords/{app_password}", Writer<OrOwn<WriteUsers>> => revoke, user, app_password)
+        route!(DELETE "/v1/accounts/{account}/users/{user}/app-passwords/{app_password}" => revoke, user, app_password)
             .write("revokeAppPassword", "Revokes an app password")
             .about("The next operation of each connection that has bound with it is rejected."),
     ]
@@ -153,38 +151,38 @@ impl AppPasswordView {
     }
 }
 
-async fn list(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn list(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Listed<AppPasswordView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::User(user) = about else { return Err(bad_id()) };
     let items = AppPasswordView::all_of(permit.rows(), permit.account(), *user, api.app.now(&signed.rows))?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let (NewAppPassword { client, label }, account) = (call.json()?, caller.account());
-    let user = find_user(&api.app.rows_for(request).await?, caller, user)?;
+async fn create(
+    by: Writer<OrOwn<WriteUsers>>,
+    user: &str,
+    body: Json<'_, NewAppPassword>,
+) -> Result<Issued<CreatedAppPassword<'static>>, Problem> {
+    let NewAppPassword { client, label } = body.parse()?;
+    let account = by.account();
+    let user = find_user(&by.read_rows().await?, &by.caller, user)?;
     let client = ClientId::parse(&client).map_err(|_| Rejection::invalid("client", "must be a client ID"))?;
     let label = Label::parse(label.trim()).map_err(|_| {
         Rejection::invalid("label", "must have at most 200 characters and no control characters")
     })?;
-    let (minted, done) = api.app.create_app_password(caller, user, (client, label), request).await?;
+
+    let (minted, done) = by.app.create_app_password(&by.caller, user, (client, label), &by.request).await?;
+
     let stored = app_password::find(&done.view, account, user, minted.id)?.ok_or_else(bad_id)?;
-    let pause = Pause::of(&done.view, account, user, &stored, api.app.now(&done.view))?;
+    let pause = Pause::of(&done.view, account, user, &stored, by.app.now(&done.view))?;
     let view = AppPasswordView::new(&stored, app_password::expiry(&done.view, account, user)?, pause);
-    Ok(reply::at(
-        done.revision,
-        StatusCode::CREATED,
-        &CreatedAppPassword { view, password: minted.password.expose() },
-    ))
+    Ok(Issued::new(done.revision, &CreatedAppPassword { view, password: minted.password.expose() }))
 }
 
-async fn revoke(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &str, id: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let rows = api.app.rows_for(request).await?;
-    let action = revocation(&rows, caller.account(), find_user(&rows, caller, user)?, id)?;
-    let command = signed_command(call, caller, request, None, action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+async fn revoke(by: Writer<OrOwn<WriteUsers>>, user: &str, id: &str) -> Result<NoContent, Problem> {
+    let rows = by.read_rows().await?;
+    let action = revocation(&rows, by.account(), find_user(&rows, &by.caller, user)?, id)?;
+    Ok(NoContent(by.execute(action).await?.revision))
 }
 
 /// The action that revokes the user's app password with this ID.

@@ -2,30 +2,30 @@
 
 use serde::Serialize;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::factors::named;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Api, Operation, route};
 use crate::app::permit::ReadUsers;
 use crate::call::bad_id;
 use crate::domain::factor::{self, FactorCommand, RememberedDevice};
 use crate::domain::{Action, DeviceId, Principal};
-use crate::reply::{self, Page, time};
-use crate::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
+use crate::handler::{Listed, NoContent};
+use crate::http::problem::Problem;
+use crate::reply::time;
+use crate::signed::{AnyWriter, OrOwn, ReaderOf, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/users/{user}/devices", ReaderOf<ReadUsers> => list)
+        route!(GET "/v1/accounts/{account}/users/{user}/devices" => list)
             .read("listDevices", "Lists the remembered devices of a user")
             .about(
                 "Devices on which the user skips MFA for some days, chosen on the hosted pages or with `remember` \
                  in a request.",
-            )
-            .lists::<DeviceView>(),
-        route!(DELETE "/v1/accounts/{account}/users/{user}/devices", Writer<OrOwn<WriteUsers>> => remove_all, user)
+            ),
+        route!(DELETE "/v1/accounts/{account}/users/{user}/devices" => remove_all, user)
             .write("removeDevices", "Removes all remembered devices of a user")
             .about("The next sign-in on each of them requires MFA again. Sessions continue."),
-        route!(DELETE "/v1/accounts/{account}/users/{user}/devices/{device}", Writer<OrOwn<WriteUsers>> => remove, user, device)
+        route!(DELETE "/v1/accounts/{account}/users/{user}/devices/{device}" => remove, user, device)
             .write("removeDevice", "Removes a remembered device")
             .about("The next sign-in on it requires MFA again. Sessions continue."),
     ]
@@ -64,32 +64,25 @@ impl From<RememberedDevice> for DeviceView {
     }
 }
 
-async fn list(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
-    let ReaderOf { signed, about, permit } = by;
+async fn list(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Listed<DeviceView>, Problem> {
+    let ReaderOf { signed, about, permit } = &by;
     let Principal::User(user) = about else { return Err(bad_id()) };
     let now = api.app.now(&signed.rows);
     let devices = factor::devices_of(permit.rows(), permit.account(), *user, now)?;
     let items = devices.into_iter().map(DeviceView::from).collect();
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(signed.rows.revision(), items))
 }
 
-async fn remove_all(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
-    forget(api, call, by, text, None).await
+async fn remove_all(by: Writer<OrOwn<WriteUsers>>, text: &str) -> Result<NoContent, Problem> {
+    forget(&by, text, None).await
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str, device: &str) -> Answer {
-    forget(api, call, by, text, Some(device.parse().map_err(|_| bad_id())?)).await
+async fn remove(by: Writer<OrOwn<WriteUsers>>, text: &str, device: &str) -> Result<NoContent, Problem> {
+    forget(&by, text, Some(device.parse().map_err(|_| bad_id())?)).await
 }
 
-async fn forget(
-    api: &Api,
-    call: &Call,
-    Writer { caller, request, .. }: &Writer<OrOwn<WriteUsers>>,
-    text: &str,
-    device: Option<DeviceId>,
-) -> Answer {
-    let user = named(api, call, caller, text).await?;
-    let action = Action::Factor(FactorCommand::RemoveDevices { user, device });
-    let command = signed_command(call, caller, request, None, action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+async fn forget(by: &AnyWriter, text: &str, device: Option<DeviceId>) -> Result<NoContent, Problem> {
+    let user = named(by, text).await?;
+    let done = by.execute(Action::Factor(FactorCommand::RemoveDevices { user, device })).await?;
+    Ok(NoContent(done.revision))
 }
