@@ -3,11 +3,11 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use warp::http::StatusCode;
 
 use super::memberships::Changed;
 use super::service_accounts::{self, KeyView, NewKey, NewKeyView};
-use super::{Answer, Api, Call, Operation, find_user, location, route};
+use super::{Api, Operation, find_user, location, route};
+use crate::app::App;
 use crate::app::directories::{DirectorySettings, provider_id, provider_uid};
 use crate::app::permit::ReadSettings;
 use crate::call::bad_id;
@@ -15,60 +15,53 @@ use crate::domain::directory::{self, Directory, DirectoryChanges, DirectoryComma
 use crate::domain::{
     AccountId, Action, Label, Read, Rejection, Reply, Resource, ServiceId, UserName, service,
 };
+use crate::handler::{Created, Issued, Json, Listed, NoContent, OptionalJson, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{self, Page, time};
-use crate::signed::{Reader, WriteDirectories, Writer, signed_command};
+use crate::reply::time;
+use crate::signed::{AnyWriter, Reader, WriteDirectories, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"name": "entra", "trusted_domains": ["example.com"]});
     vec![
-        route!(GET "/v1/accounts/{account}/directories", Reader<ReadSettings> => list)
-            .read("listDirectories", "Lists the directories (SCIM clients)")
-            .lists::<DirectoryView>(),
-        route!(POST "/v1/accounts/{account}/directories", Writer<WriteDirectories> => create)
+        route!(GET "/v1/accounts/{account}/directories" => list)
+            .read("listDirectories", "Lists the directories (SCIM clients)"),
+        route!(POST "/v1/accounts/{account}/directories" => create)
             .write("createDirectory", "Creates a directory (SCIM client) with its first key")
             .about("Enter `url` and `api_key` in the system that provisions users. The key is shown only in this response.")
-            .takes::<NewDirectory>(new)
-            .creates::<Created<'_>>()
+            .example(new)
             .refuses(&[409]),
-        route!(GET "/v1/accounts/{account}/directories/{directory}", Reader<ReadSettings> => show, directory)
-            .read("getDirectory", "Shows a directory")
-            .gives_tagged::<DirectoryView>(),
-        route!(PATCH "/v1/accounts/{account}/directories/{directory}", Writer<WriteDirectories> => change, directory)
+        route!(GET "/v1/accounts/{account}/directories/{directory}" => show, directory)
+            .read("getDirectory", "Shows a directory"),
+        route!(PATCH "/v1/accounts/{account}/directories/{directory}" => change, directory)
             .write("updateDirectory", "Changes a directory")
             .guarded()
-            .takes::<DirectoryPatch>(json!({"passwords": true}))
-            .gives_tagged::<DirectoryView>()
+            .example(json!({"passwords": true}))
             .refuses(&[409]),
-        route!(DELETE "/v1/accounts/{account}/directories/{directory}", Writer<WriteDirectories> => remove, directory)
+        route!(DELETE "/v1/accounts/{account}/directories/{directory}" => remove, directory)
             .write("deleteDirectory", "Deletes a directory and its keys")
             .about("Its users and groups stay, unmanaged. Users whom it has disabled stay disabled.")
             .guarded(),
-        route!(GET "/v1/accounts/{account}/directories/{directory}/keys", Reader<ReadSettings> => list_keys, directory)
+        route!(GET "/v1/accounts/{account}/directories/{directory}/keys" => list_keys, directory)
             .read("listDirectoryKeys", "Lists the keys of a directory")
-            .about("The keys themselves cannot be shown again.")
-            .lists::<KeyView>(),
-        route!(POST "/v1/accounts/{account}/directories/{directory}/keys", Writer<WriteDirectories> => add_key, directory)
+            .about("The keys themselves cannot be shown again."),
+        route!(POST "/v1/accounts/{account}/directories/{directory}/keys" => add_key, directory)
             .write("createDirectoryKey", "Creates another key for a directory")
             .about("To rotate a key, create a new one, enter it in the directory, and revoke the old one.")
-            .may_take::<NewKey>(json!({"label": "2027"}))
-            .hands_out::<NewKeyView<'_>>(),
-        route!(DELETE "/v1/accounts/{account}/directories/{directory}/keys/{key}", Writer<WriteDirectories> => revoke_key, directory, key)
+            .example(json!({"label": "2027"})),
+        route!(DELETE "/v1/accounts/{account}/directories/{directory}/keys/{key}" => revoke_key, directory, key)
             .write("revokeDirectoryKey", "Revokes a key of a directory"),
-        route!(PUT "/v1/accounts/{account}/users/{user}/managed-by", Writer<WriteDirectories> => set_user_manager, user)
+        route!(PUT "/v1/accounts/{account}/users/{user}/managed-by" => set_user_manager, user)
             .write("setUserDirectory", "Changes the source of a user: a directory, or none")
             .about("A directory needs this for administrators, operators and users of another directory.")
-            .takes::<ManagedBy>(json!({"directory": null}))
-            .gives::<Changed>()
+            .example(json!({"directory": null}))
             .refuses(&[409]),
-        route!(PUT "/v1/accounts/{account}/groups/{group}/managed-by", Writer<WriteDirectories> => set_group_manager, group)
+        route!(PUT "/v1/accounts/{account}/groups/{group}/managed-by" => set_group_manager, group)
             .write("setGroupDirectory", "Changes the source of a group: a directory, or none")
             .about("A directory needs this for groups that give rights, and groups of another directory.")
-            .takes::<ManagedBy>(json!({"directory": null}))
-            .gives::<Changed>(),
+            .example(json!({"directory": null})),
     ]
 }
 
@@ -110,14 +103,14 @@ struct DirectoryView {
 }
 
 impl DirectoryView {
-    fn new(api: &Api, rows: &dyn Read, account: AccountId, directory: &Directory) -> Result<Self, Rejection> {
+    fn new(app: &App, rows: &dyn Read, account: AccountId, directory: &Directory) -> Result<Self, Rejection> {
         let activity = activity::of(rows, account, directory.id)?;
         let last_request_at = activity.as_ref().map(|activity| time(activity.last_request));
         let (last_error_at, last_error) = activity.and_then(|activity| activity.last_error).unzip();
         Ok(Self {
             id: directory.id.to_string(),
             name: directory.name.to_string(),
-            url: api.app.directory_url(rows)?,
+            url: app.directory_url(rows)?,
             trusted_domains: directory.trusted_domains.iter().map(ToString::to_string).collect(),
             passwords: directory.passwords,
             provider: provider_id(rows, account, directory)?,
@@ -132,7 +125,7 @@ impl DirectoryView {
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = NewDirectoryWithKey)]
-struct Created<'k> {
+struct CreatedDirectory<'k> {
     #[serde(flatten)]
     directory: DirectoryView,
     #[serde(flatten)]
@@ -211,39 +204,51 @@ impl ManagedBy {
     }
 }
 
-async fn list(api: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
-    let (rows, account) = (by.permit.rows(), by.permit.account());
+async fn list(by: Reader<ReadSettings>, api: &Api) -> Result<Listed<DirectoryView>, Problem> {
+    let rows = by.permit.rows();
+    let account = by.permit.account();
+
     let all = directory::list(rows, account)?;
-    let items = all.iter().map(|row| DirectoryView::new(api, rows, account, &row.value));
-    let page = Page { items: items.collect::<Result<Vec<_>, _>>()?, next: None };
-    Ok(reply::at(by.signed.rows.revision(), StatusCode::OK, &page))
+    let items = all.iter().map(|row| DirectoryView::new(&api.app, rows, account, &row.value));
+    Ok(Listed::whole(by.signed.rows.revision(), items.collect::<Result<_, _>>()?))
 }
 
-async fn create(api: &Api, call: &Call, by: &Writer<WriteDirectories>) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let (body, account): (NewDirectory, _) = (call.json()?, caller.account());
-    let settings = body.parse(&api.app.rows_for(request).await?, account)?;
-    let (id, minted, done) = api.app.create_directory(caller, settings, request).await?;
+async fn create(
+    by: Writer<WriteDirectories>,
+    body: Json<'_, NewDirectory>,
+) -> Result<Created<CreatedDirectory<'static>>, Problem> {
+    let body = body.parse()?;
+    let account = by.account();
+    let settings = body.parse(&by.read_rows().await?, account)?;
+
+    let (id, minted, done) = by.app.create_directory(&by.caller, settings, &by.request).await?;
+
     let stored = directory::find(&done.view, account, id)?.ok_or_else(bad_id)?;
-    let body = Created {
-        directory: DirectoryView::new(api, &done.view, account, &stored.value)?,
+    let body = CreatedDirectory {
+        directory: DirectoryView::new(&by.app, &done.view, account, &stored.value)?,
         key: NewKeyView::new(&done.view, account, id, minted.id, minted.key.expose())?,
     };
-    Ok(reply::created(done.revision, stored.revision, &location(account, "directories", &id), &body))
+    Ok(Created::new(done.revision, stored.revision, &location(account, "directories", &id), &body))
 }
 
-async fn show(api: &Api, _: &Call, by: &Reader<ReadSettings>, text: &str) -> Answer {
-    let (rows, account) = (by.permit.rows(), by.permit.account());
+async fn show(by: Reader<ReadSettings>, api: &Api, text: &str) -> Result<Tagged<DirectoryView>, Problem> {
+    let rows = by.permit.rows();
+    let account = by.permit.account();
+
     let id = named(rows, account, text)?.ok_or_else(bad_id)?;
     let stored = directory::find(rows, account, id)?.ok_or_else(bad_id)?;
-    let body = DirectoryView::new(api, rows, account, &stored.value)?;
-    Ok(reply::tagged(by.signed.rows.revision(), stored.revision, StatusCode::OK, &body))
+    let body = DirectoryView::new(&api.app, rows, account, &stored.value)?;
+    Ok(Tagged::new(by.signed.rows.revision(), stored.revision, &body))
 }
 
-async fn change(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let (body, account): (DirectoryPatch, _) = (call.json()?, caller.account());
-    let rows = api.app.rows_for(request).await?;
+async fn change(
+    by: Writer<WriteDirectories>,
+    text: &str,
+    body: Json<'_, DirectoryPatch>,
+) -> Result<Tagged<DirectoryView>, Problem> {
+    let body = body.parse()?;
+    let account = by.account();
+    let rows = by.read_rows().await?;
     let id = named(&rows, account, text)?.ok_or_else(bad_id)?;
     let changes = DirectoryChanges {
         name: body.name.kept("name")?.as_deref().map(UserName::parse).transpose()?,
@@ -255,72 +260,79 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &st
         trusted_domains: body.trusted_domains.or(Vec::new()).as_deref().map(domains).transpose()?,
         passwords: body.passwords.kept("passwords")?,
     };
+
     let action = Action::Directory(DirectoryCommand::Update { directory: id, changes });
-    let command = signed_command(call, caller, request, Some(Resource::Directory(id)), action)?;
-    let done = api.app.execute(&command, request).await?;
+    let done = by.execute_on(Resource::Directory(id), action).await?;
+
     let stored = directory::find(&done.view, account, id)?.ok_or_else(bad_id)?;
-    let body = DirectoryView::new(api, &done.view, account, &stored.value)?;
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
+    let body = DirectoryView::new(&by.app, &done.view, account, &stored.value)?;
+    Ok(Tagged::new(done.revision, stored.revision, &body))
 }
 
-async fn remove(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let id = named_for_writing(api, by, text).await?;
+async fn remove(by: Writer<WriteDirectories>, text: &str) -> Result<NoContent, Problem> {
+    let id = named_for_writing(&by, text).await?;
     let action = Action::Directory(DirectoryCommand::Delete { directory: id });
-    let command = signed_command(call, caller, request, Some(Resource::Directory(id)), action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    Ok(NoContent(by.execute_on(Resource::Directory(id), action).await?.revision))
 }
 
-async fn list_keys(api: &Api, _: &Call, by: &Reader<ReadSettings>, text: &str) -> Answer {
-    let (rows, account, now) = (by.permit.rows(), by.permit.account(), api.app.now(&by.signed.rows));
+async fn list_keys(by: Reader<ReadSettings>, api: &Api, text: &str) -> Result<Listed<KeyView>, Problem> {
+    let rows = by.permit.rows();
+    let account = by.permit.account();
+    let now = api.app.now(&by.signed.rows);
+
     let keys = service::list_keys(rows, account, named(rows, account, text)?.ok_or_else(bad_id)?)?;
     let items = keys.iter().map(|row| KeyView::new(&row.value, now)).collect();
-    Ok(reply::at(by.signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+    Ok(Listed::whole(by.signed.rows.revision(), items))
 }
 
-async fn add_key(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let body: NewKey = call.json_or_default()?;
-    let (label, lifetime) = (given(body.label.as_deref(), Label::parse)?, service_accounts::lifetime(&body)?);
-    let id = named_for_writing(api, by, text).await?;
-    let (minted, done) = api.app.add_api_key(caller, id, label, lifetime, request).await?;
-    let body = NewKeyView::new(&done.view, caller.account(), id, minted.id, minted.key.expose())?;
-    Ok(reply::at(done.revision, StatusCode::CREATED, &body))
+async fn add_key(
+    by: Writer<WriteDirectories>,
+    text: &str,
+    body: OptionalJson<'_, NewKey>,
+) -> Result<Issued<NewKeyView<'static>>, Problem> {
+    let body = body.parse()?;
+    let label = given(body.label.as_deref(), Label::parse)?;
+    let lifetime = service_accounts::lifetime(&body)?;
+    let id = named_for_writing(&by, text).await?;
+
+    let (minted, done) = by.app.add_api_key(&by.caller, id, label, lifetime, &by.request).await?;
+    let body = NewKeyView::new(&done.view, by.account(), id, minted.id, minted.key.expose())?;
+    Ok(Issued::new(done.revision, &body))
 }
 
-async fn revoke_key(api: &Api, call: &Call, by: &Writer<WriteDirectories>, text: &str, key: &str) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
+async fn revoke_key(by: Writer<WriteDirectories>, text: &str, key: &str) -> Result<NoContent, Problem> {
     let key = key.parse().map_err(|_| bad_id())?;
-    let action = Action::RevokeApiKey { service: named_for_writing(api, by, text).await?, key };
-    let command = signed_command(call, caller, request, None, action)?;
-    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+    let action = Action::RevokeApiKey { service: named_for_writing(&by, text).await?, key };
+    Ok(NoContent(by.execute(action).await?.revision))
 }
 
-async fn set_user_manager(api: &Api, call: &Call, by: &Writer<WriteDirectories>, user: &str) -> Answer {
-    let body: ManagedBy = call.json()?;
-    let rows = api.app.rows_for(&by.request).await?;
-    let (user, directory) = (find_user(&rows, &by.caller, user)?, body.resolve(&rows, by.caller.account())?);
-    hand_over(api, call, by, DirectoryCommand::SetUserManager { user, directory }).await
+async fn set_user_manager(
+    by: Writer<WriteDirectories>,
+    user: &str,
+    body: Json<'_, ManagedBy>,
+) -> Result<Shown<Changed>, Problem> {
+    let body = body.parse()?;
+    let rows = by.read_rows().await?;
+    let user = find_user(&rows, &by.caller, user)?;
+    let directory = body.resolve(&rows, by.account())?;
+    hand_over(&by, DirectoryCommand::SetUserManager { user, directory }).await
 }
 
-async fn set_group_manager(api: &Api, call: &Call, by: &Writer<WriteDirectories>, group: &str) -> Answer {
-    let body: ManagedBy = call.json()?;
-    let rows = api.app.rows_for(&by.request).await?;
-    let group = super::resolve_group(&rows, by.caller.account(), group)?.ok_or_else(bad_id)?;
-    let directory = body.resolve(&rows, by.caller.account())?;
-    hand_over(api, call, by, DirectoryCommand::SetGroupManager { group, directory }).await
+async fn set_group_manager(
+    by: Writer<WriteDirectories>,
+    group: &str,
+    body: Json<'_, ManagedBy>,
+) -> Result<Shown<Changed>, Problem> {
+    let body = body.parse()?;
+    let rows = by.read_rows().await?;
+    let group = super::resolve_group(&rows, by.account(), group)?.ok_or_else(bad_id)?;
+    let directory = body.resolve(&rows, by.account())?;
+    hand_over(&by, DirectoryCommand::SetGroupManager { group, directory }).await
 }
 
-async fn hand_over(
-    api: &Api,
-    call: &Call,
-    by: &Writer<WriteDirectories>,
-    command: DirectoryCommand,
-) -> Answer {
-    let crate::signed::AnyWriter { caller, request, .. } = &**by;
-    let command = signed_command(call, caller, request, None, Action::Directory(command))?;
-    let done = api.app.execute(&command, request).await?;
-    Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed: done.reply != Reply::Changed(false) }))
+async fn hand_over(by: &AnyWriter, command: DirectoryCommand) -> Result<Shown<Changed>, Problem> {
+    let done = by.execute(Action::Directory(command)).await?;
+    Ok(Shown::new(done.revision, &Changed { changed: done.reply != Reply::Changed(false) }))
 }
 
 fn domains(texts: &[String]) -> Result<Vec<Label>, Rejection> {
@@ -344,11 +356,7 @@ fn ldap_named(rows: &dyn Read, account: AccountId, text: &str) -> Result<Option<
     Ok(of_ldap.find(|one| one.name.as_str() == text || one.id.to_string() == text).map(|one| one.id))
 }
 
-async fn named_for_writing(
-    api: &Api,
-    by: &Writer<WriteDirectories>,
-    text: &str,
-) -> Result<ServiceId, Problem> {
-    let rows = api.app.rows_for(&by.request).await?;
-    named(&rows, by.caller.account(), text)?.ok_or_else(bad_id)
+async fn named_for_writing(by: &AnyWriter, text: &str) -> Result<ServiceId, Problem> {
+    let rows = by.read_rows().await?;
+    named(&rows, by.account(), text)?.ok_or_else(bad_id)
 }
