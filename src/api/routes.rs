@@ -151,14 +151,6 @@ macro_rules! route {
             })
         })
     };
-    ($method:ident $pattern:literal, operator => $handler:path $(, $argument:tt)*) => {
-        $crate::route!(@route $method $pattern, $crate::access::Access::Operator, |api, call| {
-            Box::pin(async move {
-                $crate::routes::caller::<$crate::access::Operator>(api, call).await?;
-                $handler(api, call $(, $crate::route!(@argument call, $argument))*).await
-            })
-        })
-    };
     ($method:ident $pattern:literal, $caller:ty => $handler:path $(, $argument:tt)*) => {
         $crate::route!(@route $method $pattern, <$caller as $crate::access::Authorized>::ACCESS, |api, call| {
             Box::pin(async move {

@@ -8,6 +8,7 @@ use warp::http::StatusCode;
 use super::assets;
 use super::frame::html;
 use super::signed_in::check_form;
+use crate::api::access::Operator;
 use crate::api::call::Call;
 use crate::api::openid::visit::set_cookie;
 use crate::api::openid::{issuer_urls, not_configured, redirect, with_query};
@@ -23,7 +24,7 @@ use crate::replica::Consistency;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(POST "/console/{account}/sign-in-link", operator => create, account),
+        route!(POST "/console/{account}/sign-in-link", Operator => create, account),
         route!(GET "/console/{account}/enter", open => ask, account),
         route!(POST "/console/{account}/enter", open => enter, account),
     ]
@@ -51,7 +52,7 @@ struct LinkInput {
     once: String,
 }
 
-async fn create(api: &Api, call: &Call, account: &str) -> Answer {
+async fn create(api: &Api, call: &Call, _: &Operator, account: &str) -> Answer {
     let link = api.app.create_sign_in_link(account_id(account)?, &call.request_once()).await?;
     Ok(reply(StatusCode::CREATED, &json!({ "link": link.expose() })))
 }

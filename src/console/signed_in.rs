@@ -8,13 +8,13 @@ use warp::http::header::{AUTHORIZATION, COOKIE, HeaderName, HeaderValue, ORIGIN}
 use warp::http::{HeaderMap, StatusCode};
 use warp::reply::Response;
 
+use crate::api::Api;
 use crate::api::access::{Access, Authorized};
 use crate::api::call::Call;
+use crate::api::limits::LimitClass;
 use crate::api::openid::visit::{cookie, cookie_name, is_secure, set_cookie};
 use crate::api::openid::{issuer_urls, with_query};
 use crate::api::signed::account_id;
-use crate::api::Api;
-use crate::api::limits::LimitClass;
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
 use crate::app::{App, Caller, Failure, Request};

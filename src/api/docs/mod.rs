@@ -10,7 +10,6 @@
 mod bounds;
 mod contract;
 mod document;
-mod old;
 mod operation;
 mod parameters;
 mod problems;

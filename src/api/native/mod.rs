@@ -342,24 +342,6 @@ pub(super) fn named_in_path(view: &View, caller: &Caller, call: &Call) -> Result
     }
 }
 
-/// As [`find_principal`], for writes. This node may be behind, and the name may belong to another principal by now, so
-/// the leader is asked.
-async fn find_for_writing(
-    api: &Api,
-    call: &Call,
-    caller: &Caller,
-    collection: &str,
-    text: &str,
-) -> Result<Principal, Problem> {
-    if let Ok(found) = find_principal(&api.app.cluster.view(), caller, collection, text)
-        && named::is_for_good(text, &found)
-    {
-        return Ok(found);
-    }
-    let request = call.request(caller.account().as_str(), &caller.principal().to_string())?;
-    find_principal(&api.app.rows_for(&request).await?, caller, collection, text)
-}
-
 impl AnyWriter {
     /// As [`find_principal`], for writes. This node may be behind, and the name may belong to another principal by now, so
     /// the leader is asked.
