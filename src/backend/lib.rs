@@ -16,5 +16,5 @@ pub mod replica;
 pub mod telemetry;
 pub mod tenants;
 
-pub use conclave_base::{clock, date, secret};
+pub use conclave_base::{IS_DEV_BUILD, clock, date, secret};
 use conclave_domain as domain;

@@ -5,3 +5,6 @@
 pub mod clock;
 pub mod date;
 pub mod secret;
+
+/// Whether this is the development build. Ask here: it has no debug assertions in the other crates of the workspace.
+pub const IS_DEV_BUILD: bool = cfg!(debug_assertions);

@@ -8,6 +8,7 @@ pub mod reads;
 use std::num::NonZeroU32;
 use std::sync::{Arc, OnceLock};
 
+use futures_util::future::BoxFuture;
 use sha2::{Digest, Sha256};
 
 use super::idempotency::first;
@@ -68,28 +69,30 @@ impl App {
     /// # Errors
     /// [`Failure::Limited`] after too many attempts; [`Failure::Unavailable`] if the leader does not answer, in which case the
     /// step itself would fail too.
-    pub async fn admit(
-        &self,
+    pub fn admit<'a>(
+        &'a self,
         gate: Gate,
-        tried: Option<Tried<'_>>,
-        request: &Request,
-    ) -> Result<(), Failure> {
-        let rate = rate_of(&self.settings().limits, gate);
-        let (Some(rate), Some(source)) = (rate, request.source()) else { return Ok(()) };
-        let login = tried.map(|tried| self.login(tried)).transpose()?;
-        let attempt = Attempt { gate, rate, source, login };
-        match self.leader.count(attempt, request.deadline).await? {
-            Ok(left) => {
-                request.left().note(left);
-                Ok(())
+        tried: Option<Tried<'a>>,
+        request: &'a Request,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let rate = rate_of(&self.settings().limits, gate);
+            let (Some(rate), Some(source)) = (rate, request.source()) else { return Ok(()) };
+            let login = tried.map(|tried| self.login(tried)).transpose()?;
+            let attempt = Attempt { gate, rate, source, login };
+            match self.leader.count(attempt, request.deadline).await? {
+                Ok(left) => {
+                    request.left().note(left);
+                    Ok(())
+                }
+                Err(exceeded) => {
+                    request.left().note(exceeded.allowance);
+                    self.counts.limited(gate.name());
+                    tracing::debug!(limit = gate.name(), %source, "rate limit exceeded");
+                    Err(Failure::Limited(exceeded))
+                }
             }
-            Err(exceeded) => {
-                request.left().note(exceeded.allowance);
-                self.counts.limited(gate.name());
-                tracing::debug!(limit = gate.name(), %source, "rate limit exceeded");
-                Err(Failure::Limited(exceeded))
-            }
-        }
+        })
     }
 
     /// A login of an account that does not exist is counted for the cluster's own account: an invented account starts no actor,

@@ -6,6 +6,9 @@
 //! # Why this layer
 //! Five APIs offer the same use cases in different formats. Their common steps (hash, propose, sign) belong to none of the
 //! APIs, and are no domain rules either, because rules are pure.
+//!
+//! # Why `view`, `execute` and `admit` return boxed futures
+//! Hundreds of handlers await them. For each one, the compiler would check and lay out all their nested futures again.
 
 pub mod access_preview;
 pub mod accounts;
@@ -92,6 +95,7 @@ use std::sync::{Arc, OnceLock};
 
 use conclave_cluster::state::View;
 use conclave_cluster::{Clock, Cluster, LogTime};
+use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use tracing::Instrument;
 
@@ -283,31 +287,38 @@ impl App {
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if this takes too long, [`Failure::Revision`] if the requested revision is not kept.
-    pub async fn view(&self, consistency: Consistency, deadline: Instant) -> Result<View, Failure> {
-        Ok(replica::read(&self.cluster, consistency, deadline).await?)
+    pub fn view(&self, consistency: Consistency, deadline: Instant) -> BoxFuture<'_, Result<View, Failure>> {
+        Box::pin(async move { Ok(replica::read(&self.cluster, consistency, deadline).await?) })
     }
 
     /// Runs a command, and waits until this node has applied it.
     ///
     /// # Errors
     /// [`Failure::Rejected`] if a rule refuses the command; otherwise why it was not decided and applied in time.
-    pub async fn execute(&self, command: &Command, request: &Request) -> Result<Done, Failure> {
-        self.needs_level(command.level(), request.deadline).await?;
-        registration::must_be_free(&self.cluster.view(), command)?;
-        mail::recipient::check_command(&self.cluster.view(), command)?;
-        passkeys::must_be_possible(&self.cluster.view(), command)?;
-        let proposed = request.proposed();
-        let hosted = self.with_page(command, request)?;
-        let sent = hosted.as_ref().unwrap_or(command);
-        let decided = self.leader.submit(sent, proposed.id, proposed.fingerprint, request.deadline).await?;
-        if decided.replayed {
-            self.must_still_be(command, &decided, request).await.map_err(Failure::after_the_fact)?;
-        }
-        let applying = self.cluster.wait_revision(decided.revision, request.deadline);
-        let applied = applying.instrument(tracing::debug_span!("apply")).await;
-        let now = applied.map_err(|late| Failure::from(late).after_the_fact())?;
-        let view = now.as_of(decided.revision).unwrap_or(now);
-        Ok(Done { revision: decided.revision, at: decided.at, reply: decided.reply, view })
+    pub fn execute<'a>(
+        &'a self,
+        command: &'a Command,
+        request: &'a Request,
+    ) -> BoxFuture<'a, Result<Done, Failure>> {
+        Box::pin(async move {
+            self.needs_level(command.level(), request.deadline).await?;
+            registration::must_be_free(&self.cluster.view(), command)?;
+            mail::recipient::check_command(&self.cluster.view(), command)?;
+            passkeys::must_be_possible(&self.cluster.view(), command)?;
+            let proposed = request.proposed();
+            let hosted = self.with_page(command, request)?;
+            let sent = hosted.as_ref().unwrap_or(command);
+            let decided =
+                self.leader.submit(sent, proposed.id, proposed.fingerprint, request.deadline).await?;
+            if decided.replayed {
+                self.must_still_be(command, &decided, request).await.map_err(Failure::after_the_fact)?;
+            }
+            let applying = self.cluster.wait_revision(decided.revision, request.deadline);
+            let applied = applying.instrument(tracing::debug_span!("apply")).await;
+            let now = applied.map_err(|late| Failure::from(late).after_the_fact())?;
+            let view = now.as_of(decided.revision).unwrap_or(now);
+            Ok(Done { revision: decided.revision, at: decided.at, reply: decided.reply, view })
+        })
     }
 
     /// A retry gets the first response, and its command is not decided again. So this function checks the caller: the response

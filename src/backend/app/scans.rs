@@ -91,7 +91,7 @@ pub(super) fn start_unqueued<T: Send + 'static>(
 /// While all processors are busy, the thread still gets about a tenth of one, as a password hash does.
 fn lower_priority() {
     // An unoptimized scan would then miss its deadline.
-    if cfg!(debug_assertions) {
+    if crate::IS_DEV_BUILD {
         return;
     }
 

@@ -159,7 +159,7 @@ pub async fn run(options: Options, fill_sample: FillSample, mut stop: Stop) -> R
     check_free(&ports)?;
     let needs_sample = options.sample && sample::is_missing(&folder)?;
     folder.prepare(&ports, &SystemClock)?;
-    if cfg!(debug_assertions) {
+    if conclave_backend::IS_DEV_BUILD {
         println!("conclave dev: this build is not optimized, so do not use it for measurements");
     }
 

@@ -120,7 +120,8 @@ impl Diff<'_> {
         &self,
         table: &Table<V>,
     ) -> Result<Vec<Change<V>>, Rejection> {
-        debug_assert!(WATCHED.contains(&table.tag()), "a guard reads a table that is not watched");
+        #[cfg(any(test, feature = "testing"))]
+        assert!(WATCHED.contains(&table.tag()), "a guard reads a table that is not watched");
 
         let prefix = table.key(self.account, &[]);
         let mut changes = Vec::new();
