@@ -14,7 +14,7 @@ use super::access::{Access, Authorized};
 use super::call::{Call, bad_id, no_token};
 use super::docs::{Operation, Section, routes_of};
 use super::names::{NamePatch, given};
-use super::reply::{self, time};
+use super::reply;
 use super::signed::{AnyWriter, Signed, Varied, Writer, expected, signed_command};
 use super::{Answer, Api, Route, route};
 use crate::app::accounts::Person;
@@ -26,6 +26,7 @@ use crate::auth::password::Password;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::{User, UserStatus};
 use crate::domain::{AccountId, Action, Email, Label, Principal, Resource, Stored, UserId, user};
+use crate::fields::{EmailText, LabelText, PasswordText, Rfc3339, StoredEmailText, UuidText};
 use crate::handler::{Added, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::failures::without_factors;
@@ -152,14 +153,13 @@ fn sign_in_iam_operation(route: Route, id: &'static str) -> Operation {
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct NewRoot {
     /// The root user's email address. No other root user may have it.
-    email: String,
+    email: EmailText,
     /// The root user's password.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
     /// The user's first name: at most 200 characters.
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
 }
 
 async fn sign_up_root(api: &Api, call: &Call) -> Answer {
@@ -176,8 +176,7 @@ struct RootCredentials {
     /// The root user's email address.
     email: String,
     /// The user's password.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
 }
 
 async fn sign_in_root(api: &Api, call: &Call) -> Answer {
@@ -198,18 +197,16 @@ struct NewIamUser {
     /// The account ID: 12 digits, or `default`.
     account_id: String,
     /// The new user's email address, unique in the account.
-    email: String,
+    email: EmailText,
     /// The new user's password.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
     /// The user's first name: at most 200 characters.
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
     /// The root user's access token, instead of the `Authorization` header.
-    #[schema(value_type = Option<String>, format = Password)]
     #[expect(dead_code, reason = "who asks was read from it before: see `Root`")]
-    root_token: Option<Secret<String>>,
+    root_token: Option<PasswordText>,
 }
 
 /// The root user of an account, by a token in the header or, without one, as `rootToken` in the body.
@@ -262,8 +259,7 @@ struct IamCredentials {
     /// The user's email address.
     email: String,
     /// The user's password.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
 }
 
 async fn sign_in_iam(api: &Api, call: &Call) -> Answer {
@@ -295,19 +291,19 @@ async fn get_user(_: &Api, _: &Call, signed: &Signed, id: &str) -> Answer {
 struct Changes {
     /// The user's first name: at most 200 characters.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     first_name: Patch<String>,
     /// The user's last name: at most 200 characters.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     last_name: Patch<String>,
     /// A new email address, unique in the account.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<EmailText>)]
     email: Patch<String>,
     /// A new password.
     #[serde(default)]
-    #[schema(value_type = Option<String>, format = Password)]
+    #[schema(value_type = Option<PasswordText>)]
     password: Patch<Secret<String>>,
 }
 
@@ -368,7 +364,7 @@ pub fn user_named(text: &str, account: AccountId) -> Option<UserId> {
 
 fn person(
     email: &str,
-    password: Secret<String>,
+    password: PasswordText,
     first_name: Option<&str>,
     last_name: Option<&str>,
 ) -> Result<Person, Problem> {
@@ -377,7 +373,7 @@ fn person(
         email: Some(Email::parse(email)?),
         first_name: given(first_name, Label::parse)?,
         last_name: given(last_name, Label::parse)?,
-        password: WantedPassword::parse(password, PASSWORDS)?,
+        password: WantedPassword::parse(password.into(), PASSWORDS)?,
     })
 }
 
@@ -436,16 +432,15 @@ fn record(status: StatusCode, done: &Done, account: AccountId, id: UserId) -> An
 #[serde(rename_all = "camelCase")]
 struct UserRecord {
     /// The user's ID, a UUID that never changes.
-    #[schema(format = Uuid)]
-    uuid: String,
+    uuid: UuidText,
     /// The account ID: 12 digits, or `default`.
     account_id: String,
     /// The user's email address, if there is one.
-    email: Option<String>,
+    email: Option<StoredEmailText>,
     /// The user's first name: at most 200 characters.
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
     /// The user's resource name: `krn:iam:ACCOUNT:users:UUID`.
     krn: String,
     /// `active` or `inactive`.
@@ -455,27 +450,25 @@ struct UserRecord {
     /// Whether this is the account's root user, who has all permissions.
     is_root: bool,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
 }
 
 impl UserRecord {
     fn new(account: AccountId, user: &User) -> Self {
         Self {
-            uuid: user.id.to_string(),
+            uuid: UuidText::new(user.id),
             account_id: account.to_string(),
-            email: user.email.as_ref().map(ToString::to_string),
-            first_name: user.first_name.as_ref().map(ToString::to_string),
-            last_name: user.last_name.as_ref().map(ToString::to_string),
+            email: user.email.as_ref().map(StoredEmailText::new),
+            first_name: user.first_name.as_ref().map(LabelText::new),
+            last_name: user.last_name.as_ref().map(LabelText::new),
             krn: format!("krn:iam:{account}:users:{}", user.id),
             status: if user.is_active() { "active" } else { "inactive" },
             is_deleted: user.status == UserStatus::Deleted,
             is_root: user.is_root,
-            created_at: time(user.created_at),
-            updated_at: time(user.updated_at),
+            created_at: Rfc3339::from(user.created_at),
+            updated_at: Rfc3339::from(user.updated_at),
         }
     }
 }

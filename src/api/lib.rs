@@ -13,6 +13,7 @@ pub mod checked;
 pub mod docs;
 pub mod event_types;
 pub mod events;
+pub mod fields;
 pub mod forward_auth;
 mod handler;
 pub mod health;

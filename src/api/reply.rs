@@ -14,6 +14,7 @@ use super::ui::encoding::Encoding;
 use super::ui::icons;
 use crate::clock::LogTime;
 use crate::domain::Timestamp;
+use crate::fields::PageSizeText;
 use crate::http::json;
 use crate::http::problem::Problem;
 
@@ -106,7 +107,7 @@ pub fn cursor(key: impl std::fmt::Display) -> String {
 #[serde(deny_unknown_fields)]
 pub struct PageQuery {
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     pub limit: Option<String>,
     /// `next` from the previous page.
     pub cursor: Option<String>,

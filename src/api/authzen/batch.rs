@@ -35,6 +35,7 @@ pub(super) struct Batch {
     #[schema(value_type = Option<Object>)]
     context: Option<Ignored>,
     /// At most 200 items. Without any, the defaults are one evaluation.
+    #[schema(min_items = 0, max_items = 200)]
     evaluations: Option<Vec<Item>>,
     /// How the items are evaluated.
     options: Option<Options>,

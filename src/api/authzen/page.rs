@@ -25,6 +25,7 @@ pub(super) struct PageRequest {
     /// `next_token` of the previous page. The request must be the same, except for `page`.
     token: Option<String>,
     /// The most results: 0 to 1000, by default 100.
+    #[schema(maximum = 1_000)]
     limit: Option<usize>,
 }
 

@@ -6,6 +6,7 @@ use utoipa::openapi::{RefOr, Schema};
 use utoipa::{IntoParams, PartialSchema, ToSchema};
 use warp::http::StatusCode;
 
+use crate::fields::{encode_components, encode_schema};
 #[cfg(any(test, feature = "fuzzing"))]
 use crate::http::{Problem, json, query};
 use crate::reply::Page;
@@ -66,7 +67,7 @@ pub(super) const JSON: &str = "application/json";
 
 impl Contract {
     pub(crate) fn set_query<T: IntoParams + DeserializeOwned>(&mut self) {
-        self.query = T::into_params(|| None).iter().map(to_json).collect();
+        self.query = T::into_params(|| None).iter().map(encode_schema).collect();
         #[cfg(any(test, feature = "fuzzing"))]
         {
             self.reads_query = Some(|text| query::parse::<T>(text).map(drop));
@@ -131,7 +132,7 @@ impl Contract {
         mut used: Vec<(String, RefOr<Schema>)>,
     ) -> Value {
         used.push((name.to_owned(), schema));
-        self.schemas.extend(used.into_iter().map(|(name, schema)| (name, to_json(&schema))));
+        self.schemas.extend(encode_components(used));
         json!({"$ref": format!("#/components/schemas/{name}")})
     }
 }
@@ -157,9 +158,4 @@ impl<T: ToSchema> BodySchema for T {
     fn describe_body(contract: &mut Contract) -> Value {
         contract.add_schema::<T>()
     }
-}
-
-/// The derived schemas always encode.
-fn to_json(schema: &impl serde::Serialize) -> Value {
-    serde_json::to_value(schema).unwrap_or_default()
 }

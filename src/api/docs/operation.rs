@@ -249,10 +249,7 @@ impl Operation {
         let path = self.route.pattern;
         let in_path = path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
         let mut all: Vec<Value> = in_path.map(|name| super::parameters::in_path(path, name)).collect();
-        all.extend(contract.query.iter().cloned().map(|mut parameter| {
-            super::bounds::apply_to_parameter(path, &mut parameter);
-            parameter
-        }));
+        all.extend(contract.query.iter().cloned());
         let mut header = |name: &str| {
             all.push(json!({"$ref": format!("#/components/parameters/{name}")}));
         };

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::bounds::{REGISTERED_ID, RESOURCE_TYPE};
 use crate::app::mail::languages;
 use crate::domain::mail::text::TextKind;
+use crate::fields::patterns::{REGISTERED_ID, RESOURCE_TYPE};
 
 /// A parameter of a path.
 pub(super) fn in_path(path: &str, name: &str) -> Value {

@@ -7,6 +7,7 @@ use fancy_regex::Regex;
 
 use super::*;
 use crate::domain::{Email, Permission, Rejection, RoleName, UserName};
+use crate::fields::patterns;
 
 #[test]
 fn handlers_read_the_examples() {
@@ -57,11 +58,11 @@ fn texts_within_the_bounds_are_taken() {
     ];
     let name: Rule = |text| UserName::parse(text)?.check_new();
     let rules: [(&str, Rule); 6] = [
-        (bounds::USER_NAME, name),
-        (bounds::KEYSTONE_NAME, name),
-        (bounds::KEYSTONE_CLIENT_ID, name),
-        (bounds::NEW_ROLE, |text| RoleName::parse(text)?.check_new()),
-        (bounds::PERMISSION, |text| Permission::parse(text).map(drop)),
+        (patterns::USER_NAME, name),
+        (patterns::KEYSTONE_NAME, name),
+        (patterns::KEYSTONE_CLIENT_ID, name),
+        (patterns::NEW_ROLE, |text| RoleName::parse(text)?.check_new()),
+        (patterns::PERMISSION, |text| Permission::parse(text).map(drop)),
         ("^[!-?A-~]{1,64}@[a-z0-9]{1,63}$", |text| Email::parse(text).map(drop)),
     ];
     let mut runner = TestRunner::deterministic();
@@ -80,17 +81,17 @@ fn texts_within_the_bounds_are_taken() {
 
 #[test]
 fn addresses_within_the_bounds_have_no_invisible_characters() {
-    let allowed = Regex::new(bounds::EMAIL).unwrap();
+    let allowed = Regex::new(patterns::EMAIL).unwrap();
     for c in '\0'..='\u{ffff}' {
         let address = format!("a{c}b@example.com");
         if Email::parse(&address).is_err() {
-            assert!(!allowed.is_match(&address).unwrap(), "{} allows {c:?}", bounds::EMAIL);
+            assert!(!allowed.is_match(&address).unwrap(), "{} allows {c:?}", patterns::EMAIL);
         }
     }
     assert!(allowed.is_match("jos\u{e9}@example.com").unwrap());
 }
 
-/// A member with another name would silently lose its bounds.
+/// A schema with another name would silently lose the bounds of `client_fields!`.
 #[test]
 fn what_clients_are_made_of_has_bounds() {
     let document: serde_json::Value = serde_json::from_slice(document()).unwrap();

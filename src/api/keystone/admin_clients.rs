@@ -16,11 +16,12 @@ use crate::app::{Caller, Done};
 use crate::call::bad_id;
 use crate::domain::service::{self, Client, ServiceAccount};
 use crate::domain::{AccountId, Principal, Resource, ServiceId, Stored};
+use crate::fields::{KeystoneClientIdText, Rfc3339, RoleNameText, UuidText};
 use crate::handler::{Created, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
-use crate::reply::{self, time};
+use crate::reply;
 use crate::signed::expected;
 use conclave_cluster::state::View;
 
@@ -78,8 +79,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(rename_all = "camelCase")]
 struct ClientView {
     /// The client's UUID, which is used in paths.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The client ID with which it authenticates: 3 to 57 ASCII letters, digits and `_ - .`.
     client_id: String,
     /// The display name.
@@ -91,15 +91,14 @@ struct ClientView {
     /// The audiences that its tokens may be issued for.
     audiences: Vec<String>,
     /// The client's roles, which grant scopes in addition to its own.
-    roles: Vec<String>,
+    roles: Vec<RoleNameText>,
     /// The lifetime of its tokens, in seconds. If missing, the nodes' default applies.
+    #[schema(minimum = 60, maximum = 86_400)]
     token_lifetime: Option<u64>,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
 }
 
 /// A client with its new secret.
@@ -133,16 +132,16 @@ impl ClientView {
         let (scopes, roles) = clients::grants_of(rows, account, service)?;
         let title = client.title.as_str();
         Ok(Self {
-            id: service.id.to_string(),
+            id: UuidText::new(service.id),
             client_id: service.name.to_string(),
             name: if title.is_empty() { service.name.to_string() } else { title.to_owned() },
             enabled: service.is_active,
             scopes: scopes.iter().map(ToString::to_string).collect(),
             audiences: client.audiences.iter().map(ToString::to_string).collect(),
-            roles: roles.iter().map(ToString::to_string).collect(),
+            roles: roles.iter().map(RoleNameText::new).collect(),
             token_lifetime: client.token_lifetime.map(|lifetime| lifetime.0 / 1_000),
-            created_at: time(service.created_at),
-            updated_at: time(service.updated_at),
+            created_at: Rfc3339::from(service.created_at),
+            updated_at: Rfc3339::from(service.updated_at),
         })
     }
 }
@@ -154,7 +153,7 @@ struct ClientQuery {
     /// The page number, from 0 (the default).
     page: Option<usize>,
     /// The page size: at most 1000, which is the default.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<usize>, minimum = 1)]
     size: Option<String>,
 }
 
@@ -190,7 +189,7 @@ async fn list(api: &Api, call: &Call, Scoped { signed, .. }: &Scoped<AdminClient
 struct NewClientBody {
     /// The client ID with which it authenticates: 3 to 57 ASCII letters, digits and `_ - .`.
     #[serde(alias = "client_id")]
-    client_id: String,
+    client_id: KeystoneClientIdText,
     /// The display name. Default: the client ID.
     name: Option<String>,
     /// The scopes that the client holds directly.
@@ -201,11 +200,12 @@ struct NewClientBody {
     audiences: Vec<String>,
     /// The client's roles, which grant scopes in addition to its own.
     #[serde(default, deserialize_with = "or_default")]
-    roles: Vec<String>,
+    roles: Vec<RoleNameText>,
     /// Whether the client can get tokens. Default: `true`.
     enabled: Option<bool>,
     /// The lifetime of its tokens, in seconds: 60 to 86400. Default: that of the nodes.
     #[serde(alias = "token_lifetime")]
+    #[schema(minimum = 60, maximum = 86_400)]
     token_lifetime: Option<u64>,
 }
 
@@ -257,14 +257,14 @@ struct Changes {
     /// Replaces the audiences that its tokens may be issued for.
     audiences: Option<Vec<String>>,
     /// Replaces the client's roles.
-    roles: Option<Vec<String>>,
+    roles: Option<Vec<RoleNameText>>,
     /// Enables or disables the client.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     enabled: Patch<bool>,
     /// The lifetime of its tokens, in seconds: 60 to 86400. `null` restores the nodes' default.
     #[serde(alias = "token_lifetime", default)]
-    #[schema(value_type = Option<u64>)]
+    #[schema(value_type = Option<u64>, minimum = 60, maximum = 86_400)]
     token_lifetime: Patch<u64>,
 }
 

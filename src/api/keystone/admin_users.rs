@@ -20,11 +20,11 @@ use crate::app::{Caller, Done, Request};
 use crate::call::bad_id;
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{AccountId, Action, Principal, Resource, RoleName, UserId, role};
+use crate::fields::{EmailText, KeystoneNameText, LabelText, PasswordText, RoleNameText};
 use crate::handler::{Created, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::reply;
-use crate::secret::Secret;
 use crate::signed::{Signed, expected, signed_command};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -83,20 +83,19 @@ async fn list(api: &Api, call: &Call, Scoped { signed, .. }: &Scoped<AdminUsers>
 #[serde(rename_all = "camelCase")]
 struct NewUser {
     /// The username: 3 to 50 ASCII letters, digits and `_ - .`.
-    username: String,
+    username: KeystoneNameText,
     /// The email address, unique in the account.
-    email: String,
+    email: EmailText,
     /// The user's password, which must satisfy the password policy.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
     /// The user's first name: at most 200 characters.
     #[serde(alias = "first_name")]
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
     #[serde(alias = "last_name")]
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
     /// The roles to assign. Default: `user`.
-    roles: Option<Vec<String>>,
+    roles: Option<Vec<RoleNameText>>,
     /// Whether the user can sign in. Default: `true`.
     enabled: Option<bool>,
 }
@@ -154,18 +153,18 @@ async fn show(api: &Api, _: &Call, Scoped { signed, .. }: &Scoped<AdminUsers>, i
 struct Changes {
     /// The user's first name: at most 200 characters.
     #[serde(alias = "first_name", default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     first_name: Patch<String>,
     /// The user's last name: at most 200 characters.
     #[serde(alias = "last_name", default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     last_name: Patch<String>,
     /// A new email address, unique in the account.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<EmailText>)]
     email: Patch<String>,
     /// Replaces the user's roles.
-    roles: Option<Vec<String>>,
+    roles: Option<Vec<RoleNameText>>,
     /// Enables or disables the user.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
@@ -192,7 +191,8 @@ impl Changes {
 
     /// Whether administrators who apply this to themselves could not undo it.
     fn locks_out(&self) -> bool {
-        let gives_up = |roles: &Vec<String>| !roles.iter().any(|role| role == crate::app::first::ADMIN);
+        let gives_up =
+            |roles: &Vec<RoleNameText>| !roles.iter().any(|role| role.as_str() == crate::app::first::ADMIN);
         self.enabled == Patch::Set(false) || self.roles.as_ref().is_some_and(gives_up)
     }
 }

@@ -8,9 +8,9 @@ use crate::auth::password::Password;
 use crate::domain::session::Grant;
 use crate::domain::user::{Login, UserChanges};
 use crate::domain::{Email, Label, Lifetime, Permission, Rejection, RoleName, ServiceId, UserName};
+use crate::fields::{PasswordText, RoleNameText};
 use crate::http::Patch;
 use crate::http::problem::Problem;
-use crate::secret::Secret;
 
 use super::error::invalid;
 
@@ -99,7 +99,7 @@ impl Fields {
     }
 
     /// A password within the limits of all passwords.
-    pub(super) fn password(&mut self, member: &str, text: Secret<String>) -> Option<Password> {
+    pub(super) fn password(&mut self, member: &str, text: PasswordText) -> Option<Password> {
         match Password::parse(text) {
             Ok(password) => Some(password),
             Err(error) => {
@@ -109,7 +109,7 @@ impl Fields {
         }
     }
 
-    pub(super) fn roles(&mut self, names: &[String]) -> Vec<RoleName> {
+    pub(super) fn roles(&mut self, names: &[RoleNameText]) -> Vec<RoleName> {
         names.iter().filter_map(|name| self.take("roles", RoleName::parse(name))).collect()
     }
 }

@@ -14,11 +14,11 @@ use super::{Answer, Api, Call, Operation, passwords, route};
 use crate::app::{Caller, Failure};
 use crate::call::bad_id;
 use crate::domain::{Principal, Rejection, Resource, UserId, user};
+use crate::fields::{EmailText, LabelText, PasswordText};
 use crate::handler::{Shown, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::reply;
-use crate::secret::Secret;
 use crate::signed::expected;
 use conclave_cluster::state::View;
 
@@ -73,15 +73,15 @@ async fn show(_: &Api, _: &Call, by: &Scoped<ReadProfile>) -> Answer {
 struct Changes {
     /// The user's first name: at most 200 characters.
     #[serde(alias = "first_name", default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     first_name: Patch<String>,
     /// The user's last name: at most 200 characters.
     #[serde(alias = "last_name", default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     last_name: Patch<String>,
     /// A new email address, unique in the account.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<EmailText>)]
     email: Patch<String>,
 }
 
@@ -106,16 +106,13 @@ async fn change(api: &Api, call: &Call, by: &Scoped<WriteProfile>) -> Answer {
 struct Replacement {
     /// The password that the user has now. A wrong one counts as a failed sign-in.
     #[serde(rename = "currentPassword", alias = "current_password")]
-    #[schema(value_type = String, format = Password)]
-    current: Secret<String>,
+    current: PasswordText,
     /// The new password, which must satisfy the password policy.
     #[serde(rename = "newPassword", alias = "new_password")]
-    #[schema(value_type = String, format = Password)]
-    new: Secret<String>,
+    new: PasswordText,
     /// The new password again.
     #[serde(rename = "confirmPassword", alias = "confirm_password")]
-    #[schema(value_type = String, format = Password)]
-    confirmed: Secret<String>,
+    confirmed: PasswordText,
 }
 
 async fn change_password(api: &Api, call: &Call, Person(signed): &Person) -> Answer {

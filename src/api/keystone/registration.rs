@@ -13,10 +13,10 @@ use super::{Answer, Api, Call, Operation, passwords, route};
 use crate::app::accounts::Person;
 use crate::call::bad_id;
 use crate::domain::{Label, Rejection, user};
+use crate::fields::{EmailText, KeystoneNameText, LabelText, PasswordText};
 use crate::handler::Added;
 use crate::http::problem::Problem;
 use crate::reply;
-use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
     let person = json!({
@@ -45,18 +45,17 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(rename_all = "camelCase")]
 pub(super) struct Registration {
     /// The username: 3 to 50 ASCII letters, digits and `_ - .`.
-    pub(super) username: String,
+    pub(super) username: KeystoneNameText,
     /// The email address, unique in the account.
-    pub(super) email: String,
+    pub(super) email: EmailText,
     /// The user's password, which must satisfy the password policy.
-    #[schema(value_type = String, format = Password)]
-    pub(super) password: Secret<String>,
+    pub(super) password: PasswordText,
     /// The user's first name: at most 200 characters.
     #[serde(alias = "first_name")]
-    pub(super) first_name: Option<String>,
+    pub(super) first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
     #[serde(alias = "last_name")]
-    pub(super) last_name: Option<String>,
+    pub(super) last_name: Option<LabelText>,
 }
 
 impl Registration {
@@ -65,7 +64,7 @@ impl Registration {
         let name = fields.username(&self.username);
         let email = fields.email(&self.email);
         // An empty name counts as missing.
-        let mut label = |member, text: Option<String>| {
+        let mut label = |member, text: Option<LabelText>| {
             fields.label(member, text.as_deref()).filter(|label: &Label| !label.as_str().is_empty())
         };
         let (first_name, last_name) =

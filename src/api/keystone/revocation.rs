@@ -10,6 +10,7 @@ use super::tokens::account_of_refresh;
 use super::{Answer, Api, Call, Operation, route};
 use crate::access::{Access, Authorized, Need};
 use crate::domain::{AccountId, Action};
+use crate::fields::PasswordText;
 use crate::handler::Shown;
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
@@ -42,8 +43,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = KeystoneToken)]
 pub(super) struct TokenForm {
     /// The token that the request is about.
-    #[schema(value_type = String, format = Password)]
-    pub(super) token: Secret<String>,
+    pub(super) token: PasswordText,
     /// The kind of token, such as `refresh_token`. It is ignored.
     #[serde(alias = "tokenTypeHint")]
     #[expect(dead_code, reason = "typed all the same; RFC 7009 section 2.1 lets a server look at all kinds")]
@@ -54,9 +54,8 @@ pub(super) struct TokenForm {
     client_id: Option<String>,
     /// The client secret, unless it is sent by HTTP Basic.
     #[serde(alias = "clientSecret")]
-    #[schema(value_type = Option<String>, format = Password)]
     #[expect(dead_code, reason = "read where the caller is found")]
-    client_secret: Option<Secret<String>>,
+    client_secret: Option<PasswordText>,
 }
 
 /// For a logout after the access token has expired.
@@ -65,8 +64,7 @@ pub(super) struct TokenForm {
 struct LogoutRequest {
     /// The refresh token whose session ends.
     #[serde(alias = "refreshToken", alias = "token")]
-    #[schema(value_type = Option<String>, format = Password)]
-    refresh_token: Option<Secret<String>>,
+    refresh_token: Option<PasswordText>,
 }
 
 /// A caller whose only proof is a valid refresh token. Its holder could use the token, and so may also end its session.
@@ -90,7 +88,7 @@ impl Holder {
         let Some(account) = account_of_refresh(call, &token)? else { return Err(unknown) };
         let now = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
         match api.app.session_of_token(&now, account, token.expose())? {
-            Some(_) => Ok(Self { account, token, now }),
+            Some(_) => Ok(Self { account, token: token.into(), now }),
             None => Err(unknown),
         }
     }

@@ -10,8 +10,8 @@ use super::error::of_client;
 use super::tokens::{TokenResponse, given};
 use super::{Answer, Api, Call, Operation, route};
 use crate::domain::AccountId;
+use crate::fields::PasswordText;
 use crate::handler::Shown;
-use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
     let credentials = json!({
@@ -47,8 +47,7 @@ struct ServiceTokenRequest {
     client_id: Option<String>,
     /// The client secret, unless it is sent by HTTP Basic.
     #[serde(alias = "clientSecret")]
-    #[schema(value_type = Option<String>, format = Password)]
-    client_secret: Option<Secret<String>>,
+    client_secret: Option<PasswordText>,
     /// The requested scopes, separated by spaces. Default: all that the caller holds.
     scope: Option<String>,
     /// The audiences of the token, from those of the client. Default: all of them.
@@ -61,7 +60,7 @@ pub(super) async fn service_token(api: &Api, call: &Call) -> Answer {
     must_grant(&body.grant_type, "client_credentials")?;
     let scope = scopes(body.scope.as_deref())?;
     let audience = body.audience.as_ref().map(Texts::audiences).transpose()?.flatten();
-    let client = Credentials::of(call, body.client_id, body.client_secret)?;
+    let client = Credentials::of(call, body.client_id, body.client_secret.map(Into::into))?;
     let terms = api.app.keystone_client_terms(scope, audience);
     // An invalid account id has no clients either.
     let account = account(call)?.unwrap_or(AccountId::CLUSTER);

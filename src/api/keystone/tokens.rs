@@ -20,6 +20,7 @@ use crate::auth::password::Password;
 use crate::auth::refresh::undress;
 use crate::domain::session::TokenProfile;
 use crate::domain::{AccountId, Label};
+use crate::fields::PasswordText;
 use crate::handler::Shown;
 use crate::http::problem::Problem;
 use crate::reply;
@@ -69,8 +70,8 @@ struct TokenRequest {
     #[schema(value_type = String)]
     username: Option<String>,
     /// The user's password.
-    #[schema(value_type = String, format = Password)]
-    password: Option<Secret<String>>,
+    #[schema(value_type = PasswordText)]
+    password: Option<PasswordText>,
     /// The application's own name for itself, which is copied into the token.
     #[serde(alias = "clientId")]
     client_id: Option<String>,
@@ -126,8 +127,7 @@ async fn token(api: &Api, call: &Call) -> Answer {
 struct RefreshRequest {
     /// The refresh token from the sign-in or the last refresh.
     #[serde(alias = "refreshToken")]
-    #[schema(value_type = String, format = Password)]
-    refresh_token: Secret<String>,
+    refresh_token: PasswordText,
     /// Optional; must be `refresh_token`.
     #[serde(alias = "grantType")]
     grant_type: Option<String>,

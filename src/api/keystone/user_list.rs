@@ -9,6 +9,7 @@ use crate::app::user_list::{Listing, Order, Wanted};
 use crate::app::{App, Permit};
 use crate::domain::search::Search;
 use crate::domain::{Rejection, RoleName};
+use crate::fields::RoleNameText;
 use crate::http::problem::Problem;
 
 /// Which users, in which order.
@@ -18,14 +19,14 @@ pub(super) struct UserQuery {
     /// The page number, from 0 (the default).
     page: Option<usize>,
     /// The page size: 20 by default, at most 200.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<usize>, minimum = 1)]
     size: Option<String>,
     /// `createdAt`, `username`, `email` or `lastLogin`, then `,asc` or `,desc`; `createdAt,desc` by default.
     sort: Option<String>,
     /// A substring of the username, email address, first or last name, ignoring case.
     search: Option<String>,
     /// Only users who have this role.
-    role: Option<String>,
+    role: Option<RoleNameText>,
 }
 
 /// A page of users.

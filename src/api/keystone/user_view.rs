@@ -6,8 +6,8 @@ use utoipa::ToSchema;
 use crate::app::terms::scopes_of;
 use crate::domain::user::User;
 use crate::domain::{AccountId, Principal, Timestamp, lockout, membership};
+use crate::fields::{LabelText, Rfc3339, RoleNameText, StoredEmailText, UuidText};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use conclave_cluster::state::View;
 
 /// A user.
@@ -16,26 +16,23 @@ use conclave_cluster::state::View;
 #[serde(rename_all = "camelCase")]
 pub(super) struct UserView {
     /// The user's ID, a UUID that never changes.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The name that the user signs in with.
     username: String,
     /// The user's email address, if there is one.
-    email: Option<String>,
+    email: Option<StoredEmailText>,
     /// The user's first name: at most 200 characters.
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
     /// Whether the user can sign in.
     enabled: bool,
     /// The names of the user's roles.
-    roles: Vec<String>,
+    roles: Vec<RoleNameText>,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
 }
 
 /// A user's own profile.
@@ -48,8 +45,7 @@ pub(super) struct ProfileView {
     /// The scopes that the user's tokens can have.
     scopes: Vec<String>,
     /// When the user last signed in (RFC 3339).
-    #[schema(format = DateTime)]
-    last_login: Option<String>,
+    last_login: Option<Rfc3339>,
 }
 
 /// A user as administrators see it.
@@ -60,26 +56,24 @@ pub(super) struct ManagedView {
     #[serde(flatten)]
     user: UserView,
     /// When the user last signed in (RFC 3339).
-    #[schema(format = DateTime)]
-    last_login: Option<String>,
+    last_login: Option<Rfc3339>,
     /// Until when the user is locked out, from at least one IP address (RFC 3339).
-    #[schema(format = DateTime)]
-    locked_until: Option<String>,
+    locked_until: Option<Rfc3339>,
 }
 
 impl UserView {
     pub(super) fn new(rows: &View, account: AccountId, user: &User) -> Result<Self, Problem> {
         let roles = membership::roles_of(rows, account, &Principal::User(user.id))?;
         Ok(Self {
-            id: user.id.to_string(),
+            id: UuidText::new(user.id),
             username: user.login(),
-            email: user.email.as_ref().map(ToString::to_string),
-            first_name: user.first_name.as_ref().map(ToString::to_string),
-            last_name: user.last_name.as_ref().map(ToString::to_string),
+            email: user.email.as_ref().map(StoredEmailText::new),
+            first_name: user.first_name.as_ref().map(LabelText::new),
+            last_name: user.last_name.as_ref().map(LabelText::new),
             enabled: user.is_active(),
-            roles: roles.iter().map(ToString::to_string).collect(),
-            created_at: time(user.created_at),
-            updated_at: time(user.updated_at),
+            roles: roles.iter().map(RoleNameText::new).collect(),
+            created_at: Rfc3339::from(user.created_at),
+            updated_at: Rfc3339::from(user.updated_at),
         })
     }
 }
@@ -90,7 +84,7 @@ impl ProfileView {
         Ok(Self {
             user: UserView::new(rows, account, user)?,
             scopes: scopes.iter().map(ToString::to_string).collect(),
-            last_login: lockout::find(rows, account, user.id)?.last_success.map(time),
+            last_login: lockout::find(rows, account, user.id)?.last_success.map(Rfc3339::from),
         })
     }
 }
@@ -100,8 +94,8 @@ impl ManagedView {
         let attempts = lockout::find(rows, account, user.id)?;
         Ok(Self {
             user: UserView::new(rows, account, user)?,
-            last_login: attempts.last_success.map(time),
-            locked_until: attempts.locked_until(now).map(time),
+            last_login: attempts.last_success.map(Rfc3339::from),
+            locked_until: attempts.locked_until(now).map(Rfc3339::from),
         })
     }
 }

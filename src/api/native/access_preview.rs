@@ -46,6 +46,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct PreviewRequest {
     /// 1 to 100 actions, in order. The preview compares the state after the last one with the current state.
+    #[schema(min_items = 1, max_items = 100)]
     actions: Vec<PreviewStep>,
 }
 

@@ -21,11 +21,10 @@ use crate::domain::account::{self, Account, AccountState};
 use crate::domain::{
     AccountId, Email, Label, Read, Rejection, Resource, Stored, UserId, UserName, slug, user,
 };
+use crate::fields::{EmailText, LabelText, PasswordText, Rfc3339, SlugText, UserNameText};
 use crate::handler::{Created, Issued, Json, OptionalJson, Shown, Tagged};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::time;
-use crate::secret::Secret;
 use crate::signed::{Signed, WriteKeys, Writer, account_id};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -93,16 +92,15 @@ impl BodySchema for JwksView {
 #[serde(deny_unknown_fields)]
 pub(super) struct NewAccount {
     /// The root user's email address. No other root user may have it.
-    pub(super) email: String,
+    pub(super) email: EmailText,
     /// The root user's password.
-    #[schema(value_type = String, format = Password)]
-    pub(super) password: Secret<String>,
+    pub(super) password: PasswordText,
     /// The root user's username.
-    pub(super) name: Option<String>,
+    pub(super) name: Option<UserNameText>,
     /// The user's first name: at most 200 characters.
-    pub(super) first_name: Option<String>,
+    pub(super) first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
-    pub(super) last_name: Option<String>,
+    pub(super) last_name: Option<LabelText>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -113,7 +111,7 @@ struct AccountView {
     /// The name that works in URLs in place of the ID, if an operator has set one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    slug: Option<String>,
+    slug: Option<SlugText>,
     /// The ID of the root user. The account `default` has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -123,8 +121,7 @@ struct AccountView {
     /// `open` or `closed`.
     state: &'static str,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
 }
 
 impl AccountView {
@@ -135,11 +132,11 @@ impl AccountView {
         };
         Ok(Self {
             id: account.id.to_string(),
-            slug: slug::of(rows, account.id)?.map(|slug| slug.to_string()),
+            slug: slug::of(rows, account.id)?.map(SlugText::new),
             root: account.root().map(|root| root.to_string()),
             issuer: api.app.issuer(account.id),
             state,
-            created_at: time(account.created_at),
+            created_at: Rfc3339::from(account.created_at),
         })
     }
 }
@@ -160,7 +157,7 @@ impl NewAccount {
             email: Some(Email::parse(&self.email)?),
             first_name: given(self.first_name.as_deref(), Label::parse)?,
             last_name: given(self.last_name.as_deref(), Label::parse)?,
-            password: WantedPassword::parse(self.password, PASSWORDS)?,
+            password: WantedPassword::parse(self.password.into(), PASSWORDS)?,
         })
     }
 }

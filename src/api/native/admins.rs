@@ -11,10 +11,10 @@ use crate::app::passwords::WantedPassword;
 use crate::call::bad_id;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::{AccountId, Email, UserName, user};
+use crate::fields::{EmailText, PasswordText, UserNameText, UuidText};
 use crate::handler::{Added, Json};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
     let admin = json!({"username": "grace", "password": "a long and unusual sentence"});
@@ -31,12 +31,11 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct NewAdmin {
     /// The administrator's username.
-    username: String,
+    username: UserNameText,
     /// The administrator's email address.
-    email: Option<String>,
+    email: Option<EmailText>,
     /// The administrator's password, which must satisfy the password policy.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
 }
 
 /// The new administrator.
@@ -44,8 +43,7 @@ struct NewAdmin {
 #[schema(as = Admin)]
 struct AdminView {
     /// The administrator's user ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The name that the user signs in with.
     username: String,
     /// The account ID: 12 digits, or `default`.
@@ -64,13 +62,14 @@ async fn create(
         email: given(body.email.as_deref(), Email::parse)?,
         first_name: None,
         last_name: None,
-        password: WantedPassword::parse(body.password, PasswordPolicy::MODERN)?,
+        password: WantedPassword::parse(body.password.into(), PasswordPolicy::MODERN)?,
     };
 
     let account = AccountId::DEFAULT;
     let (id, done) = api.app.create_admin(person, &call.request(account.as_str(), "operator")?).await?;
 
     let stored = user::find(&done.view, account, id)?.ok_or_else(bad_id)?;
-    let body = AdminView { id: id.to_string(), username: body.username, account: account.to_string() };
+    let body =
+        AdminView { id: UuidText::new(id), username: body.username.into(), account: account.to_string() };
     Ok(Added::new(done.revision, stored.revision, &body))
 }

@@ -14,9 +14,9 @@ use crate::domain::openid::access::Denial;
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::{AccountId, Action, Label, Principal, Read, Rejection, Timestamp, UserId};
+use crate::fields::{LabelText, Rfc3339, UuidText};
 use crate::handler::{Issued, Json, Listed, NoContent};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{OrOwn, ReaderOf, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -42,18 +42,16 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = AppPassword)]
 pub(crate) struct AppPasswordView {
     /// The app password's ID, by which it is revoked.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The client ID of the application for which it works.
     client: String,
     /// What the user has called it.
     label: String,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// For a user of an identity provider that enforces SSO: when it stops working, unless the user signs in again (RFC 3339).
-    #[schema(format = DateTime, required)]
-    expires_at: Option<String>,
+    #[schema(required)]
+    expires_at: Option<Rfc3339>,
     /// Why it does not work now: `mfa_required` (it was created without MFA, which the user needs by now),
     /// `assurance_too_low` (for the application), `access_denied`, `application_disabled` or `provider_sign_in_required`. It works
     /// again when the reason ends.
@@ -89,7 +87,7 @@ struct NewAppPassword {
     /// The client ID of an application with `ldap` that admits the user.
     client: String,
     /// A name for it, such as that of the device.
-    label: String,
+    label: LabelText,
 }
 
 impl Pause {
@@ -141,11 +139,11 @@ impl AppPasswordView {
 
     fn new(password: &AppPassword, expiry: Option<Timestamp>, pause: Option<Pause>) -> Self {
         Self {
-            id: password.id.to_string(),
+            id: UuidText::new(password.id),
             client: password.client.to_string(),
             label: password.label.to_string(),
-            created_at: time(password.created_at),
-            expires_at: expiry.map(time),
+            created_at: Rfc3339::from(password.created_at),
+            expires_at: expiry.map(Rfc3339::from),
             paused_reason: pause.map(Pause::code),
         }
     }

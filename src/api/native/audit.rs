@@ -19,6 +19,7 @@ use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::user::deleted_logins;
 use crate::domain::{AccountId, Actor, Noun, Principal, Rejection, Timestamp, UserId, account};
+use crate::fields::{PageSizeText, Rfc3339};
 use crate::handler::{Listed, Query, Shown};
 use crate::http::problem::Problem;
 use crate::reply::{self, Page, PageQuery};
@@ -74,11 +75,9 @@ struct AuditQuery {
     /// Whether it succeeded, or for a permission check, whether it is allowed.
     success: Option<bool>,
     /// Only records from this time on (RFC 3339).
-    #[param(format = DateTime)]
-    since: Option<String>,
+    since: Option<Rfc3339>,
     /// Only records before this time (RFC 3339).
-    #[param(format = DateTime)]
-    until: Option<String>,
+    until: Option<Rfc3339>,
     /// `asc` (the default): the oldest first. `desc`: the newest first.
     #[param(inline)]
     order: Option<OrderName>,
@@ -91,7 +90,7 @@ struct AuditQuery {
     /// Adds `description` and `changes` to each record. The hash does not cover them.
     describe: Option<bool>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,
@@ -126,11 +125,9 @@ struct OperatorAuditQuery {
     /// Whether it succeeded, or for a permission check, whether it is allowed.
     success: Option<bool>,
     /// Only records from this time on (RFC 3339).
-    #[param(format = DateTime)]
-    since: Option<String>,
+    since: Option<Rfc3339>,
     /// Only records before this time (RFC 3339).
-    #[param(format = DateTime)]
-    until: Option<String>,
+    until: Option<Rfc3339>,
     /// `asc` (the default): the oldest first. `desc`: the newest first.
     #[param(inline)]
     order: Option<OrderName>,
@@ -141,7 +138,7 @@ struct OperatorAuditQuery {
     /// Adds `hashed` to each record: the bytes that its hash covers.
     raw: Option<bool>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,

@@ -11,10 +11,10 @@ use crate::body::UploadMode;
 use crate::call::REVISION;
 use crate::domain::federation::ProviderId;
 use crate::domain::restore::{Item, Items, Report, RestoreOptions};
+use crate::fields::Rfc3339;
 use crate::handler::{Query, RawResponse, Shown};
 use crate::http::problem::Problem;
 use crate::http::stream;
-use crate::reply::time;
 use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -70,8 +70,7 @@ struct RestoredView {
     /// The revision at which the backup was saved.
     backup_revision: u64,
     /// When the backup was saved (RFC 3339).
-    #[schema(format = DateTime)]
-    backup_created_at: String,
+    backup_created_at: Rfc3339,
     /// The number of the account's rows in the backup.
     rows: u64,
     /// The revision at which the account changed; in a dry run, the one that was compared with the backup.
@@ -191,7 +190,7 @@ async fn restore(
     let body = RestoredView {
         account: account.to_string(),
         backup_revision,
-        backup_created_at: time(backup_created),
+        backup_created_at: Rfc3339::from(backup_created),
         rows,
         revision,
         dry_run,

@@ -15,9 +15,10 @@ use crate::call::bad_id;
 use crate::clock::parse_rfc3339;
 use crate::domain::binding::{self, Binding, BindingKey, Filter, Grantee, Target};
 use crate::domain::{Action, Noun, Principal, Rejection, Reply, Timestamp, role};
+use crate::fields::{BindingTargetText, PageSizeText, Rfc3339, RoleNameText};
 use crate::handler::{Issued, Json, Listed, NewOrExisting, NoContent, Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply::{Page, PageQuery, time};
+use crate::reply::{Page, PageQuery};
 use crate::signed::{AssignRoles, Lister, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -53,12 +54,11 @@ struct BindingView {
     /// Where the role applies: `*`, a type such as `record/*`, or a resource such as `record/42`.
     on: String,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it expires (RFC 3339). Missing if it does not.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    expires_at: Option<String>,
+    #[schema(nullable = false)]
+    expires_at: Option<Rfc3339>,
     /// Whether it has expired. An expired binding grants nothing, and is listed until it is deleted.
     expired: bool,
 }
@@ -70,8 +70,8 @@ impl BindingView {
             principal: path_of(key.grantee),
             role: key.role.to_string(),
             on: key.on.to_string(),
-            created_at: time(validity.created_at),
-            expires_at: validity.expires_at.map(|end| time(api.app.date_of(rows, end))),
+            created_at: Rfc3339::from(validity.created_at),
+            expires_at: validity.expires_at.map(|end| Rfc3339::from(api.app.date_of(rows, end))),
             expired: validity.has_expired(api.app.now(rows)),
         }
     }
@@ -83,12 +83,11 @@ pub(super) struct NewBinding {
     /// Who gets the role: `users/{user}`, `service-accounts/{service}`, or `groups/` with a group's ID or name.
     pub(super) principal: String,
     /// The name of an existing role.
-    role: String,
+    role: RoleNameText,
     /// Where the role applies: `*` for everywhere, a type such as `record/*`, or a resource such as `record/42`.
-    on: String,
+    on: BindingTargetText,
     /// When the binding expires (RFC 3339); by default never. Not allowed if `on` is `*`.
-    #[schema(format = DateTime)]
-    expires_at: Option<String>,
+    expires_at: Option<Rfc3339>,
 }
 
 impl NewBinding {
@@ -122,11 +121,11 @@ struct BindingQuery {
     /// Only the bindings of `users/{user}`, `service-accounts/{service}` or `groups/{group}`, without those of its groups.
     principal: Option<String>,
     /// Only the bindings of this role.
-    role: Option<String>,
+    role: Option<RoleNameText>,
     /// Only the bindings with exactly this `on`.
     on: Option<String>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,

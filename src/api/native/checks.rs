@@ -13,6 +13,7 @@ use crate::app::{Permit, checks};
 use crate::checked::Checked;
 use crate::domain::binding::{Grantee, Target};
 use crate::domain::{Permission, Principal, decision};
+use crate::fields::{PermissionText, ResourceTypeText};
 use crate::handler::{Json, Query, Shown};
 use crate::http::problem::Problem;
 use crate::signed::{Asker, Reader, Signed};
@@ -54,7 +55,7 @@ struct Question {
     service_account: Option<String>,
     /// The permission, such as `orders:read`. With a `resource`, a single word is an action on its type: `read` on a
     /// `record` means `record:read`.
-    permission: String,
+    permission: PermissionText,
     /// The resource. Roles on it, on its ancestors and on their types count. Without it, only roles on `*` count.
     resource: Option<CheckedResource>,
 }
@@ -65,8 +66,9 @@ struct Question {
 struct CheckedResource {
     /// Its type, such as `record`.
     #[serde(rename = "type")]
-    kind: String,
+    kind: ResourceTypeText,
     /// Its ID: 1 to 256 bytes.
+    #[schema(pattern = r"^[^\u0000-\u001f\u007f-\u009f]{1,256}$")]
     id: String,
     /// Its attributes. They do not affect the result, and are not logged.
     #[expect(dead_code, reason = "bindings have no conditions")]
@@ -83,7 +85,7 @@ struct CheckQuery {
     /// A service account's ID or name.
     service_account: Option<String>,
     /// The permission, such as `orders:read`.
-    permission: String,
+    permission: PermissionText,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -97,6 +99,7 @@ struct Verdict {
 #[serde(deny_unknown_fields)]
 struct Batch {
     /// The checks: at most 200.
+    #[schema(min_items = 0, max_items = 200)]
     checks: Vec<Question>,
 }
 
@@ -247,7 +250,7 @@ fn found(principal: Result<Principal, Problem>) -> Result<Option<Principal>, Pro
 #[serde(deny_unknown_fields)]
 struct WhoCan {
     /// The permission, such as `orders:read`.
-    permission: String,
+    permission: PermissionText,
 }
 
 #[derive(Serialize, ToSchema)]

@@ -17,6 +17,7 @@ use crate::domain::openid::client::{self, Client};
 use crate::domain::openid::launcher::{self, Tile};
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{Principal, group};
+use crate::fields::LabelText;
 use crate::handler::{Listed, Query, Shown};
 use crate::http::problem::Problem;
 use crate::signed::{Reader, ReaderOf};
@@ -67,7 +68,7 @@ struct TileView {
     /// The text below its name.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    description: Option<String>,
+    description: Option<LabelText>,
 }
 
 impl From<Tile> for TileView {
@@ -76,7 +77,7 @@ impl From<Tile> for TileView {
             id: tile.client.into(),
             name: tile.name.to_string(),
             url: tile.url.to_string(),
-            description: tile.description.map(String::from),
+            description: tile.description.map(LabelText::new),
         }
     }
 }

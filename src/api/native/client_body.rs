@@ -17,7 +17,7 @@ use crate::domain::openid::client::ClientSetting;
 use crate::http::Patch;
 use crate::http::problem::Problem;
 pub(super) use choices::TypeRequest;
-pub(crate) use declare::{Bounds, Shape};
+pub(crate) use declare::Shape;
 pub(crate) use fields::CLIENT_BOUNDS;
 pub(super) use fields::{ClientPatch, ClientRequest};
 pub(super) use settings::parse_settings;

@@ -9,6 +9,8 @@ mod ldap;
 mod proxy;
 mod saml;
 
+use std::ops::Deref;
+
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -180,7 +182,7 @@ pub(super) fn label(text: &str, field: &str) -> Result<Label, Problem> {
 
 /// Parses each entry of a list. A list past the limit is rejected before any look-up.
 pub(super) fn each<T>(
-    list: &[String],
+    list: &[impl Deref<Target = str>],
     field: &str,
     parse: impl Fn(&str) -> Result<T, Problem>,
 ) -> Result<Vec<T>, Problem> {

@@ -10,7 +10,7 @@ use crate::domain::openid::client::{Client, ClientKeys, ClientType, GroupsClaim}
 use crate::domain::openid::options::{self, Options};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::{AccountId, Lifetime, Read, Rejection};
-use crate::reply::time;
+use crate::fields::{Rfc3339, UuidText};
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = Client)]
@@ -66,8 +66,8 @@ pub(super) struct ClientView {
     dpop_bound_access_tokens: bool,
     /// The ID of the service account that the client acts as with client credentials.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = Uuid)]
-    service_account: Option<String>,
+    #[schema(nullable = false)]
+    service_account: Option<UuidText>,
     /// Signs the client's ID tokens, and access tokens for its `resources`: `RS256` (the default) or `ES256`.
     algorithm: &'static str,
     /// The lifetime of access tokens, in seconds: 60 to 86400, by default 900. It also limits all access tokens for
@@ -94,11 +94,9 @@ pub(super) struct ClientView {
     /// Whether users can sign in through the client. Disabling it revokes its tokens.
     enabled: bool,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
     #[serde(flatten)]
     options: OptionsView,
 }
@@ -143,7 +141,7 @@ impl ClientView {
             assertion_reuse: if client.repeats_assertions { "until_expiry" } else { "never" },
             require_pushed_authorization_requests: client.is_pushed_only,
             dpop_bound_access_tokens: client.is_key_bound,
-            service_account: client.acts_as.map(|service| service.to_string()),
+            service_account: client.acts_as.map(UuidText::new),
             access_token_seconds: client.access.map(Lifetime::seconds),
             refresh_token_seconds: client.refresh.map(Lifetime::seconds),
             id_token_claims: if client.has_small_id_tokens { "minimal" } else { "all" },
@@ -155,8 +153,8 @@ impl ClientView {
             default_resource: client.default_resource.as_ref().map(ToString::to_string),
             algorithm: crate::auth::jws::name(client.algorithm),
             enabled: client.is_enabled,
-            created_at: time(client.created_at),
-            updated_at: time(client.updated_at),
+            created_at: Rfc3339::from(client.created_at),
+            updated_at: Rfc3339::from(client.updated_at),
             options: OptionsView::new(options),
         }
     }

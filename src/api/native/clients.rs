@@ -18,10 +18,12 @@ use crate::domain::openid::client::{self, ClientId, ClientSetting, GroupsClaim, 
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, SecretTerms};
 use crate::domain::openid::{OpenIdCommand, options, pattern};
 use crate::domain::{Action, Label, Lifetime, Rejection, Reply, Resource, level};
+use crate::fields::{LabelText, Rfc3339, UuidText};
 use crate::handler::{Created, Issued, Json, Listed, NoContent, OptionalJson, Query, Shown, Tagged};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{Page, PageQuery, time};
+use crate::reply::{Page, PageQuery};
+use crate::secret::Secret;
 use crate::signed::{Reader, WriteClients, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -66,28 +68,26 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = ClientSecret)]
 struct SecretView {
     /// The secret's ID, by which it is revoked.
-    #[schema(format = Uuid)]
-    secret_id: String,
+    secret_id: UuidText,
     /// A note that tells it apart from others: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     label: Option<String>,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When the secret expires (RFC 3339). If missing, it is valid until it is revoked.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    expires_at: Option<String>,
+    #[schema(nullable = false)]
+    expires_at: Option<Rfc3339>,
 }
 
 impl From<ClientSecret> for SecretView {
     fn from(secret: ClientSecret) -> Self {
         Self {
-            secret_id: secret.id.to_string(),
+            secret_id: UuidText::new(secret.id),
             label: secret.label.as_ref().map(ToString::to_string),
-            created_at: time(secret.created_at),
-            expires_at: secret.expires_at.map(time),
+            created_at: Rfc3339::from(secret.created_at),
+            expires_at: secret.expires_at.map(Rfc3339::from),
         }
     }
 }
@@ -98,8 +98,9 @@ impl From<ClientSecret> for SecretView {
 #[serde(deny_unknown_fields)]
 struct SecretRequest {
     /// A note that tells it apart from others: at most 200 characters.
-    label: Option<String>,
+    label: Option<LabelText>,
     /// Seconds until the secret expires: 1 to 315360000. By default, it is valid until it is revoked.
+    #[schema(minimum = 1, maximum = 315_360_000)]
     expires_in: Option<u64>,
 }
 
@@ -108,15 +109,14 @@ struct SecretRequest {
 #[schema(as = NewClientSecret)]
 struct NewSecretView<'s> {
     /// The secret's ID, by which it is revoked.
-    #[schema(format = Uuid)]
-    secret_id: String,
+    secret_id: UuidText,
     /// The client secret. It is shown only once.
     client_secret: &'s str,
 }
 
 impl<'s> NewSecretView<'s> {
     fn new(minted: &'s MintedSecret) -> Self {
-        Self { secret_id: minted.id.to_string(), client_secret: minted.secret.expose() }
+        Self { secret_id: UuidText::new(minted.id), client_secret: minted.secret.expose() }
     }
 }
 
@@ -155,7 +155,7 @@ async fn create(
         None => ClientId::parse(&by.app.draw_id(&by.request)?.simple().to_string())?,
     };
     let client_type = body.client_type();
-    let chosen = body.client_secret.take();
+    let chosen = body.client_secret.take().map(Secret::from);
     let trusts = body.federated_credentials.take().map(parse_all).transpose()?;
     if trusts.is_some() && chosen.is_some() {
         let rule =

@@ -12,8 +12,9 @@ use crate::access::Operator;
 use crate::app::nodes::messages::Seen;
 use crate::app::nodes::report::Reported;
 use crate::app::trails::TrailStatus;
-use crate::clock::{LogTime, rfc3339};
+use crate::clock::LogTime;
 use crate::domain::node::{self, MemberRole, Node, NodeNumber};
+use crate::fields::Rfc3339;
 use crate::handler::Shown;
 use crate::http::problem::Problem;
 use conclave_cluster::{Condition, MemberStatus, Role, Status};
@@ -97,8 +98,7 @@ struct MemberView {
     /// Its round trips to the other members, as it last reported them.
     round_trips: Vec<RoundTripView>,
     /// When its peer certificate expires (RFC 3339), if it responds.
-    #[schema(format = DateTime)]
-    certificate_expires_at: Option<String>,
+    certificate_expires_at: Option<Rfc3339>,
     /// The number of audit archive files that it has yet to copy from other nodes.
     missing_files: Option<u64>,
     /// The number of audit archive files that no member has: their records are lost.
@@ -151,7 +151,8 @@ impl MemberView {
             zone: member.zone().map(str::to_owned),
             leader_priority: member.placement.as_ref().map(|placement| placement.leader_priority),
             round_trips: round_trips.collect(),
-            certificate_expires_at: report.map(|report| rfc3339(LogTime(report.certificate_expires_ms))),
+            certificate_expires_at: report
+                .map(|report| Rfc3339::from(LogTime(report.certificate_expires_ms))),
             missing_files: trails.map(|status| status.lacks),
             lost_files: trails.map(|status| status.lost),
         }

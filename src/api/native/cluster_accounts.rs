@@ -13,12 +13,12 @@ use crate::domain::rows::Ungated;
 use crate::domain::setup::SlugChange;
 use crate::domain::slug::{self, Slug};
 use crate::domain::{AccountId, Read, Rejection};
+use crate::fields::{EmailText, LabelText, PasswordText, Rfc3339, SlugText, UserNameText};
 use crate::handler::{Created, Json, Listed, Query, Shown};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{Page, PageQuery, time};
-use crate::secret::Secret;
+use crate::reply::{Page, PageQuery};
 use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -47,7 +47,7 @@ struct ListedAccount {
     /// The account ID: 12 digits.
     id: String,
     /// The name that works in URLs in place of the ID.
-    slug: Option<String>,
+    slug: Option<SlugText>,
     /// The name in the account's branding.
     name: Option<String>,
     /// Whether it is the main account, to whose sign-in page `/` leads.
@@ -58,8 +58,7 @@ struct ListedAccount {
     /// `open` or `closed`.
     state: &'static str,
     /// When the account was created.
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
 }
 
 /// A new account and its root user.
@@ -67,18 +66,17 @@ struct ListedAccount {
 #[serde(deny_unknown_fields)]
 struct OperatorNewAccount {
     /// The root user's email address. No other root user may have it.
-    email: String,
+    email: EmailText,
     /// The root user's password.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
     /// The root user's username.
-    name: Option<String>,
+    name: Option<UserNameText>,
     /// The root user's first name.
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The root user's last name.
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
     /// A name that works in URLs in place of the account ID.
-    slug: Option<String>,
+    slug: Option<SlugText>,
 }
 
 /// Fields that are left out stay as they are.
@@ -87,7 +85,7 @@ struct OperatorNewAccount {
 struct AccountPatch {
     /// A name that works in URLs in place of the account ID. `null` removes it.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<SlugText>)]
     slug: Patch<String>,
     /// `true` makes this the main account, in place of the current one. `false` leaves the cluster without one, if this was it.
     main: Option<bool>,
@@ -99,7 +97,7 @@ impl ListedAccount {
         let brand = settings::brand(&Ungated(rows), account.id)?;
         Ok(Self {
             id: account.id.to_string(),
-            slug: slug::of(rows, account.id)?.map(|slug| slug.to_string()),
+            slug: slug::of(rows, account.id)?.map(SlugText::new),
             name: brand.map(|(brand, _)| brand.name.to_string()),
             main: slug::main_account(rows)? == Some(account.id),
             owner: match account.owner {
@@ -108,7 +106,7 @@ impl ListedAccount {
                 Owner::Cluster { .. } => "cluster",
             },
             state: if account.is_open() { "open" } else { "closed" },
-            created_at: time(account.created_at),
+            created_at: Rfc3339::from(account.created_at),
         })
     }
 }

@@ -12,9 +12,9 @@ use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::consent::{self, Consent};
 use crate::domain::{Action, Principal, Reply};
+use crate::fields::Rfc3339;
 use crate::handler::{Listed, Shown};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{OrOwn, ReaderOf, WriteClients, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -43,8 +43,7 @@ pub(super) struct ConsentView {
     /// The APIs that the client gets tokens for.
     resources: Vec<String>,
     /// When the user gave consent or, if the client needs none, signed in (RFC 3339).
-    #[schema(format = DateTime)]
-    given_at: String,
+    given_at: Rfc3339,
 }
 
 impl ConsentView {
@@ -54,7 +53,7 @@ impl ConsentView {
             name: consent.client_name.to_string(),
             scopes: consent.scopes.iter().map(ToString::to_string).collect(),
             resources: consent.resources.iter().map(ToString::to_string).collect(),
-            given_at: time(consent.given_at),
+            given_at: Rfc3339::from(consent.given_at),
         }
     }
 }

@@ -9,9 +9,9 @@ use crate::app::permit::ReadUsers;
 use crate::call::bad_id;
 use crate::domain::factor::{self, FactorCommand, RememberedDevice};
 use crate::domain::{Action, DeviceId, Principal};
+use crate::fields::{Rfc3339, UuidText};
 use crate::handler::{Listed, NoContent};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{AnyWriter, OrOwn, ReaderOf, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -36,30 +36,27 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = RememberedDevice)]
 pub(super) struct DeviceView {
     /// The device's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// Browser and system, for example `Firefox, Windows`; empty if they are not known.
     label: String,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it last replaced MFA in a sign-in (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    used_at: Option<String>,
+    #[schema(nullable = false)]
+    used_at: Option<Rfc3339>,
     /// When the device is forgotten (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
 }
 
 impl From<RememberedDevice> for DeviceView {
     fn from(device: RememberedDevice) -> Self {
         Self {
-            id: device.id.to_string(),
+            id: UuidText::new(device.id),
             label: device.label.to_string(),
-            created_at: time(device.created_at),
-            used_at: device.used_at.map(time),
-            expires_at: time(device.expires_at),
+            created_at: Rfc3339::from(device.created_at),
+            used_at: device.used_at.map(Rfc3339::from),
+            expires_at: Rfc3339::from(device.expires_at),
         }
     }
 }

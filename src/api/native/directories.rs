@@ -15,12 +15,12 @@ use crate::domain::directory::{self, Directory, DirectoryChanges, DirectoryComma
 use crate::domain::{
     AccountId, Action, Label, Read, Rejection, Reply, Resource, ServiceId, UserName, service,
 };
+use crate::fields::{Rfc3339, UserNameText, UuidText};
 use crate::handler::{Created, Issued, Json, Listed, NoContent, OptionalJson, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::time;
 use crate::signed::{AnyWriter, Reader, WriteDirectories, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -70,13 +70,13 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = Directory)]
 struct DirectoryView {
     /// The directory's ID, which is also that of its service account.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique among the service accounts.
     name: String,
     /// The base URL of SCIM.
     url: String,
     /// Email addresses in these domains count as verified.
+    #[schema(min_length = 1, max_length = 200)]
     trusted_domains: Vec<String>,
     /// Whether the directory sets passwords. If not, those that it sends are ignored.
     passwords: bool,
@@ -84,41 +84,39 @@ struct DirectoryView {
     provider: Option<String>,
     /// When it last sent a request (RFC 3339), to about a minute.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    last_request_at: Option<String>,
+    #[schema(nullable = false)]
+    last_request_at: Option<Rfc3339>,
     /// When a request last failed (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    last_error_at: Option<String>,
+    #[schema(nullable = false)]
+    last_error_at: Option<Rfc3339>,
     /// Why that request failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     last_error: Option<String>,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
 }
 
 impl DirectoryView {
     fn new(app: &App, rows: &dyn Read, account: AccountId, directory: &Directory) -> Result<Self, Rejection> {
         let activity = activity::of(rows, account, directory.id)?;
-        let last_request_at = activity.as_ref().map(|activity| time(activity.last_request));
+        let last_request_at = activity.as_ref().map(|activity| Rfc3339::from(activity.last_request));
         let (last_error_at, last_error) = activity.and_then(|activity| activity.last_error).unzip();
         Ok(Self {
-            id: directory.id.to_string(),
+            id: UuidText::new(directory.id),
             name: directory.name.to_string(),
             url: app.directory_url(rows)?,
             trusted_domains: directory.trusted_domains.iter().map(ToString::to_string).collect(),
             passwords: directory.passwords,
             provider: provider_id(rows, account, directory)?,
             last_request_at,
-            last_error_at: last_error_at.map(time),
+            last_error_at: last_error_at.map(Rfc3339::from),
             last_error,
-            created_at: time(directory.created_at),
-            updated_at: time(directory.updated_at),
+            created_at: Rfc3339::from(directory.created_at),
+            updated_at: Rfc3339::from(directory.updated_at),
         })
     }
 }
@@ -137,9 +135,10 @@ struct CreatedDirectory<'k> {
 #[serde(deny_unknown_fields)]
 pub(super) struct NewDirectory {
     /// The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique among the service accounts.
-    name: String,
+    name: UserNameText,
     /// Email addresses in these domains count as verified: at most 100, without subdomains.
     #[serde(default, deserialize_with = "or_default")]
+    #[schema(min_length = 1, max_length = 200)]
     trusted_domains: Vec<String>,
     /// Whether the directory sets passwords. By default, those that it sends are ignored.
     passwords: Option<bool>,
@@ -164,11 +163,11 @@ impl NewDirectory {
 struct DirectoryPatch {
     /// The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique among the service accounts.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<UserNameText>)]
     name: Patch<String>,
     /// The complete list. An email address is verified when the directory next sends its user.
     #[serde(default)]
-    #[schema(value_type = Option<Vec<String>>)]
+    #[schema(value_type = Option<Vec<String>>, min_length = 1, max_length = 200)]
     trusted_domains: Patch<Vec<String>>,
     /// Whether the directory sets passwords.
     #[serde(default)]

@@ -17,6 +17,7 @@ use crate::body::BodyLimit;
 use crate::call::{REVISION, bad_id};
 use crate::domain::RoleName;
 use crate::domain::effective::{Audience, Entitlement};
+use crate::fields::PageSizeText;
 use crate::handler::{JsonOrCsv, Listed, Query, Shown};
 use crate::http::problem::Problem;
 use crate::http::stream;
@@ -72,7 +73,7 @@ struct UsersQuery {
     format: Option<Format>,
     /// The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a limited number of users: it
     /// can be short or empty and still have a `next`.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,

@@ -13,10 +13,10 @@ use crate::app::App;
 use crate::domain::end_date::{self, EndDateCommand};
 use crate::domain::group::GroupCommand;
 use crate::domain::{AccountId, Action, GroupId, Principal, Rejection, Timestamp};
+use crate::fields::Rfc3339;
 use crate::handler::{Json, Shown};
 use crate::http::Patch;
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{WriteGroups, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -79,8 +79,8 @@ pub(super) fn parse_change(app: &App, patch: &Patch<String>) -> Result<Option<Op
 }
 
 /// A stored date as responses show it.
-pub(super) fn show(app: &App, rows: &View, stored: Option<Timestamp>) -> Option<String> {
-    stored.map(|end| time(app.date_of(rows, end)))
+pub(super) fn show(app: &App, rows: &View, stored: Option<Timestamp>) -> Option<Rfc3339> {
+    stored.map(|end| Rfc3339::from(app.date_of(rows, end)))
 }
 
 /// The same for the date of a direct membership.
@@ -90,6 +90,6 @@ pub(super) fn show_member(
     account: AccountId,
     group: GroupId,
     member: &Principal,
-) -> Result<Option<String>, Rejection> {
+) -> Result<Option<Rfc3339>, Rejection> {
     Ok(show(app, rows, end_date::of_member(rows, account, group, member)?))
 }

@@ -14,9 +14,9 @@ use crate::checked::Checked;
 use crate::domain::binding::Grantee;
 use crate::domain::decision::{NearMiss, Question};
 use crate::domain::effective::Grant;
+use crate::fields::Rfc3339;
 use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -93,8 +93,8 @@ struct NearMissView {
     through: Option<Vec<String>>,
     /// When the binding expires, or has expired (RFC 3339). Missing if it does not.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    expires_at: Option<String>,
+    #[schema(nullable = false)]
+    expires_at: Option<Rfc3339>,
 }
 
 impl ExplanationView {
@@ -155,7 +155,7 @@ impl NearMissView {
             binding: grant.map(|grant| id_of(&grant.binding.key)),
             on: grant.map(|grant| grant.binding.key.on.to_string()),
             through: grant.map(list_groups),
-            expires_at: end.map(|end| time(api.app.date_of(rows, end))),
+            expires_at: end.map(|end| Rfc3339::from(api.app.date_of(rows, end))),
         }
     }
 }

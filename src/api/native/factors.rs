@@ -11,11 +11,10 @@ use crate::call::bad_id;
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey};
 use crate::domain::named::is_for_good;
 use crate::domain::{Action, FactorId, Label, Principal, Read, Rejection, Timestamp, UserId};
+use crate::fields::{LabelText, PasswordText, Rfc3339, UuidText};
 use crate::handler::{Issued, Json, Listed, NoContent, OptionalJson, Shown};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::time;
-use crate::secret::Secret;
 use crate::signed::{AnyWriter, OrOwn, ReaderOf, Varied, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -64,8 +63,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = Factor)]
 pub(super) struct FactorView {
     /// The factor's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// `totp` (an authenticator app), `passkey`, `security_key`, `sms` or `recovery_codes`.
     kind: &'static str,
     /// The name that the user gave it.
@@ -86,12 +84,11 @@ pub(super) struct FactorView {
     #[schema(nullable = false)]
     codes_left: Option<usize>,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last used (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    used_at: Option<String>,
+    #[schema(nullable = false)]
+    used_at: Option<Rfc3339>,
 }
 
 impl FactorView {
@@ -104,15 +101,15 @@ impl FactorView {
             FactorKind::RecoveryCodes(codes) => ("recovery_codes", None, Some(codes.left())),
         };
         Ok(Self {
-            id: factor.id.to_string(),
+            id: UuidText::new(factor.id),
             kind,
             label: factor.label.to_string(),
             is_active: factor::is_active(rows, factor)?,
             synced,
             codes_left,
             phone: if let FactorKind::Sms(phone) = &factor.kind { Some(phone.number.masked()) } else { None },
-            created_at: time(factor.created_at),
-            used_at: factor.used_at.map(time),
+            created_at: Rfc3339::from(factor.created_at),
+            used_at: factor.used_at.map(Rfc3339::from),
         })
     }
 }
@@ -122,8 +119,7 @@ impl FactorView {
 #[schema(as = NewAuthenticatorApp)]
 struct NewTotpView<'t> {
     /// The factor's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The TOTP secret in base32, for manual entry.
     secret: &'t str,
     /// The secret as an `otpauth:` URI.
@@ -146,14 +142,14 @@ struct RecoveryCodesView<'c> {
 #[serde(deny_unknown_fields)]
 struct TotpRequest {
     /// A name that tells it apart from the user's other factors: at most 200 characters.
-    label: Option<String>,
+    label: Option<LabelText>,
 }
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct FactorPatch {
     /// The new name: 1 to 200 characters.
-    label: String,
+    label: LabelText,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -161,8 +157,7 @@ struct FactorPatch {
 #[serde(deny_unknown_fields)]
 struct Confirmation {
     /// The current code of the authenticator app, or the code in the SMS.
-    #[schema(value_type = String, format = Password)]
-    code: Secret<String>,
+    code: PasswordText,
 }
 
 async fn list(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Listed<FactorView>, Problem> {
@@ -221,7 +216,7 @@ async fn add_totp(
 
     let (new, done) = by.app.add_totp(&by.caller, label, &by.request).await?;
     let body = NewTotpView {
-        id: new.id.to_string(),
+        id: UuidText::new(new.id),
         secret: new.secret.expose(),
         uri: new.uri.expose(),
         qr: new.qr.expose(),

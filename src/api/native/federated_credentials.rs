@@ -16,10 +16,9 @@ use crate::call::bad_id;
 use crate::domain::openid::federated::{self, FederatedCredential, FederatedCredentialId};
 use crate::domain::openid::{OpenIdCommand, client};
 use crate::domain::{Action, Reply};
+use crate::fields::{PasswordText, Rfc3339, UuidText};
 use crate::handler::{Issued, Json, Listed, NoContent, Shown};
 use crate::http::problem::Problem;
-use crate::reply::time;
-use crate::secret::Secret;
 use crate::signed::{Reader, WriteClients, Writer};
 use body::{ClaimValues, CredentialBody};
 
@@ -56,8 +55,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = FederatedCredential)]
 struct CredentialView {
     /// The credential's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// A name for people, unique in the client.
     label: String,
     /// The exact `iss` of the tokens.
@@ -79,8 +77,7 @@ struct CredentialView {
     /// Whether each token is accepted only once.
     single_use: bool,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
 }
 
 /// A token to test.
@@ -89,8 +86,7 @@ struct CredentialView {
 #[serde(deny_unknown_fields)]
 struct TestRequest {
     /// The platform's token, as a job would send it in `client_assertion`. It is neither stored nor logged.
-    #[schema(value_type = String, format = Password)]
-    token: Secret<String>,
+    token: PasswordText,
 }
 
 /// What the federated credentials of a client say about a token.
@@ -108,8 +104,7 @@ struct TestView {
 #[schema(as = FederatedTokenResult)]
 struct VerdictView {
     /// The credential's ID.
-    #[schema(format = Uuid)]
-    credential: String,
+    credential: UuidText,
     /// The credential's label.
     label: String,
     /// Whether it accepts the token.
@@ -126,15 +121,16 @@ impl CredentialView {
     fn new(credential: &FederatedCredential) -> Self {
         let CredentialBody { label, issuer, claims, audience, jwks_uri, jwks, single_use } =
             CredentialBody::new(&credential.trust);
-        let (id, created_at) = (credential.id.to_string(), time(credential.created_at));
-        Self { id, label, issuer, claims, audience, jwks_uri, jwks, single_use, created_at }
+        let id = UuidText::new(credential.id);
+        let created_at = Rfc3339::from(credential.created_at);
+        Self { id, label: label.into(), issuer, claims, audience, jwks_uri, jwks, single_use, created_at }
     }
 }
 
 impl VerdictView {
     fn new(verdict: &Verdict) -> Self {
         Self {
-            credential: verdict.credential.to_string(),
+            credential: UuidText::new(verdict.credential),
             label: verdict.label.to_string(),
             accepted: verdict.mismatch.is_none(),
             failed_rule: verdict.mismatch.as_ref().map(|mismatch| mismatch.rule.name()),

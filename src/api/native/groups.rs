@@ -17,11 +17,12 @@ use crate::domain::group::{self, Group, GroupChanges, GroupCommand, NewGroup, ne
 use crate::domain::{
     AccountId, Action, GroupId, Label, Principal, Read, Rejection, Reply, Resource, Stored, directory,
 };
+use crate::fields::{LabelText, PageSizeText, Rfc3339, Title, UuidText};
 use crate::handler::{Created, Json, Listed, NoContent, Query, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{Page, PageQuery, time};
+use crate::reply::{Page, PageQuery};
 use crate::signed::{Lister, Reader, ReaderOf, WriteGroups, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -86,32 +87,29 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = Group)]
 pub(super) struct GroupView {
     /// The group's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The name: 1 to 200 characters, unique in the account, ignoring case.
     name: String,
     /// What it is for: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    description: Option<String>,
+    description: Option<LabelText>,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
     /// The ID of the SCIM directory that manages it. Others cannot change the name and the members.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = Uuid)]
-    managed_by: Option<String>,
+    #[schema(nullable = false)]
+    managed_by: Option<UuidText>,
     /// Present if LDAP cannot tell the name from that of another group. LDAP applications then see this group under its ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     warning: Option<String>,
     /// Only in the groups of a user or service account: when its direct membership ends (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    expires_at: Option<String>,
+    #[schema(nullable = false)]
+    expires_at: Option<Rfc3339>,
 }
 
 const LDAP_WARNING: &str = "LDAP cannot tell this name from that of another group, so LDAP applications see this group under its \
@@ -121,12 +119,12 @@ impl GroupView {
     pub(super) fn new(rows: &dyn Read, account: AccountId, group: &Group) -> Result<Self, Rejection> {
         let has_own_name = LdapNames::of_all(rows, account).has_own_name(group)?;
         Ok(Self {
-            id: group.id.to_string(),
+            id: UuidText::new(group.id),
             name: group.name.to_string(),
-            description: group.description.as_ref().map(ToString::to_string),
-            created_at: time(group.created_at),
-            updated_at: time(group.updated_at),
-            managed_by: directory::groups::manager_of(rows, account, group.id)?.map(|id| id.to_string()),
+            description: group.description.as_ref().map(LabelText::new),
+            created_at: Rfc3339::from(group.created_at),
+            updated_at: Rfc3339::from(group.updated_at),
+            managed_by: directory::groups::manager_of(rows, account, group.id)?.map(UuidText::new),
             warning: (!has_own_name).then(|| LDAP_WARNING.to_owned()),
             expires_at: None,
         })
@@ -152,7 +150,7 @@ impl GroupView {
     ) -> Result<Page<Self>, Rejection> {
         let views =
             groups.iter().map(|row| Self::new(rows, account, &row.value)).collect::<Result<Vec<_>, _>>()?;
-        Ok(Page::new(views, limit, |view| view.id.clone(), |view| view))
+        Ok(Page::new(views, limit, |view| view.id.to_string(), |view| view))
     }
 }
 
@@ -161,9 +159,9 @@ impl GroupView {
 #[serde(deny_unknown_fields)]
 struct GroupRequest {
     /// The name: 1 to 200 characters, unique in the account, ignoring case.
-    name: String,
+    name: Title,
     /// What it is for: at most 200 characters.
-    description: Option<String>,
+    description: Option<LabelText>,
 }
 
 /// The changes. `null` or an empty text deletes the description.
@@ -172,11 +170,11 @@ struct GroupRequest {
 struct GroupPatch {
     /// The name: 1 to 200 characters, unique in the account, ignoring case.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<Title>)]
     name: Patch<String>,
     /// What it is for: at most 200 characters.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     description: Patch<String>,
 }
 
@@ -185,6 +183,7 @@ struct GroupPatch {
 #[serde(deny_unknown_fields)]
 struct Members {
     /// The complete list of members, each as `users/{user}` or `service-accounts/{service}`: at most 1000.
+    #[schema(min_items = 0, max_items = 1_000)]
     members: Vec<String>,
 }
 
@@ -195,7 +194,7 @@ struct GroupQuery {
     /// Only the group with this name, ignoring case.
     name: Option<String>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,
@@ -208,7 +207,7 @@ struct MemberQuery {
     /// `true` includes the members of nested groups, at any depth.
     transitive: Option<bool>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,

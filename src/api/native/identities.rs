@@ -10,9 +10,9 @@ use crate::app::permit::ReadUsers;
 use crate::call::bad_id;
 use crate::domain::federation::{FederationCommand, Identity, Provider, identity};
 use crate::domain::{AccountId, Action, IdentityId, Principal, Read, Rejection, Reply, UserId};
+use crate::fields::{ClientIdText, Rfc3339, UuidText};
 use crate::handler::{Issued, Json, Listed, NewOrExisting, NoContent, Shown};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{OrOwn, ReaderOf, WriteProviders, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -40,15 +40,13 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = Identity)]
 pub(crate) struct IdentityView {
     /// The identity's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The ID of the identity provider.
     provider: String,
     /// The user's ID at the provider.
     subject: String,
     /// When it was linked (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
 }
 
 /// An identity to link.
@@ -56,18 +54,19 @@ pub(crate) struct IdentityView {
 #[serde(deny_unknown_fields)]
 struct NewIdentity {
     /// The ID of the identity provider.
-    provider: String,
+    provider: ClientIdText,
     /// The user's ID at the provider: the claim `sub`; for Entra `TENANT_ID/OBJECT_ID`; for GitHub the numeric user ID.
+    #[schema(min_length = 1, max_length = 255)]
     subject: String,
 }
 
 impl From<(Identity, Provider)> for IdentityView {
     fn from((identity, provider): (Identity, Provider)) -> Self {
         Self {
-            id: identity.id.to_string(),
+            id: UuidText::new(identity.id),
             provider: provider.id.to_string(),
             subject: identity.subject,
-            created_at: time(identity.created_at),
+            created_at: Rfc3339::from(identity.created_at),
         }
     }
 }

@@ -21,6 +21,7 @@ use crate::call::{REVISION, bad_id};
 use crate::docs::Contract;
 use crate::domain::import::{self, Import, ImportCommand, report};
 use crate::domain::{AccountId, Action, ImportId, Read};
+use crate::fields::PageSizeText;
 use crate::handler::{Accepted, JsonOrCsv, Listed, Output, Query, Shown};
 use crate::http::problem::Problem;
 use crate::reply::{Page, PageQuery};
@@ -62,7 +63,7 @@ struct ReportQuery {
     /// `json` (the default), or `csv` for all lines at once.
     format: Option<String>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,

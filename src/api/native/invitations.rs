@@ -18,12 +18,15 @@ use crate::domain::mail::invitation::profile::{self, Profile};
 use crate::domain::mail::invitation::{self, Invitation, MAX_AT_ONCE};
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::{AccountId, Action, Label, Read, Rejection, RoleName, UserName, user};
+use crate::fields::{
+    EmailText, LabelText, LanguageTag, PageSizeText, PasswordText, Rfc3339, RoleNameText, UserNameText,
+};
 use crate::handler::{Created, Issued, Json, Listed, NoContent, Query};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::names::given;
 use crate::people::{addresses, must_be_free, must_be_new};
-use crate::reply::{Page, PageQuery, time};
+use crate::reply::{Page, PageQuery};
 use crate::secret::Secret;
 use crate::signed::{Reader, WriteUsers, Writer, account_id};
 
@@ -64,19 +67,21 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct NewInvitations {
     /// The email addresses: at most 100. A string may hold several, as pasted from an email or a spreadsheet.
+    #[schema(min_length = 3, min_items = 1, max_items = 100)]
     emails: Vec<String>,
     /// The roles that are assigned when the invitation is accepted.
     #[serde(default, deserialize_with = "or_default")]
-    roles: Vec<String>,
+    roles: Vec<RoleNameText>,
     /// The IDs or names of the groups that the new users join: at most 50. You must be allowed to add members to them, also when
     /// the invitation is accepted.
     #[serde(default, deserialize_with = "or_default")]
+    #[schema(min_items = 0, max_items = 50)]
     groups: Vec<String>,
     /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
-    language: Option<String>,
+    language: Option<LanguageTag>,
     /// The username of the new user; only with a single address. It is not reserved: if it is taken by the time the invitation is
     /// accepted, the user is created without it.
-    name: Option<String>,
+    name: Option<UserNameText>,
     /// The attributes of each new user: a JSON object of at most 8 KiB. Requires `iam:roles:assign`, also when the invitation is
     /// accepted.
     #[schema(value_type = Option<Object>)]
@@ -89,9 +94,9 @@ struct InvitationView {
     /// The invitation's ID.
     id: String,
     /// The invited email address.
-    email: String,
+    email: EmailText,
     /// The roles that are assigned when the invitation is accepted.
-    roles: Vec<String>,
+    roles: Vec<RoleNameText>,
     /// The IDs of the groups that the new user joins.
     groups: Vec<String>,
     /// The username of the new user, if the invitation sets one.
@@ -107,11 +112,9 @@ struct InvitationView {
     #[schema(nullable = false)]
     by: Option<String>,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When the link expires (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
     /// The link to pass on, if no email is sent. Only the response that creates the invitation has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -127,11 +130,11 @@ impl InvitationView {
             attributes: (!attributes.is_empty()).then(|| UserAttributes::new(&attributes)).transpose()?,
             groups: groups.iter().map(ToString::to_string).collect(),
             id: invitation.id.to_string(),
-            email: invitation.email.to_string(),
-            roles: invitation.roles.iter().map(ToString::to_string).collect(),
+            email: EmailText::new(&invitation.email),
+            roles: invitation.roles.iter().map(RoleNameText::new).collect(),
             by: invitation.by.as_ref().map(ToString::to_string),
-            created_at: time(invitation.created_at),
-            expires_at: time(invitation.expires_at),
+            created_at: Rfc3339::from(invitation.created_at),
+            expires_at: Rfc3339::from(invitation.expires_at),
             link: None,
         })
     }
@@ -150,7 +153,7 @@ struct SentInvitations {
 #[derive(Serialize, ToSchema)]
 struct SkippedAddress {
     /// The invited email address.
-    email: String,
+    email: EmailText,
     /// `too_many_emails`: the address got 3 invitations in the last 15 minutes, or 10 in the last 24 hours.
     reason: &'static str,
 }
@@ -164,7 +167,7 @@ struct InvitationQuery {
     #[param(inline)]
     status: Option<InvitationStatus>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,
@@ -206,8 +209,9 @@ async fn invite(
         item.link = shown.map(|link| link.address.expose().clone());
     }
     let skipped = emails.iter().filter(|email| made.iter().all(|invitation| invitation.email != **email));
-    let skipped =
-        skipped.map(|email| SkippedAddress { email: email.to_string(), reason: "too_many_emails" }).collect();
+    let skipped = skipped
+        .map(|email| SkippedAddress { email: EmailText::new(email), reason: "too_many_emails" })
+        .collect();
     Ok(Issued::new(done.revision, &SentInvitations { items, skipped }))
 }
 
@@ -250,14 +254,13 @@ struct Invitee {
     #[schema(value_type = String)]
     token: Secret<String>,
     /// The username: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account, ignoring case.
-    name: Option<String>,
+    name: Option<UserNameText>,
     /// The user's first name: at most 200 characters.
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
     /// The user's password, which must satisfy the password policy.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
 }
 
 async fn accept(
@@ -272,7 +275,7 @@ async fn accept(
         name: given(body.name.as_deref(), UserName::parse)?,
         first_name: given(body.first_name.as_deref(), Label::parse)?,
         last_name: given(body.last_name.as_deref(), Label::parse)?,
-        password: WantedPassword::parse(body.password, PASSWORDS)?,
+        password: WantedPassword::parse(body.password.into(), PASSWORDS)?,
     };
     let account = account_id(account)?;
     let request = call.request(account.as_str(), "")?;

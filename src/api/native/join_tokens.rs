@@ -8,13 +8,13 @@ use uuid::Uuid;
 use super::{Api, Call, Operation, bad_id, route};
 use crate::access::Operator;
 use crate::app::nodes::change::KeptToken;
-use crate::clock::{LogTime, rfc3339};
+use crate::clock::LogTime;
 use crate::domain::node::{JoinTokenId, MemberRole};
 use crate::domain::{AccountId, Lifetime, Timestamp};
+use crate::fields::{Rfc3339, UuidText};
 use crate::handler::{Issued, Json, NoContent, Shown};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
-use crate::reply::time;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -37,6 +37,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct NewJoinToken {
     /// Seconds until the token expires: 1 to 604800 (7 days), by default 3600.
+    #[schema(minimum = 1, maximum = 604_800)]
     expires_in_s: Option<u64>,
     /// Whether the node stays a learner, which never votes.
     #[serde(default, deserialize_with = "or_default")]
@@ -49,13 +50,11 @@ struct NewJoinToken {
 #[derive(Serialize, ToSchema)]
 struct CreatedToken {
     /// The token's ID, by which it is revoked.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The join token, for `conclave join`. It is shown only once.
     token: String,
     /// When the token expires (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
     /// The peer addresses that the token contains.
     addresses: Vec<String>,
 }
@@ -70,8 +69,7 @@ struct JoinTokens {
 #[schema(as = JoinToken)]
 struct TokenView {
     /// The token's ID, by which it is revoked.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// `open`, `used` or `expired`.
     state: &'static str,
     /// The role of the joining node: `voter` or `learner`.
@@ -81,18 +79,16 @@ struct TokenView {
     /// The ID of the node that joined with it.
     used_by: Option<u64>,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When the token expires (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
 }
 
 impl TokenView {
     fn new(kept: &KeptToken, now: Timestamp) -> Self {
         let token = &kept.token;
         Self {
-            id: kept.id.0.to_string(),
+            id: UuidText::new(kept.id.0),
             state: match token.used_by {
                 Some(_) => "used",
                 None if token.expires_at <= now => "expired",
@@ -101,8 +97,8 @@ impl TokenView {
             role: super::cluster::role_of(token.role),
             replaces: token.replaces.map(|node| node.0),
             used_by: token.used_by.map(|node| node.0),
-            created_at: time(token.created_at),
-            expires_at: time(token.expires_at),
+            created_at: Rfc3339::from(token.created_at),
+            expires_at: Rfc3339::from(token.expires_at),
         }
     }
 }
@@ -127,9 +123,9 @@ async fn create(
 
     let (token, revision) = api.app.create_join_token(good_for, role, body.replaces, &request).await?;
     let created = CreatedToken {
-        id: token.id.to_string(),
+        id: UuidText::new(token.id),
         token: token.text().expose().clone(),
-        expires_at: rfc3339(LogTime(token.expires_ms)),
+        expires_at: Rfc3339::from(LogTime(token.expires_ms)),
         addresses: token.addresses.clone(),
     };
     Ok(Issued::new(revision, &created))

@@ -11,9 +11,9 @@ use crate::domain::directory::ldap::LdapSourceCommand;
 use crate::domain::directory::ldap::sync::{self, Report};
 use crate::domain::federation::Provider;
 use crate::domain::{AccountId, Action, Read};
+use crate::fields::Rfc3339;
 use crate::handler::{Accepted, OptionalJson, Shown};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{Reader, WriteProviders, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -51,12 +51,11 @@ struct SyncView {
     /// Whether it changes nothing.
     dry_run: bool,
     /// When it was started (RFC 3339).
-    #[schema(format = DateTime)]
-    started_at: String,
+    started_at: Rfc3339,
     /// When it ended (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    finished_at: Option<String>,
+    #[schema(nullable = false)]
+    finished_at: Option<Rfc3339>,
     /// What it found and did.
     counts: CountsView,
     /// The first 100 of the entries that were skipped.
@@ -123,8 +122,8 @@ impl SyncView {
         Ok(Self {
             state,
             dry_run: run.mode.is_dry_run(),
-            started_at: time(run.started_at),
-            finished_at: finished_at.map(time),
+            started_at: Rfc3339::from(run.started_at),
+            finished_at: finished_at.map(Rfc3339::from),
             counts: CountsView {
                 users,
                 users_created: counts.users_created,

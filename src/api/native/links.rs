@@ -14,11 +14,11 @@ use crate::call::bad_id;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::{AccountId, Action, Email, Label, openid};
+use crate::fields::{EmailText, LanguageTag, PasswordText, Rfc3339};
 use crate::handler::{Accepted, Issued, Json, NoContent, Unstamped};
 use crate::http::problem::Problem;
 use crate::leader::Gate;
 use crate::names::given;
-use crate::reply::time;
 use crate::secret::Secret;
 use crate::signed::{OrOwn, WriteUsers, Writer, account_id};
 
@@ -107,7 +107,7 @@ struct PasswordResetRequest {
     /// The username or email address.
     login: String,
     /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
-    language: Option<String>,
+    language: Option<LanguageTag>,
 }
 
 /// A request for a password reset link.
@@ -115,9 +115,9 @@ struct PasswordResetRequest {
 #[serde(deny_unknown_fields)]
 struct RootPasswordResetRequest {
     /// The root user's email address.
-    email: String,
+    email: EmailText,
     /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
-    language: Option<String>,
+    language: Option<LanguageTag>,
 }
 
 async fn ask_password(
@@ -161,8 +161,7 @@ pub(super) struct PasswordLink<'l> {
     /// The password reset link. It works once.
     link: &'l str,
     /// When the link expires (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
 }
 
 async fn create_link(
@@ -185,7 +184,7 @@ pub(super) fn made(
     // Its id has the revision of the command.
     let id = ItemId { revision: done.revision, number: 0 };
     let link = api.app.shown_link(&done.view, account, id)?.ok_or_else(bad_id)?;
-    let body = PasswordLink { link: link.address.expose(), expires_at: time(link.expires_at) };
+    let body = PasswordLink { link: link.address.expose(), expires_at: Rfc3339::from(link.expires_at) };
     Ok(Issued::new(done.revision, &body))
 }
 
@@ -197,8 +196,7 @@ struct PasswordReset {
     #[schema(value_type = String)]
     token: Secret<String>,
     /// The new password, which must satisfy the password policy.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
 }
 
 async fn set_password(
@@ -209,7 +207,7 @@ async fn set_password(
     body: Json<'_, PasswordReset>,
 ) -> Result<NoContent, Problem> {
     let body = body.parse()?;
-    let wanted = WantedPassword::parse(body.password, PASSWORDS)?;
+    let wanted = WantedPassword::parse(body.password.into(), PASSWORDS)?;
     let account = account_id(account)?;
     let request = call.request(account.as_str(), "")?;
     let (_, done) = api.app.set_password_by_link(account, body.token.expose(), wanted, &request).await?;
@@ -221,9 +219,9 @@ async fn set_password(
 #[serde(deny_unknown_fields)]
 struct NewEmail {
     /// The new email address, or the current one.
-    email: String,
+    email: EmailText,
     /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
-    language: Option<String>,
+    language: Option<LanguageTag>,
 }
 
 async fn ask_email(
@@ -247,7 +245,7 @@ async fn ask_email(
 #[serde(deny_unknown_fields)]
 struct VerifiedEmail {
     /// The user's current email address.
-    email: String,
+    email: EmailText,
 }
 
 async fn verify_email(
@@ -272,8 +270,7 @@ struct EmailConfirmation {
     #[schema(value_type = Option<String>)]
     token: Option<Secret<String>>,
     /// The code in the email. It requires an access token of the user.
-    #[schema(value_type = Option<String>, format = Password)]
-    code: Option<Secret<String>>,
+    code: Option<PasswordText>,
 }
 
 async fn confirm_email(

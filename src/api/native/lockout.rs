@@ -10,9 +10,9 @@ use crate::call::bad_id;
 use crate::domain::factor::{self, FailedAttempts};
 use crate::domain::lockout::{self, Attempts, Count};
 use crate::domain::{Action, Principal, Timestamp};
+use crate::fields::Rfc3339;
 use crate::handler::{NoContent, Shown};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{ReaderOf, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -41,8 +41,8 @@ struct LockoutView {
     second_factor: CountView,
     /// When the user last signed in (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    last_sign_in_at: Option<String>,
+    #[schema(nullable = false)]
+    last_sign_in_at: Option<Rfc3339>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -52,8 +52,8 @@ struct CountView {
     failures: u32,
     /// When the lockout ends (RFC 3339), if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    locked_until: Option<String>,
+    #[schema(nullable = false)]
+    locked_until: Option<Rfc3339>,
 }
 
 impl CountView {
@@ -61,7 +61,7 @@ impl CountView {
     fn new(count: &Count, now: Timestamp) -> Self {
         match count.locked_until {
             Some(until) if until <= now => Self { failures: 0, locked_until: None },
-            until => Self { failures: count.failures, locked_until: until.map(time) },
+            until => Self { failures: count.failures, locked_until: until.map(Rfc3339::from) },
         }
     }
 }
@@ -74,9 +74,9 @@ impl LockoutView {
             known: attempts.known.iter().map(|known| CountView::new(&known.count, now)).collect(),
             second_factor: CountView {
                 failures: tries.failures,
-                locked_until: tries.locked_until(now).map(time),
+                locked_until: tries.locked_until(now).map(Rfc3339::from),
             },
-            last_sign_in_at: attempts.last_success.map(time),
+            last_sign_in_at: attempts.last_success.map(Rfc3339::from),
         }
     }
 }

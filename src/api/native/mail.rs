@@ -16,11 +16,11 @@ use crate::domain::mail::outbox::{self, Mail, MailCommand, MailState};
 use crate::domain::mail::server::{self, MailServer, OAuthClient};
 use crate::domain::mail::{self, ItemId};
 use crate::domain::{Action, Reply};
+use crate::fields::{LabelText, LanguageTag, MailGrantText, PasswordText, Rfc3339};
 use crate::handler::{Json, Listed, OptionalJson, Query, Shown};
 use crate::http::problem::Problem;
 use crate::names::{given, masked};
-use crate::reply::{Page, PageQuery, time};
-use crate::secret::Secret;
+use crate::reply::{Page, PageQuery};
 use crate::signed::{Reader, WriteSettings, WriteUsers, Writer};
 use conclave_cluster::state::View;
 
@@ -85,19 +85,17 @@ struct MailView {
     #[schema(nullable = false)]
     answer: Option<String>,
     /// When the email was queued.
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// The email is not sent after this time.
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
     /// The next attempt for a queued email.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    next_at: Option<String>,
+    #[schema(nullable = false)]
+    next_at: Option<Rfc3339>,
     /// When the email was sent, failed or expired.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    ended_at: Option<String>,
+    #[schema(nullable = false)]
+    ended_at: Option<Rfc3339>,
 }
 
 impl MailView {
@@ -116,10 +114,10 @@ impl MailView {
             state,
             attempts: mail.attempts,
             answer: mail.answer.as_ref().map(ToString::to_string),
-            created_at: time(mail.created_at),
-            expires_at: time(mail.expires_at),
-            next_at: next_at.map(time),
-            ended_at: ended_at.map(time),
+            created_at: Rfc3339::from(mail.created_at),
+            expires_at: Rfc3339::from(mail.expires_at),
+            next_at: next_at.map(Rfc3339::from),
+            ended_at: ended_at.map(Rfc3339::from),
         }
     }
 }
@@ -129,7 +127,7 @@ impl MailView {
 #[serde(deny_unknown_fields)]
 struct TestMail {
     /// The language of the email. Default: the caller's, or else the account's.
-    language: Option<String>,
+    language: Option<LanguageTag>,
 }
 
 async fn list(by: Reader<ReadUsers>, query: Query<'_, PageQuery>) -> Result<Listed<MailView>, Problem> {
@@ -179,8 +177,8 @@ struct ClusterMailView {
     queued: usize,
     /// When the oldest of them was queued.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    oldest_queued_at: Option<String>,
+    #[schema(nullable = false)]
+    oldest_queued_at: Option<Rfc3339>,
     /// The number of emails sent in the last 24 hours.
     sent: usize,
     /// The number of emails that failed or expired in the last 24 hours.
@@ -249,32 +247,30 @@ impl MailServerView {
 struct MailServerRequest {
     /// `smtps://host` (TLS, port 465), `smtp://host` (STARTTLS, port 587), or without TLS (port 25): `smtp+private://host` for
     /// a relay in a private network, `smtp+plain://localhost` for the same machine.
-    url: String,
+    url: LabelText,
     /// The username for SMTP authentication. With OAuth, the email address of the sending mailbox.
-    user: Option<String>,
+    user: Option<LabelText>,
     /// The user's password. Not with OAuth.
-    #[schema(value_type = Option<String>, format = Password)]
-    password: Option<Secret<String>>,
+    password: Option<PasswordText>,
     /// The sender of all emails: `login@example.com` or `Example <login@example.com>`.
-    from: String,
+    from: LabelText,
     /// The `Reply-To` address, if replies should not go to the sender.
-    reply_to: Option<String>,
+    reply_to: Option<LabelText>,
     /// The most emails a second. Default: 10.
+    #[schema(minimum = 1, maximum = 1_000)]
     rate: Option<u32>,
     /// The OAuth token endpoint. With it, the cluster authenticates by `XOAUTH2`.
-    oauth_token_url: Option<String>,
+    oauth_token_url: Option<LabelText>,
     /// The OAuth client ID. Required with `oauth_token_url`.
-    oauth_client_id: Option<String>,
+    oauth_client_id: Option<LabelText>,
     /// The OAuth client secret. Required for `client_credentials`.
-    #[schema(value_type = Option<String>, format = Password)]
-    oauth_client_secret: Option<Secret<String>>,
+    oauth_client_secret: Option<PasswordText>,
     /// The refresh token, for the grant `refresh_token`. If the provider rotates it, the new one is stored.
-    #[schema(value_type = Option<String>, format = Password)]
-    oauth_refresh_token: Option<Secret<String>>,
+    oauth_refresh_token: Option<PasswordText>,
     /// The scope of token requests, such as `https://outlook.office365.com/.default`.
-    oauth_scope: Option<String>,
+    oauth_scope: Option<LabelText>,
     /// `client_credentials` or `refresh_token`. Default: `refresh_token` if there is a new or a stored refresh token.
-    oauth_grant_type: Option<String>,
+    oauth_grant_type: Option<MailGrantText>,
 }
 
 async fn show_server(_: Operator, api: &Api) -> Result<Shown<ClusterMailView>, Problem> {
@@ -290,15 +286,21 @@ async fn set_server(
 ) -> Result<Shown<ClusterMailView>, Problem> {
     let body = body.parse()?;
     let oauth = NewOAuthClient {
-        token_url: body.oauth_token_url,
-        client_id: body.oauth_client_id,
-        client_secret: body.oauth_client_secret,
-        refresh_token: body.oauth_refresh_token,
-        scope: body.oauth_scope,
-        grant_type: body.oauth_grant_type,
+        token_url: body.oauth_token_url.map(Into::into),
+        client_id: body.oauth_client_id.map(Into::into),
+        client_secret: body.oauth_client_secret.map(Into::into),
+        refresh_token: body.oauth_refresh_token.map(Into::into),
+        scope: body.oauth_scope.map(Into::into),
+        grant_type: body.oauth_grant_type.map(Into::into),
     };
-    let MailServerRequest { url, user, password, from, reply_to, rate, .. } = body;
-    let server = NewMailServer { url, user, password, from, reply_to, rate };
+    let server = NewMailServer {
+        url: body.url.into(),
+        user: body.user.map(Into::into),
+        password: body.password.map(Into::into),
+        from: body.from.into(),
+        reply_to: body.reply_to.map(Into::into),
+        rate: body.rate,
+    };
 
     let done = api.app.set_mail_server_with(server, oauth, &call.request("", "operator")?).await?;
     let fault = api.app.try_mail_server(&done.view, call.context.deadline).await?;
@@ -320,7 +322,7 @@ fn shown(api: &Api, rows: &View) -> Result<ClusterMailView, Failure> {
         server: api.app.mail_server(rows)?.map(|server| MailServerView::new(server, oauth.as_ref())),
         is_sending: mail::is_configured(rows)?,
         queued,
-        oldest_queued_at: oldest_queued_at.map(time),
+        oldest_queued_at: oldest_queued_at.map(Rfc3339::from),
         sent,
         failed,
         answer: answer.map(|answer| answer.to_string()),

@@ -10,6 +10,7 @@ use super::{Api, Call, Operation, route};
 use crate::access::Anonymous;
 use crate::app::Failure;
 use crate::domain::{Label, Rejection};
+use crate::fields::{LanguageTag, PasswordText};
 use crate::handler::{Json, Shown, Unstamped};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
@@ -48,7 +49,7 @@ struct MailCodeRequest {
     /// The username or email address.
     login: String,
     /// The language of the email. Default: the user's, or else the account's.
-    language: Option<String>,
+    language: Option<LanguageTag>,
 }
 
 /// A sign-in that waits for its code.
@@ -83,8 +84,7 @@ struct MailCode {
     #[schema(value_type = String)]
     flow: Secret<String>,
     /// The 8 digits from the email.
-    #[schema(value_type = String, format = Password)]
-    code: Secret<String>,
+    code: PasswordText,
     /// Whether and how the response includes a refresh token.
     #[serde(default, deserialize_with = "or_default")]
     refresh: Refresh,

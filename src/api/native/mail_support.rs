@@ -12,10 +12,10 @@ use crate::app::permit::ReadSettings;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::support;
 use crate::domain::{AccountId, Action, Email};
+use crate::fields::{EmailText, LanguageTag, Rfc3339};
 use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::time;
 use crate::signed::{AnyWriter, Reader, WriteSettings, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -42,15 +42,15 @@ struct SupportAddressView {
     /// The confirmed address. Missing if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    email: Option<String>,
+    email: Option<EmailText>,
     /// The address that has not been confirmed yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pending_email: Option<String>,
     /// When the link to `pending_email` expires.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    pending_expires_at: Option<String>,
+    #[schema(nullable = false)]
+    pending_expires_at: Option<Rfc3339>,
 }
 
 /// A support address to confirm.
@@ -58,9 +58,9 @@ struct SupportAddressView {
 #[serde(deny_unknown_fields)]
 struct NewSupportAddress {
     /// The address. It may contain letters, digits, and `. _ + -`.
-    email: String,
+    email: EmailText,
     /// The language of the confirmation email. Default: the account's.
-    language: Option<String>,
+    language: Option<LanguageTag>,
 }
 
 async fn show(by: Reader<ReadSettings>, api: &Api) -> Result<Shown<SupportAddressView>, Problem> {
@@ -95,8 +95,8 @@ fn shown(
 ) -> Result<Shown<SupportAddressView>, Problem> {
     let pending = support::pending(rows, account, app.now(rows))?;
     let view = SupportAddressView {
-        email: support::find(rows, account)?.map(String::from),
-        pending_expires_at: pending.as_ref().map(|link| time(link.expires_at)),
+        email: support::find(rows, account)?.map(EmailText::new),
+        pending_expires_at: pending.as_ref().map(|link| Rfc3339::from(link.expires_at)),
         pending_email: pending.map(|link| link.email.to_string()),
     };
     Ok(Shown::new(revision, &view))

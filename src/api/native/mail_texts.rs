@@ -11,6 +11,7 @@ use crate::app::permit::ReadSettings;
 use crate::domain::mail::outbox::MailCommand;
 use crate::domain::mail::text::{self, MailText, TextKind};
 use crate::domain::{AccountId, Action, Label, Rejection, level, mail};
+use crate::fields::{MailBodyText, MailSubjectText};
 use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
 use crate::signed::{AnyWriter, Reader, WriteSettings, Writer};
@@ -102,9 +103,9 @@ struct MailTextView {
 #[serde(deny_unknown_fields)]
 pub(super) struct NewMailText {
     /// The subject: one line, without `{{link}}`, `{{code}}` and `{{support}}`.
-    pub(super) subject: String,
+    pub(super) subject: MailSubjectText,
     /// The body, as plain text. Each line is a paragraph.
-    pub(super) text: String,
+    pub(super) text: MailBodyText,
 }
 
 /// A template to preview.
@@ -112,9 +113,9 @@ pub(super) struct NewMailText {
 #[serde(deny_unknown_fields)]
 struct TriedMailText {
     /// The subject: one line, without `{{link}}`, `{{code}}` and `{{support}}`.
-    subject: String,
+    subject: MailSubjectText,
     /// The body, as plain text. Each line is a paragraph.
-    text: String,
+    text: MailBodyText,
     /// Whether to also send the email to the caller. Default: `false`.
     #[serde(default)]
     send: bool,
@@ -146,7 +147,7 @@ async fn set(
 ) -> Result<Shown<MailTextView>, Problem> {
     let (kind, language) = named(kind, language)?;
     let NewMailText { subject, text } = body.parse()?;
-    let text = MailText { subject, text };
+    let text = MailText { subject: subject.into(), text: text.into() };
     let command = MailCommand::SetText { kind, language: language.clone(), text };
     change(&by, command, kind, &language).await
 }
@@ -179,7 +180,7 @@ async fn preview(
 ) -> Result<Shown<MailPreviewView>, Problem> {
     let (kind, language) = named(kind, language)?;
     let TriedMailText { subject, text, send } = body.parse()?;
-    let text = MailText { subject, text };
+    let text = MailText { subject: subject.into(), text: text.into() };
 
     let rows = if send {
         let command = MailCommand::TryText { kind, language: language.clone(), text: text.clone() };

@@ -10,6 +10,7 @@ use crate::app::permit::{ReadRoles, ReadUsers};
 use crate::call::bad_id;
 use crate::docs::{BodySchema, Contract};
 use crate::domain::{Action, Principal, Reply, RoleName, effective, membership, role};
+use crate::fields::{Rfc3339, UuidText};
 use crate::handler::{Listed, Query, Shown};
 use crate::http::problem::Problem;
 use crate::reply::{Page, PageQuery};
@@ -51,12 +52,11 @@ pub(super) struct PrincipalView {
     /// `user`, `service_account` or `subject` (a user of `/api`).
     kind: &'static str,
     /// The principal's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// Only in the members of a group: when the direct membership ends (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    expires_at: Option<String>,
+    #[schema(nullable = false)]
+    expires_at: Option<Rfc3339>,
 }
 
 impl PrincipalView {
@@ -66,10 +66,10 @@ impl PrincipalView {
             Principal::Service(_) => "service_account",
             Principal::Subject(_) => "subject",
         };
-        Self { kind, id: principal.id(), expires_at: None }
+        Self { kind, id: UuidText::new(principal.id()), expires_at: None }
     }
 
-    pub(super) fn until(self, expires_at: Option<String>) -> Self {
+    pub(super) fn until(self, expires_at: Option<Rfc3339>) -> Self {
         Self { expires_at, ..self }
     }
 }

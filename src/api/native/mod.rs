@@ -84,7 +84,7 @@ mod webhooks;
 pub mod whole_user;
 mod workflows;
 
-pub(crate) use client_body::{Bounds, CLIENT_BOUNDS, Shape};
+pub(crate) use client_body::{CLIENT_BOUNDS, Shape};
 pub use client_body::{client_changes, client_settings};
 pub use client_options::fetch_saml_metadata;
 pub use client_view::client_json;

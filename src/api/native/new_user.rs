@@ -18,35 +18,33 @@ use crate::domain::user::{self, PasswordlessUser, UserChanges, UserCommand};
 use crate::domain::{
     AccountId, Action, Email, GroupId, Label, PasswordHash, Principal, RoleName, Timestamp, UserId, UserName,
 };
+use crate::fields::{EmailText, LabelText, LanguageTag, PasswordText, RoleNameText, UserNameText};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::secret::Secret;
 
 /// A new user. Only the root user may assign roles that do not exist yet.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewUser {
     /// The username: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account, ignoring case.
-    name: Option<String>,
+    name: Option<UserNameText>,
     /// The email address: at most 254 bytes, unique in the account, ignoring case.
-    email: Option<String>,
+    email: Option<EmailText>,
     /// The user's first name: at most 200 characters.
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
     /// The language of the user's emails and hosted pages.
-    language: Option<String>,
+    language: Option<LanguageTag>,
     /// The password, which must satisfy the password policy. Send this, `password_hash`, `passwordless` or `invite`.
-    #[schema(value_type = Option<String>, format = Password)]
-    password: Option<Secret<String>>,
+    password: Option<PasswordText>,
     /// Instead of `password`: its Argon2id hash from another system (`$argon2id$v=19$…`, salt of 16 and hash of 32
     /// bytes, at most 64 MiB and 4 passes). The password policy is not applied.
-    #[schema(value_type = Option<String>, format = Password)]
-    password_hash: Option<Secret<String>>,
+    password_hash: Option<PasswordText>,
     /// The names of the roles to assign. You must have all their permissions.
     #[serde(default, deserialize_with = "or_default")]
-    roles: Vec<String>,
+    roles: Vec<RoleNameText>,
     /// Creates the user without a password, to sign in with an emailed code or to choose a password later. Default: `false`.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
@@ -58,6 +56,7 @@ pub(super) struct NewUser {
     invite: bool,
     /// The IDs or names of the groups that the user joins: at most 50. You must be allowed to add members to them.
     #[serde(default, deserialize_with = "or_default")]
+    #[schema(min_items = 0, max_items = 50)]
     groups: Vec<String>,
     /// The user's attributes: a JSON object of at most 8 KiB. Setting them requires `iam:roles:assign`.
     #[schema(value_type = Option<Object>)]
@@ -103,7 +102,7 @@ impl NewUser {
             |rule: &'static str| Problem::bad_request("invalid_value", rule).with("field", "password");
         let password = match (self.password, self.password_hash, self.passwordless || self.invite) {
             (Some(password), None, false) => {
-                FirstPassword::Clear(WantedPassword::parse(password, PASSWORDS)?)
+                FirstPassword::Clear(WantedPassword::parse(password.into(), PASSWORDS)?)
             }
             (None, Some(hash), false) => FirstPassword::Hashed(imported(&hash)?),
             (None, None, true) if self.invite => FirstPassword::Invited,
@@ -130,7 +129,7 @@ impl NewUser {
     }
 }
 
-fn imported(hash: &Secret<String>) -> Result<PasswordHash, Problem> {
+fn imported(hash: &PasswordText) -> Result<PasswordHash, Problem> {
     phc::import(hash.expose()).map_err(|error| {
         Problem::bad_request("invalid_value", format!("password_hash: {error}."))
             .with("field", "password_hash")

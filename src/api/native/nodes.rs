@@ -10,11 +10,10 @@ use utoipa::ToSchema;
 use super::{Api, Call, Operation, route};
 use crate::access::Operator;
 use crate::app::nodes::messages::{Change, Changed};
-use crate::clock::rfc3339;
 use crate::domain::node;
+use crate::fields::Rfc3339;
 use crate::handler::{Json, OptionalJson, Shown};
 use crate::http::problem::Problem;
-use crate::reply;
 
 pub(super) fn operations() -> Vec<Operation> {
     let changes = [
@@ -60,6 +59,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct Replacement {
     /// The ID of the member that replaces the node.
+    #[schema(minimum = 1)]
     with: u64,
 }
 
@@ -67,6 +67,7 @@ struct Replacement {
 #[serde(deny_unknown_fields)]
 struct Successor {
     /// The ID of the new leader, a voter. Default: the one with the highest priority and the most complete log.
+    #[schema(minimum = 1)]
     to: Option<u64>,
 }
 
@@ -98,11 +99,9 @@ struct CertificateView {
     /// The certificate's serial number.
     serial: String,
     /// When the certificate expires (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
     /// When the certificate was revoked (RFC 3339), if it was.
-    #[schema(format = DateTime)]
-    revoked_at: Option<String>,
+    revoked_at: Option<Rfc3339>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -113,8 +112,7 @@ struct Rotated {
     /// The certificate's serial number.
     serial: String,
     /// When the certificate expires (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -178,8 +176,8 @@ async fn list_certificates(_: Operator, api: &Api, call: &Call) -> Result<Shown<
         certificates.extend(node.certificates.iter().map(|issued| CertificateView {
             node: number.0,
             serial: issued.serial.clone(),
-            expires_at: reply::time(issued.expires_at),
-            revoked_at: issued.revoked_at.map(reply::time),
+            expires_at: Rfc3339::from(issued.expires_at),
+            revoked_at: issued.revoked_at.map(Rfc3339::from),
         }));
     }
     Ok(Shown::new(rows.revision(), &Certificates { certificates }))
@@ -188,7 +186,7 @@ async fn list_certificates(_: Operator, api: &Api, call: &Call) -> Result<Shown<
 async fn rotate(_: Operator, api: &Api, call: &Call, node: &str) -> Result<Shown<Rotated>, Problem> {
     let node = node_of(node)?;
     let done = api.app.rotate_certificate_of(node, call.context.deadline).await?;
-    let view = Rotated { node, serial: done.serial, expires_at: rfc3339(done.expires) };
+    let view = Rotated { node, serial: done.serial, expires_at: Rfc3339::from(done.expires) };
     Ok(Shown::new(api.app.cluster.status().revision, &view))
 }
 

@@ -19,9 +19,10 @@ use crate::domain::offboarding::tokens;
 use crate::domain::openid::client::ClientId;
 use crate::domain::user::{self, UserStatus, deleted_logins};
 use crate::domain::{AccountId, Action, Read, Rejection, Timestamp, UserId, level};
+use crate::fields::{Rfc3339, UuidText};
 use crate::handler::{Listed, Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply::{Page, PageQuery, time};
+use crate::reply::{Page, PageQuery};
 use crate::signed::{Reader, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -49,8 +50,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = Offboarding)]
 struct OffboardingView {
     /// The user's ID.
-    #[schema(format = Uuid)]
-    user: String,
+    user: UuidText,
     /// The username, or else the email address. A deleted user has one only with `keep_deleted_logins`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -58,14 +58,14 @@ struct OffboardingView {
     /// `active`, `disabled` or `deleted`.
     status: &'static str,
     /// When the user was disabled or deleted (RFC 3339). `null` for an active user, and for one who never had access.
-    #[schema(format = DateTime, required)]
-    ended_at: Option<String>,
+    #[schema(required)]
+    ended_at: Option<Rfc3339>,
     /// Whether the user is disabled or deleted, and all items have ended.
     complete: bool,
     /// Until when an API that verifies access tokens offline may still accept one of the user's (RFC 3339). `null` if all have
     /// expired, or the user is active.
-    #[schema(format = DateTime, required)]
-    offline_tokens_until: Option<String>,
+    #[schema(required)]
+    offline_tokens_until: Option<Rfc3339>,
     /// Ordered by client ID.
     items: Vec<ItemView>,
 }
@@ -85,8 +85,8 @@ struct ItemView {
     state: &'static str,
     /// When it ended or failed (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    at: Option<String>,
+    #[schema(nullable = false)]
+    at: Option<Rfc3339>,
     /// Why it is pending: `queued`, `paused`, `client_disabled`, `application_unavailable`, `unlinked` (the SCIM link or the
     /// provisioning settings were deleted first) or `no_channel`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -186,12 +186,12 @@ impl OffboardingView {
             UserStatus::Deleted => "deleted",
         };
         Self {
-            user: report.user.to_string(),
+            user: UuidText::new(report.user),
             login,
             status,
-            ended_at: report.ended_at.map(time),
+            ended_at: report.ended_at.map(Rfc3339::from),
             complete: report.is_complete(),
-            offline_tokens_until: offline_until.map(|until| time(app.date_of(view, until))),
+            offline_tokens_until: offline_until.map(|until| Rfc3339::from(app.date_of(view, until))),
             items: report.items.into_iter().map(|item| ItemView::new(item, may_read_clients)).collect(),
         }
     }
@@ -215,7 +215,7 @@ impl ItemView {
             client: item.client.to_string(),
             by,
             state,
-            at: at.map(time),
+            at: at.map(Rfc3339::from),
             reason,
             error: describe_error(&item.state, may_read_clients),
             confirmed_by: confirmed_by.map(PrincipalView::new),

@@ -19,6 +19,7 @@ use crate::domain::openid::key::Algorithm;
 use crate::domain::openid::settings::{self, OpenIdSetting, OpenIdSettings};
 use crate::domain::openid::{self, Base, OpenIdCommand};
 use crate::domain::{AccountId, Action, Label, Rejection, Reply, Resource, account};
+use crate::fields::{LanguageTag, Title};
 use crate::handler::{Input, InputSource, Json, OptionalJson, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
@@ -94,12 +95,13 @@ struct SettingsView {
 #[serde(deny_unknown_fields)]
 struct BrandBody {
     /// The organization's name, shown on every page instead of the host name.
-    name: String,
+    name: Title,
     /// A PNG or WebP file of at most 8 KiB, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     logo: Option<String>,
     /// The accent color, like `#1f5f4a`. It is darkened or lightened where contrast requires it.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(pattern = "^#?[0-9A-Fa-f]{6}$")]
     color: Option<String>,
     /// The URL of a help page, linked in the footer.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -116,7 +118,7 @@ impl From<Brand> for BrandBody {
     fn from(brand: Brand) -> Self {
         let link = |page: Option<Label>| page.map(|page| page.to_string());
         Self {
-            name: brand.name.to_string(),
+            name: Title::new(&brand.name),
             logo: brand.logo.map(|logo| STANDARD.encode(logo.bytes())),
             color: brand.color.map(|[red, green, blue]| format!("#{red:02x}{green:02x}{blue:02x}")),
             help: link(brand.help),
@@ -237,10 +239,16 @@ pub(super) struct SettingsPatch {
     dpop_nonce: Patch<NonceRequest>,
     /// Custom URI schemes, like `myapp`, that dynamically registered clients may use. Schemes with a dot, like
     /// `com.example.app`, and those of well-known editors need not be listed.
+    #[schema(
+        pattern = "^[A-Za-z][A-Za-z0-9-]*([.][A-Za-z0-9][A-Za-z0-9-]*)*$",
+        max_length = 200,
+        min_items = 0,
+        max_items = 100
+    )]
     redirect_schemes: Option<Vec<String>>,
     /// The default language: one of `ui_locales_supported` in the OIDC metadata. `null` removes it.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LanguageTag>)]
     language: Patch<String>,
     /// Replaces the branding as a whole. `null` removes it.
     #[serde(default)]

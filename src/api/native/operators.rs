@@ -8,6 +8,7 @@ use super::{Api, Call, Operation, not_named, route};
 use crate::access::Operator;
 use crate::domain::operator::{self, OperatorCommand, Rights};
 use crate::domain::{AccountId, UserId, named, user};
+use crate::fields::UuidText;
 use crate::handler::{Json, NoContent, Shown};
 use crate::http::problem::Problem;
 
@@ -56,8 +57,7 @@ struct Operators {
 #[schema(as = Operator)]
 struct OperatorView {
     /// The user's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The user's username or email address.
     login: String,
     /// `read` views the cluster; `operate` also manages its nodes and operators.
@@ -88,7 +88,7 @@ async fn list(_: Operator, api: &Api, call: &Call) -> Result<Shown<Operators>, P
     for (id, rights) in operator::list(&rows)? {
         let found = user::find(&rows, AccountId::DEFAULT, id)?;
         let login = found.map(|row| row.value.login()).unwrap_or_default();
-        operators.push(OperatorView { id: id.to_string(), login, rights: rights.into() });
+        operators.push(OperatorView { id: UuidText::new(id), login, rights: rights.into() });
     }
     Ok(Shown::new(rows.revision(), &Operators { operators }))
 }

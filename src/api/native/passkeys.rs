@@ -11,6 +11,7 @@ use crate::access::Anonymous;
 use crate::app::Failure;
 use crate::app::passkeys::PasskeyRequest;
 use crate::domain::{Label, Noun, Rejection, factor};
+use crate::fields::LabelText;
 use crate::handler::{Issued, Json, OptionalJson, Shown, Unstamped};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
@@ -135,7 +136,7 @@ struct Made {
     #[schema(value_type = Object)]
     credential: Value,
     /// A name that tells it apart from the user's other factors: at most 200 characters.
-    label: Option<String>,
+    label: Option<LabelText>,
 }
 
 async fn authentication_options(

@@ -14,10 +14,9 @@ use crate::domain::credential::CredentialCommand;
 use crate::domain::password_source::{self, DEFAULT_LIFETIME, SourceKind};
 use crate::domain::webhook::WebhookUrl;
 use crate::domain::{AccountId, Action, Rejection, Timestamp};
+use crate::fields::{HttpUrlText, OutboundSecretText, PasswordSourceKindText, Rfc3339};
 use crate::handler::{Json, NoContent, Shown};
 use crate::http::problem::Problem;
-use crate::reply::time;
-use crate::secret::Secret;
 use crate::signed::{Reader, WritePasswordSource, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -63,16 +62,16 @@ struct SourceView {
     has_client_secret: Option<bool>,
     /// When the source expires (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    until: Option<String>,
+    #[schema(nullable = false)]
+    until: Option<Rfc3339>,
     /// Why a request to the source last failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     last_error: Option<String>,
     /// When that was (RFC 3339), to about a minute.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    last_error_at: Option<String>,
+    #[schema(nullable = false)]
+    last_error_at: Option<Rfc3339>,
 }
 
 /// A password source.
@@ -80,18 +79,17 @@ struct SourceView {
 #[serde(deny_unknown_fields)]
 pub(super) struct NewPasswordSource {
     /// The protocol: `cognito`, `okta`, `oauth` (the password grant) or `http`.
-    kind: String,
+    kind: PasswordSourceKindText,
     /// An `https` URL: Cognito's regional endpoint, the Okta organization, the token endpoint, or your own endpoint.
-    url: String,
+    url: HttpUrlText,
     /// The client ID at the source. Required for `cognito` and `oauth`.
+    #[schema(pattern = "^[!-~]{1,256}$")]
     client_id: Option<String>,
     /// The client secret, or for `http` the bearer token. If it is missing and `url` is unchanged, the stored one is kept.
     /// An empty string removes it.
-    #[schema(value_type = Option<String>, format = Password)]
-    client_secret: Option<Secret<String>>,
+    client_secret: Option<OutboundSecretText>,
     /// When the source expires (RFC 3339): at most a year ahead. Default: in 90 days.
-    #[schema(format = DateTime)]
-    until: Option<String>,
+    until: Option<Rfc3339>,
 }
 
 impl NewPasswordSource {
@@ -103,7 +101,7 @@ impl NewPasswordSource {
             Some(text) => Timestamp(parse_rfc3339(&text).ok_or_else(|| Rejection::invalid("until", rule))?.0),
             None => default_until,
         };
-        Ok(NewSource { kind, url, client_id, client_secret, until })
+        Ok(NewSource { kind, url, client_id, client_secret: client_secret.map(Into::into), until })
     }
 }
 
@@ -143,8 +141,8 @@ fn shown(app: &App, rows: &View, revision: u64, account: AccountId) -> Result<Sh
         url: source.map(|source| source.url.to_string()),
         client_id: source.and_then(|source| source.client_id.clone()),
         has_client_secret: source.map(|source| source.client_secret.is_some()),
-        until: source.map(|source| time(source.until)),
-        last_error_at: error.as_ref().map(|error| time(error.at)),
+        until: source.map(|source| Rfc3339::from(source.until)),
+        last_error_at: error.as_ref().map(|error| Rfc3339::from(error.at)),
         last_error: error.map(|error| error.reason),
     };
     Ok(Shown::new(revision, &view))

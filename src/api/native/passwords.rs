@@ -15,11 +15,11 @@ use crate::auth::policy::Breach;
 use crate::domain::policy::{CharacterClasses, PasswordPolicy};
 use crate::domain::settings::PasswordRule;
 use crate::domain::{AccountId, Lifetime, Principal, user};
+use crate::fields::PasswordText;
 use crate::handler::{Json, NoContent, Shown};
 use crate::http::failures::without_factors;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
-use crate::secret::Secret;
 use crate::signed::Signed;
 use conclave_cluster::state::View;
 
@@ -58,11 +58,9 @@ struct Change {
     /// The username or email address.
     login: String,
     /// The password that the user has now. A wrong one counts as a failed sign-in.
-    #[schema(value_type = String, format = Password)]
-    current_password: Secret<String>,
+    current_password: PasswordText,
     /// The new password, which must satisfy the password policy.
-    #[schema(value_type = String, format = Password)]
-    new_password: Secret<String>,
+    new_password: PasswordText,
 }
 
 async fn change(
@@ -74,7 +72,7 @@ async fn change(
 ) -> Result<NoContent, Problem> {
     let body = body.parse()?;
     let current = Password::parse(body.current_password).map_err(Failure::from)?;
-    let new = WantedPassword::parse(body.new_password, PASSWORDS)?;
+    let new = WantedPassword::parse(body.new_password.into(), PASSWORDS)?;
     let request = call.request(account, "")?;
     let Ok(account) = AccountId::parse(account) else {
         return Err(refused(api.app.sign_in_nobody(current, &request).await));
@@ -106,11 +104,11 @@ fn refused<T>(never: Result<T, Failure>) -> Problem {
 #[serde(deny_unknown_fields)]
 struct Question {
     /// The password to rate. It is not stored.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
     /// At most 8 names that the password must not contain: username, email address, first and last name. Default:
     /// those of the caller.
     #[serde(default, deserialize_with = "or_default")]
+    #[schema(min_items = 0, max_items = 8)]
     names: Vec<String>,
 }
 
@@ -188,8 +186,10 @@ pub(super) struct PasswordsRule {
 #[expect(clippy::struct_excessive_bools, reason = "each is a rule of its own, on or off")]
 pub(super) struct Policy {
     /// The minimum number of characters (Unicode code points): 1 to 64.
+    #[schema(minimum = 1, maximum = 64)]
     min_chars: u32,
     /// The maximum number of characters: 64 to 128.
+    #[schema(minimum = 64, maximum = 128)]
     max_chars: u32,
     /// The password must contain a character of each of these classes.
     #[serde(deserialize_with = "or_default")]
@@ -204,9 +204,11 @@ pub(super) struct Policy {
     no_keyboard_rows: bool,
     /// The password must differ from this many previous ones, including the current one: at most 24. This applies if
     /// the request contains the current one.
+    #[schema(maximum = 24)]
     history: u32,
     /// Seconds until a password expires: at least 86400. By default, passwords do not expire, which is recommended.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 86_400)]
     max_age_s: Option<u64>,
 }
 

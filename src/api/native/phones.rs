@@ -15,6 +15,7 @@ use crate::call::bad_id;
 use crate::docs::ResponseHeaders;
 use crate::domain::sms::PhoneNumber;
 use crate::domain::{AccountId, FactorId, Label, Rejection, factor};
+use crate::fields::UuidText;
 use crate::handler::{Accepted, Issued, Json};
 use crate::http::problem::Problem;
 use crate::names::given;
@@ -76,8 +77,7 @@ struct CodeRequest {
     #[schema(value_type = String)]
     flow: Secret<String>,
     /// The ID of one of the `factors` in that error. Default: the user's newest phone.
-    #[schema(format = Uuid)]
-    factor: Option<String>,
+    factor: Option<UuidText>,
 }
 
 async fn add(

@@ -23,9 +23,9 @@ use crate::domain::federation::{
     FederationCommand, Protocol, Provider, ProviderId, ProviderOptions, failure, options, provider,
 };
 use crate::domain::{AccountId, Action, Label, ProviderUid, Read, Resource, Stored, group};
+use crate::fields::Rfc3339;
 use crate::handler::{Created, Json, Listed, NoContent, Shown, Tagged};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{Reader, WriteProviders, Writer};
 use request::{GroupClaim, NewProviderRequest, ProviderRequest};
 pub use saml::fetch_metadata;
@@ -215,11 +215,9 @@ pub struct ProviderView {
     #[schema(nullable = false)]
     last_failure: Option<FailureView>,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
 }
 
 /// A sign-in at a provider that failed.
@@ -227,8 +225,7 @@ pub struct ProviderView {
 #[schema(as = IdentityProviderFailure)]
 struct FailureView {
     /// When it failed (RFC 3339).
-    #[schema(format = DateTime)]
-    at: String,
+    at: Rfc3339,
     /// Why it failed.
     detail: String,
     /// For a rejected SAML response: the value that would have been accepted.
@@ -294,10 +291,10 @@ impl ProviderView {
             last_failure: last_failure.map(|last| {
                 let (expected, received) =
                     last.mismatch.map(|values| (values.expected, values.received)).unzip();
-                FailureView { at: time(last.at), detail: last.detail, expected, received }
+                FailureView { at: Rfc3339::from(last.at), detail: last.detail, expected, received }
             }),
-            created_at: time(provider.created_at),
-            updated_at: time(provider.updated_at),
+            created_at: Rfc3339::from(provider.created_at),
+            updated_at: Rfc3339::from(provider.updated_at),
             ..of_protocol
         })
     }

@@ -16,9 +16,9 @@ use crate::app::provisioning::settings::SettingsUpdate;
 use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::{self, Provisioning, ProvisioningCommand};
 use crate::domain::{AccountId, Action, Noun, ProvisioningId, Rejection, Resource, Stored};
+use crate::fields::Rfc3339;
 use crate::handler::{Accepted, Json, NoContent, Tagged};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{Reader, WriteClients, Writer};
 use body::{AttributeBody, ProvisioningPatch, ProvisioningRequest};
 
@@ -74,29 +74,27 @@ struct ProvisioningView {
     /// The attributes that override or add to the default ones.
     attributes: Vec<AttributeBody>,
     /// When provisioning was set up (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When the settings were last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
     /// Why the application cannot be used at present. This and the following fields do not count in the `ETag`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     error: Option<String>,
     /// When that error occurred (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    error_at: Option<String>,
+    #[schema(nullable = false)]
+    error_at: Option<Rfc3339>,
     /// When all links were last compared with the application (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    last_sync_at: Option<String>,
+    #[schema(nullable = false)]
+    last_sync_at: Option<Rfc3339>,
     /// Whether a requested sync has not finished yet.
     sync_pending: bool,
     /// Since when the oldest deactivation has been waiting (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    deactivation_waiting_since: Option<String>,
+    #[schema(nullable = false)]
+    deactivation_waiting_since: Option<Rfc3339>,
 }
 
 impl ProvisioningView {
@@ -113,13 +111,14 @@ impl ProvisioningView {
             state: settings.state.name(),
             groups: settings.groups.iter().map(ToString::to_string).collect(),
             attributes: settings.attributes.iter().map(AttributeBody::new).collect(),
-            created_at: time(settings.created_at),
-            updated_at: time(settings.updated_at),
+            created_at: Rfc3339::from(settings.created_at),
+            updated_at: Rfc3339::from(settings.updated_at),
             error: status.error.as_ref().map(|error| error.detail.to_string()),
-            error_at: status.error.as_ref().map(|error| time(error.at)),
-            last_sync_at: status.last_sync.map(|last| time(last.at)),
+            error_at: status.error.as_ref().map(|error| Rfc3339::from(error.at)),
+            last_sync_at: status.last_sync.map(|last| Rfc3339::from(last.at)),
             sync_pending: status.is_sync_pending(),
-            deactivation_waiting_since: provisioning::oldest_waiting(rows, account, settings.id)?.map(time),
+            deactivation_waiting_since: provisioning::oldest_waiting(rows, account, settings.id)?
+                .map(Rfc3339::from),
         })
     }
 }

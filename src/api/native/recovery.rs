@@ -9,10 +9,10 @@ use crate::app::passwords::WantedPassword;
 use crate::app::recovery::{Credentials, NextStep, PasswordState, Recovered};
 use crate::call::bad_id;
 use crate::domain::{Email, Principal};
+use crate::fields::{EmailText, PasswordText};
 use crate::handler::{OptionalJson, Shown};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::secret::Secret;
 use crate::signed::{WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -35,10 +35,9 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct UserRecovery {
     /// The owner's email address. Required if the user entered the current one, even if it is the same.
-    email: Option<String>,
+    email: Option<EmailText>,
     /// A new password, which must satisfy the password policy.
-    #[schema(value_type = Option<String>, format = Password)]
-    password: Option<Secret<String>>,
+    password: Option<PasswordText>,
 }
 
 /// What a recovery has done, and what is left to do.
@@ -107,7 +106,7 @@ async fn recover(
 ) -> Result<Shown<RecoveredUser>, Problem> {
     let body = body.parse()?;
     let email = given(body.email.as_deref(), Email::parse)?;
-    let password = body.password.map(|text| WantedPassword::parse(text, PASSWORDS)).transpose()?;
+    let password = body.password.map(|text| WantedPassword::parse(text.into(), PASSWORDS)).transpose()?;
     // Rejects `If-Match`: the user's ETag does not cover the credentials.
     by.expect_revision(None)?;
     let Principal::User(user) = by.resolve_principal("users", text).await? else {

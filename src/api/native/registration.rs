@@ -12,10 +12,10 @@ use crate::app::passwords::WantedPassword;
 use crate::call::bad_id;
 use crate::domain::hosted::HostedPage;
 use crate::domain::{AccountId, Email, Label, Rejection, UserName, user};
+use crate::fields::{EmailText, LabelText, LanguageTag, PasswordText, UserNameText};
 use crate::handler::{Created, Json};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
     let person = json!({"name": "grace", "email": "grace@example.com", "password": "KettleOnShelf9"});
@@ -37,18 +37,17 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct Registration {
     /// The username: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account, ignoring case.
-    name: Option<String>,
+    name: Option<UserNameText>,
     /// The email address: at most 254 bytes, unique in the account, ignoring case.
-    email: Option<String>,
+    email: Option<EmailText>,
     /// The user's first name: at most 200 characters.
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
     /// The language of the user's emails and hosted pages.
-    language: Option<String>,
+    language: Option<LanguageTag>,
     /// The user's password, which must satisfy the password policy.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
 }
 
 impl Registration {
@@ -58,7 +57,7 @@ impl Registration {
             email: given(self.email.as_deref(), Email::parse)?,
             first_name: given(self.first_name.as_deref(), Label::parse)?,
             last_name: given(self.last_name.as_deref(), Label::parse)?,
-            password: WantedPassword::parse(self.password, PASSWORDS)?,
+            password: WantedPassword::parse(self.password.into(), PASSWORDS)?,
         };
         // The log refuses this too, but only after the password was hashed.
         if person.name.is_none() && person.email.is_none() {

@@ -11,10 +11,10 @@ use crate::access::Operator;
 use crate::app::passwords::WantedPassword;
 use crate::docs::Contract;
 use crate::domain::Email;
+use crate::fields::{EmailText, PasswordText, StoredEmailText};
 use crate::handler::{Input, InputSource, Issued, NoContent, OptionalJson, Shown};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::secret::Secret;
 use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -45,10 +45,9 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct Reopening {
     /// A new email address for the root user.
-    email: Option<String>,
+    email: Option<EmailText>,
     /// A new password for the root user.
-    #[schema(value_type = Option<String>, format = Password)]
-    password: Option<Secret<String>>,
+    password: Option<PasswordText>,
 }
 
 /// The body may be missing, although the published specification requires it.
@@ -70,7 +69,7 @@ struct Reopened {
     /// The account ID: 12 digits, or `default`.
     account: String,
     /// The root user's email address.
-    email: Option<String>,
+    email: Option<StoredEmailText>,
 }
 
 async fn reopen(
@@ -82,13 +81,13 @@ async fn reopen(
 ) -> Result<Shown<Reopened>, Problem> {
     let body = body.0.parse()?;
     let email = given(body.email.as_deref(), Email::parse)?;
-    let password = body.password.map(|text| WantedPassword::parse(text, PASSWORDS)).transpose()?;
+    let password = body.password.map(|text| WantedPassword::parse(text.into(), PASSWORDS)).transpose()?;
     let account = account_id(account)?;
     let request = call.request(account.as_str(), "operator")?;
 
     let (root, done) = api.app.reopen_account(account, email, password, &request).await?;
 
-    let body = Reopened { account: account.to_string(), email: root.email.map(|email| email.to_string()) };
+    let body = Reopened { account: account.to_string(), email: root.email.map(StoredEmailText::new) };
     Ok(Shown::new(done.revision, &body))
 }
 

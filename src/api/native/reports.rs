@@ -6,9 +6,10 @@ use utoipa::ToSchema;
 use super::{Api, Call, Operation, route};
 use crate::access::Operator;
 use crate::app::nodes::report::Reported;
-use crate::clock::{LogTime, rfc3339};
+use crate::clock::LogTime;
 use crate::domain::AccountId;
 use crate::domain::restore::{self, Pending};
+use crate::fields::Rfc3339;
 use crate::handler::Shown;
 use crate::http::problem::Problem;
 
@@ -71,8 +72,7 @@ struct ReportView {
     /// Digest of its whole state at that revision, in hex: equal on all nodes.
     digest: Option<String>,
     /// When its peer certificate expires (RFC 3339).
-    #[schema(format = DateTime)]
-    certificate_expires_at: Option<String>,
+    certificate_expires_at: Option<Rfc3339>,
     /// How long the last sync of its log took, in microseconds.
     sync_us: Option<u64>,
     /// Free bytes on the disk of its data directory.
@@ -91,7 +91,7 @@ impl From<Reported> for ReportView {
             Ok(report) => (Some(report), None),
             Err(reason) => (None, Some(reason)),
         };
-        let certificate = report.as_ref().map(|report| rfc3339(LogTime(report.certificate_expires_ms)));
+        let certificate = report.as_ref().map(|report| Rfc3339::from(LogTime(report.certificate_expires_ms)));
         Self {
             node: reported.node,
             silent,

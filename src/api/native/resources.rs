@@ -12,10 +12,11 @@ use crate::app::permit::ReadResources;
 use crate::domain::binding::Target;
 use crate::domain::resource::{self, Registered, ResourceCommand};
 use crate::domain::{AccountId, Action, Noun, Rejection, Resource, Stored};
+use crate::fields::{PageSizeText, RegisteredIdText, ResourceTypeText, Rfc3339};
 use crate::handler::{Json, Listed, NoContent, Query, Tagged};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
-use crate::reply::{Page, PageQuery, time};
+use crate::reply::{Page, PageQuery};
 use crate::signed::{Reader, WriteResources, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -58,9 +59,9 @@ pub(super) fn operations() -> Vec<Operation> {
 struct ResourceReference {
     /// Its type, such as `folder`.
     #[serde(rename = "type")]
-    kind: String,
+    kind: ResourceTypeText,
     /// Its ID: 1 to 256 bytes, and not `*`.
-    id: String,
+    id: RegisteredIdText,
 }
 
 /// A registered resource.
@@ -78,11 +79,9 @@ struct ResourceView {
     #[schema(value_type = Object)]
     attributes: Value,
     /// When it was registered (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
 }
 
 /// The parents and attributes of a resource. Both replace the previous ones.
@@ -91,11 +90,14 @@ struct ResourceView {
 struct ResourceRequest {
     /// The resources whose role bindings also apply to this one: at most 8. They need no registration. Default: none.
     #[serde(default, deserialize_with = "or_default")]
+    #[schema(min_items = 0, max_items = 8)]
     parents: Vec<ResourceReference>,
     /// Any JSON object of at most 8 KiB. It does not affect decisions, and is not logged. Default: none.
     #[schema(value_type = Option<Object>)]
     attributes: Option<Map<String, Value>>,
 }
+
+const _: () = assert!(resource::MAX_PARENTS == 8, "update `max_items` of `parents`, which must be a literal");
 
 /// Registers a resource, or replaces its parents and attributes.
 #[derive(Deserialize, ToSchema)]
@@ -123,7 +125,7 @@ struct ResourceQuery {
     /// Only the direct children of this resource, such as `folder/7`.
     parent: Option<String>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,
@@ -139,8 +141,8 @@ struct ResourceFilter<'f> {
 impl ResourceReference {
     fn new(target: &Target) -> Self {
         Self {
-            kind: target.kind().unwrap_or_default().to_owned(),
-            id: target.id().unwrap_or_default().to_owned(),
+            kind: ResourceTypeText::new(target.kind().unwrap_or_default()),
+            id: RegisteredIdText::new(target.id().unwrap_or_default()),
         }
     }
 }
@@ -150,12 +152,12 @@ impl ResourceView {
         let ResourceReference { kind, id } = ResourceReference::new(target);
         let attributes = resource::attributes_of(rows, account, target)?;
         Ok(Self {
-            kind,
-            id,
+            kind: kind.into(),
+            id: id.into(),
             parents: stored.parents.iter().map(ResourceReference::new).collect(),
             attributes: serde_json::from_str(attributes.as_str()).map_err(|_| Rejection::Damaged)?,
-            created_at: time(stored.created_at),
-            updated_at: time(stored.updated_at),
+            created_at: Rfc3339::from(stored.created_at),
+            updated_at: Rfc3339::from(stored.updated_at),
         })
     }
 }

@@ -15,13 +15,14 @@ use crate::call::bad_id;
 use crate::domain::delegation::{self, DelegationCommand, Template};
 use crate::domain::role::{self, Role, RoleChanges};
 use crate::domain::{AccountId, Action, Label, Permission, Rejection, Resource, RoleName, level};
+use crate::fields::{LabelText, NewRoleNameText, PageSizeText, PermissionText, Rfc3339};
 use crate::handler::{Created, Json, Listed, NoContent, Query, Tagged};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::names::given;
 use crate::permissions::must_exist;
-use crate::reply::{Page, PageQuery, time};
+use crate::reply::{Page, PageQuery};
 use crate::signed::{Lister, Reader, WriteRoles, Writer, atomically};
 use manages::{ManagesField, TemplateName};
 
@@ -68,30 +69,28 @@ struct RoleView {
     /// What it is for: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    description: Option<String>,
+    description: Option<LabelText>,
     /// The permissions that the role grants, such as `orders:read`. A trailing `*` is a wildcard.
-    permissions: Vec<String>,
+    permissions: Vec<PermissionText>,
     /// The roles and groups that its holders manage, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     manages: Option<ManagesField>,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
 }
 
 impl RoleView {
     fn new(rows: &View, account: AccountId, role: &Role) -> Result<Self, Rejection> {
         Ok(Self {
             name: role.name.to_string(),
-            description: role.description.as_ref().map(ToString::to_string),
-            permissions: role.permissions.iter().map(ToString::to_string).collect(),
+            description: role.description.as_ref().map(LabelText::new),
+            permissions: role.permissions.iter().map(PermissionText::new).collect(),
             manages: delegation::of_role(rows, account, &role.name)?.as_ref().map(ManagesField::new),
-            created_at: time(role.created_at),
-            updated_at: time(role.updated_at),
+            created_at: Rfc3339::from(role.created_at),
+            updated_at: Rfc3339::from(role.updated_at),
         })
     }
 }
@@ -100,12 +99,12 @@ impl RoleView {
 #[serde(deny_unknown_fields)]
 pub(super) struct NewRole {
     /// The role's name: 1 to 64 ASCII letters, digits and `_ - . :`. It cannot be changed.
-    name: String,
+    name: NewRoleNameText,
     /// What it is for: at most 200 characters.
-    description: Option<String>,
+    description: Option<LabelText>,
     /// The permissions that the role grants, such as `orders:read`. A trailing `*` is a wildcard.
     #[serde(default, deserialize_with = "or_default")]
-    permissions: Vec<String>,
+    permissions: Vec<PermissionText>,
     /// The roles and groups that its holders manage. You must have `*`, or manage at least the same. Requires recent MFA.
     manages: Option<ManagesField>,
     /// A template to copy, instead of `permissions` and `manages`.
@@ -134,14 +133,14 @@ impl NewRole {
 pub(super) struct RolePatch {
     /// What it is for: at most 200 characters.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     description: Patch<String>,
     /// Permissions to add. You must have them yourself.
     #[serde(default, deserialize_with = "or_default")]
-    add_permissions: Vec<String>,
+    add_permissions: Vec<PermissionText>,
     /// Permissions to remove.
     #[serde(default, deserialize_with = "or_default")]
-    remove_permissions: Vec<String>,
+    remove_permissions: Vec<PermissionText>,
     /// Replaces the roles and groups that its holders manage; `null` removes them. You must have `*`, or manage at least
     /// the same. Requires recent MFA.
     #[serde(default)]
@@ -169,12 +168,12 @@ impl RolePatch {
     }
 }
 
-fn permissions(texts: &[String]) -> Result<BTreeSet<Permission>, Problem> {
+fn permissions(texts: &[PermissionText]) -> Result<BTreeSet<Permission>, Problem> {
     Ok(texts.iter().map(|text| Permission::parse(text)).collect::<Result<_, _>>()?)
 }
 
 /// The permissions for a role.
-fn granted(texts: &[String]) -> Result<BTreeSet<Permission>, Problem> {
+fn granted(texts: &[PermissionText]) -> Result<BTreeSet<Permission>, Problem> {
     let given = permissions(texts)?;
     must_exist(&given, "permissions")?;
     Ok(given)
@@ -192,7 +191,7 @@ struct RolesQuery {
     /// With `true`, only the roles that you can give to others. A short page can then have `next`.
     assignable: Option<bool>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,

@@ -10,9 +10,9 @@ use crate::call::bad_id;
 use crate::domain::saml::SamlCommand;
 use crate::domain::saml::key::{self, Owner, SamlKey};
 use crate::domain::{AccountId, Action, SamlKeyId};
+use crate::fields::{Rfc3339, UuidText};
 use crate::handler::{Issued, Listed, NoContent, Shown};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{AnyWriter, Signed};
 
 /// A key that signs SAML messages.
@@ -20,28 +20,25 @@ use crate::signed::{AnyWriter, Signed};
 #[schema(as = SamlKey)]
 pub(super) struct KeyView {
     /// The key's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// Its self-signed certificate, as PEM.
     certificate: String,
     /// Whether it signs. The others are only published in the metadata.
     active: bool,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When its certificate expires (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
 }
 
 impl From<SamlKey> for KeyView {
     fn from(key: SamlKey) -> Self {
         Self {
-            id: key.id.to_string(),
+            id: UuidText::new(key.id),
             certificate: pem(&key.certificate),
             active: key.is_active,
-            created_at: time(key.created_at),
-            expires_at: time(key.expires_at),
+            created_at: Rfc3339::from(key.created_at),
+            expires_at: Rfc3339::from(key.expires_at),
         }
     }
 }

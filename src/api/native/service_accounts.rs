@@ -13,11 +13,12 @@ use crate::domain::{
     AccountId, Action, ApiKeyId, Label, Lifetime, Principal, Read, Resource, RoleName, ServiceId, Timestamp,
     UserName,
 };
+use crate::fields::{Rfc3339, RoleNameText, UserNameText, UuidText};
 use crate::handler::{Created, Issued, Json, Listed, NoContent, OptionalJson, Query, Tagged};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply::{Page, PageQuery, time};
+use crate::reply::{Page, PageQuery};
 use crate::signed::{Reader, ReaderOf, WriteServices, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -58,28 +59,25 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = ServiceAccount)]
 struct ServiceView {
     /// The service account's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account.
     name: String,
     /// `active` or `disabled`.
     status: &'static str,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
 }
 
 impl ServiceView {
     fn new(service: &ServiceAccount) -> Self {
         Self {
-            id: service.id.to_string(),
+            id: UuidText::new(service.id),
             name: service.name.to_string(),
             status: if service.is_active { "active" } else { "disabled" },
-            created_at: time(service.created_at),
-            updated_at: time(service.updated_at),
+            created_at: Rfc3339::from(service.created_at),
+            updated_at: Rfc3339::from(service.updated_at),
         }
     }
 }
@@ -88,8 +86,7 @@ impl ServiceView {
 #[schema(as = ApiKey)]
 pub(super) struct KeyView {
     /// The API key's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// A note that tells it apart from others: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -97,11 +94,9 @@ pub(super) struct KeyView {
     /// `active`, `expired` or `revoked`.
     status: &'static str,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When the key expires (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
 }
 
 impl KeyView {
@@ -112,11 +107,11 @@ impl KeyView {
             None => "expired",
         };
         Self {
-            id: key.id.to_string(),
+            id: UuidText::new(key.id),
             label: key.label.as_ref().map(ToString::to_string),
             status,
-            created_at: time(key.created_at),
-            expires_at: time(key.expires_at),
+            created_at: Rfc3339::from(key.created_at),
+            expires_at: Rfc3339::from(key.expires_at),
         }
     }
 }
@@ -126,13 +121,11 @@ impl KeyView {
 #[schema(as = NewApiKey)]
 pub(super) struct NewKeyView<'k> {
     /// The API key's ID.
-    #[schema(format = Uuid)]
-    key_id: String,
+    key_id: UuidText,
     /// The API key. It is shown only once.
     api_key: &'k str,
     /// When the key expires (RFC 3339). The node setting `api_key_lifetime` or `directory_key_lifetime` caps a longer `expires_in`.
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
 }
 
 impl<'k> NewKeyView<'k> {
@@ -145,7 +138,7 @@ impl<'k> NewKeyView<'k> {
     ) -> Result<Self, Problem> {
         let keys = service::list_keys(rows, account, service)?;
         let stored = keys.iter().find(|row| row.value.id == id).ok_or_else(bad_id)?;
-        Ok(Self { key_id: id.to_string(), api_key, expires_at: time(stored.value.expires_at) })
+        Ok(Self { key_id: UuidText::new(id), api_key, expires_at: Rfc3339::from(stored.value.expires_at) })
     }
 }
 
@@ -165,10 +158,10 @@ struct CreatedServiceView<'k> {
 #[serde(deny_unknown_fields)]
 struct NewService {
     /// The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account.
-    name: String,
+    name: UserNameText,
     /// The names of the roles to assign. You must have all their permissions.
     #[serde(default, deserialize_with = "or_default")]
-    roles: Vec<String>,
+    roles: Vec<RoleNameText>,
     /// The format of its API keys: `prefixed` (the default), or `uuid` for clients that expect a UUID.
     key_form: Option<KeyForm>,
 }
@@ -266,6 +259,7 @@ pub(super) struct NewKey {
     pub(super) label: Option<String>,
     /// Seconds until the key expires. The default and maximum is the node setting `api_key_lifetime`, or for a directory
     /// `directory_key_lifetime`.
+    #[schema(minimum = 1)]
     expires_in: Option<u64>,
 }
 

@@ -8,9 +8,9 @@ use crate::app::permit::ReadSessions;
 use crate::call::bad_id;
 use crate::domain::session::{Method, Refresh, Session};
 use crate::domain::{Action, SessionId};
+use crate::fields::{Rfc3339, UuidText};
 use crate::handler::{Listed, NoContent};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::{EndSessions, OrOwn, ReaderOf, Varied, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -35,22 +35,18 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = Session)]
 pub(super) struct SessionView {
     /// The session's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// How it was authenticated: `password`, `passkey`, `mail_code`, `identity_provider`, `api_key`, `client_secret` or
     /// `federated_credential`.
     method: &'static str,
     /// The kind of its refresh token: `none`, `fixed` or `rotating`.
     refresh: &'static str,
     /// When the sign-in happened (RFC 3339).
-    #[schema(format = DateTime)]
-    opened_at: String,
+    opened_at: Rfc3339,
     /// When the session was last refreshed or opened (RFC 3339).
-    #[schema(format = DateTime)]
-    used_at: String,
+    used_at: Rfc3339,
     /// When the session expires (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
     /// Whether it is the session of the caller.
     is_current: bool,
 }
@@ -72,12 +68,12 @@ impl SessionView {
             Refresh::Rotating { .. } | Refresh::Family(_) => "rotating",
         };
         Self {
-            id: session.id.to_string(),
+            id: UuidText::new(session.id),
             method,
             refresh,
-            opened_at: time(session.opened_at),
-            used_at: time(session.used_at),
-            expires_at: time(session.expires_at),
+            opened_at: Rfc3339::from(session.opened_at),
+            used_at: Rfc3339::from(session.used_at),
+            expires_at: Rfc3339::from(session.expires_at),
             is_current: session.id == current,
         }
     }

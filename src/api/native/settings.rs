@@ -18,6 +18,7 @@ use crate::domain::status_list::{self, StatusListCommand};
 use crate::domain::user::deleted_logins;
 use crate::domain::user::deletion::DeletionCommand;
 use crate::domain::{AccountId, Action, Lifetime, Read, Rejection, Resource, RoleName, level, openid, role};
+use crate::fields::RoleNameText;
 use crate::handler::{Json, Tagged};
 use crate::http::Patch;
 use crate::http::json::or_default;
@@ -124,7 +125,13 @@ pub(super) struct SettingsPatch {
     registration: Patch<RegistrationRule>,
     /// The email domains that may register: at most 100. Empty allows all.
     #[serde(default)]
-    #[schema(value_type = Option<Vec<String>>)]
+    #[schema(
+        value_type = Option<Vec<String>>,
+        pattern = "^([*]|[a-z0-9]+([.-][a-z0-9]+)*)$",
+        max_length = 60,
+        min_items = 0,
+        max_items = 100
+    )]
     registration_domains: Patch<Vec<String>>,
     /// Whether users who register are disabled until an administrator enables them.
     #[serde(default)]
@@ -150,16 +157,16 @@ pub(super) struct SettingsPatch {
     passkeys_enable_mfa: Patch<bool>,
     /// For how many days a remembered device skips MFA: 0 (disabled) to 90.
     #[serde(default)]
-    #[schema(value_type = Option<u8>)]
+    #[schema(value_type = Option<u8>, maximum = 90)]
     remember_days: Patch<u8>,
     /// The lifetime of the SSO session, in seconds since the sign-in: 300 to 43200 (the default). A shorter one also ends
     /// existing sessions, and a longer one revives none. Refresh tokens with `offline_access` are not affected.
     #[serde(default)]
-    #[schema(value_type = Option<u64>)]
+    #[schema(value_type = Option<u64>, minimum = 300, maximum = 43_200)]
     session_lifetime_s: Patch<u64>,
     /// The lifetime of the SSO session with "Keep me signed in", in days: at most 30 (the default). 0 removes that choice.
     #[serde(default)]
-    #[schema(value_type = Option<u8>)]
+    #[schema(value_type = Option<u8>, maximum = 30)]
     keep_signed_in_days: Patch<u8>,
     /// Whether users can delete themselves at `/me`. They can cancel the deletion for 7 days.
     #[serde(default)]
@@ -203,8 +210,10 @@ pub(super) struct SettingsPatch {
 #[serde(deny_unknown_fields)]
 struct LockoutRule {
     /// Consecutive wrong passwords that cause a lockout: at most 100. 0 disables the lockout.
+    #[schema(maximum = 100)]
     failures: u32,
     /// The duration of a lockout, in seconds: 60 to 86400.
+    #[schema(minimum = 60, maximum = 86_400)]
     lock_for_s: u64,
 }
 
@@ -217,7 +226,7 @@ struct RegistrationRule {
     /// The roles that are assigned to users who register.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
-    roles: Vec<String>,
+    roles: Vec<RoleNameText>,
 }
 
 /// The MFA policy: who must have a factor to sign in.
@@ -228,12 +237,12 @@ struct SecondFactorRule {
     required: bool,
     /// Requires MFA only of users with one of these roles. Empty: of everyone.
     #[serde(default, deserialize_with = "or_default")]
-    #[schema(required = false)]
-    roles: Vec<String>,
+    #[schema(required = false, min_items = 0, max_items = 100)]
+    roles: Vec<RoleNameText>,
     /// The grace period in days, 0 to 365, in which users without a factor can still sign in. It starts when this is
     /// set, or the user is created or imported.
     #[serde(default, deserialize_with = "or_default")]
-    #[schema(required = false)]
+    #[schema(required = false, maximum = 365)]
     grace_days: u64,
 }
 
@@ -259,8 +268,10 @@ enum WrittenKind {
 #[serde(deny_unknown_fields)]
 struct RetentionRule {
     /// Seconds for which changes and sign-ins are retained: at least 86400, by default 400 days.
+    #[schema(minimum = 86_400)]
     acts_for_s: u64,
     /// How many permission checks are retained: at most 1,000,000, by default 10,000.
+    #[schema(maximum = 1_000_000)]
     checks: u64,
 }
 
@@ -274,7 +285,7 @@ impl SettingsView {
         let registration = match &settings.registration {
             Registration::Closed => RegistrationRule { open: false, roles: Vec::new() },
             Registration::Open { roles } => {
-                RegistrationRule { open: true, roles: roles.iter().map(ToString::to_string).collect() }
+                RegistrationRule { open: true, roles: roles.iter().map(RoleNameText::new).collect() }
             }
         };
         Ok(Self {
@@ -434,7 +445,7 @@ impl From<Option<Demand>> for SecondFactorRule {
         let Some(Demand { roles, grace, .. }) = demand else {
             return Self { required: false, roles: Vec::new(), grace_days: 0 };
         };
-        let roles = roles.iter().map(ToString::to_string).collect();
+        let roles = roles.iter().map(RoleNameText::new).collect();
         Self { required: true, roles, grace_days: grace.seconds() / DAY_S }
     }
 }

@@ -12,11 +12,10 @@ use crate::app::setup::{NewOrganization, SETUP_LIFETIME};
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::slug::Slug;
 use crate::domain::{AccountId, Email, UserName, user};
+use crate::fields::{EmailText, PasswordText, Rfc3339, SlugText, Title, UserNameText, UuidText};
 use crate::handler::{Added, Issued, Json};
 use crate::http::problem::Problem;
 use crate::names::given;
-use crate::reply;
-use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
     let example = json!({
@@ -48,23 +47,20 @@ struct Offer {
     /// The setup link. Open it in a browser, which does not send the part after `#`.
     url: String,
     /// When the link expires (RFC 3339).
-    #[schema(format = DateTime)]
-    expires_at: String,
+    expires_at: Rfc3339,
 }
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Setup {
     /// The part of the setup link after `#`.
-    #[schema(value_type = String, format = Password)]
-    secret: Secret<String>,
+    secret: PasswordText,
     /// The administrator's username.
-    username: String,
+    username: UserNameText,
     /// The administrator's email address.
-    email: Option<String>,
+    email: Option<EmailText>,
     /// The administrator's password, which must satisfy the password policy.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
     /// Sets the cluster up for this organization, and closes it. Without it, only the administrator is created.
     organization: Option<Organization>,
 }
@@ -74,9 +70,9 @@ struct Setup {
 #[serde(deny_unknown_fields)]
 struct Organization {
     /// The name on hosted pages, in emails and in the console.
-    name: String,
+    name: Title,
     /// A name that works in URLs in place of the account ID.
-    slug: Option<String>,
+    slug: Option<SlugText>,
     /// The URL at which browsers and applications reach the cluster. Default: `public_url`. If the cluster already has a URL,
     /// it stays, and another one is rejected.
     url: Option<String>,
@@ -96,8 +92,7 @@ impl Organization {
 #[derive(Serialize, ToSchema)]
 struct FirstAdmin {
     /// The administrator's user ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The name that the user signs in with.
     username: String,
     /// The account ID: 12 digits, or `default`.
@@ -114,7 +109,7 @@ async fn offer(_: Operator, api: &Api, call: &Call) -> Result<Issued<Offer>, Pro
     let (secret, done) = api.app.offer_setup(&request).await?;
 
     let base = &api.app.settings().base_url;
-    let expires_at = reply::time(done.at.plus(SETUP_LIFETIME));
+    let expires_at = Rfc3339::from(done.at.plus(SETUP_LIFETIME));
     let offer = Offer { url: format!("{base}/setup#{}", secret.expose()), expires_at };
     Ok(Issued::new(done.revision, &offer))
 }
@@ -131,7 +126,7 @@ async fn set_up(
         email: given(body.email.as_deref(), Email::parse)?,
         first_name: None,
         last_name: None,
-        password: WantedPassword::parse(body.password, PasswordPolicy::MODERN)?,
+        password: WantedPassword::parse(body.password.into(), PasswordPolicy::MODERN)?,
     };
     let organization = body.organization.as_ref().map(Organization::parse).transpose()?;
     let account = AccountId::DEFAULT;
@@ -142,6 +137,11 @@ async fn set_up(
     let link = organization.map(|_| api.app.setup_sign_in_link(id, &done, &request)).transpose()?;
     let link = link.map(|link| link.url.expose().clone());
     let stored = user::find(&done.view, account, id)?.ok_or_else(bad_id)?;
-    let body = FirstAdmin { id: id.to_string(), username: body.username, account: account.to_string(), link };
+    let body = FirstAdmin {
+        id: UuidText::new(id),
+        username: body.username.into(),
+        account: account.to_string(),
+        link,
+    };
     Ok(Added::new(done.revision, stored.revision, &body))
 }

@@ -13,6 +13,7 @@ use crate::app::tokens::Tokens;
 use crate::app::{Failure, Request};
 use crate::auth::password::Password;
 use crate::domain::{AccountId, Email, FactorId, Label, Rejection, Timestamp};
+use crate::fields::{PasswordText, Rfc3339, UuidText};
 use crate::handler::{Json, Shown};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
@@ -78,11 +79,9 @@ pub(super) struct TokensView<'t> {
     /// The account ID: 12 digits, or `default`.
     account: String,
     /// The session's ID.
-    #[schema(format = Uuid)]
-    session: String,
+    session: UuidText,
     /// When the session expires (RFC 3339).
-    #[schema(format = DateTime)]
-    session_expires_at: String,
+    session_expires_at: Rfc3339,
     /// The secret of a remembered device, after a sign-in with `remember`. Store it on the device.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -100,8 +99,8 @@ fn shown(tokens: &Tokens, device: Option<&DeviceCookie>) -> Shown<TokensView<'st
         token_type: "Bearer",
         expires_in: tokens.expires_in,
         account: tokens.account.to_string(),
-        session: tokens.session.id.to_string(),
-        session_expires_at: time(tokens.session.expires_at),
+        session: UuidText::new(tokens.session.id),
+        session_expires_at: Rfc3339::from(tokens.session.expires_at),
         device: device.map(|device| device.text.expose().as_str()),
     };
     Shown::new(tokens.revision, &body)
@@ -161,8 +160,7 @@ struct RootCredentials {
     /// The root user's email address.
     email: String,
     /// The user's password.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
     /// The kind of refresh token: `rotating` (the default) or `fixed`.
     #[serde(default, deserialize_with = "or_default")]
     refresh: Refresh,
@@ -191,8 +189,7 @@ struct Credentials {
     /// The username or email address.
     login: String,
     /// The user's password.
-    #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    password: PasswordText,
     /// The kind of refresh token: `rotating` (the default) or `fixed`.
     #[serde(default, deserialize_with = "or_default")]
     refresh: Refresh,
@@ -252,11 +249,9 @@ struct SecondFactor {
     #[schema(value_type = String)]
     flow: Secret<String>,
     /// The ID of one of the `factors` in that error. Without it, the code may be from any of them.
-    #[schema(format = Uuid)]
-    factor: Option<String>,
+    factor: Option<UuidText>,
     /// A code from an authenticator app or an SMS, or a recovery code.
-    #[schema(value_type = String, format = Password)]
-    code: Secret<String>,
+    code: PasswordText,
     /// Whether to remember this device, so that later sign-ins on it skip MFA. Default: `false`.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
@@ -316,8 +311,7 @@ struct KeyCredentials {
     /// The service account's name. Optional, because the key identifies it.
     name: Option<String>,
     /// The service account's API key.
-    #[schema(value_type = String, format = Password)]
-    api_key: Secret<String>,
+    api_key: PasswordText,
 }
 
 async fn service_account(

@@ -15,9 +15,9 @@ use crate::app::sign_in_failures::SignInFailure;
 use crate::call::{REVISION, bad_id};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::{Noun, Principal, Rejection, Timestamp, UserId, user};
+use crate::fields::Rfc3339;
 use crate::handler::{JsonOrCsv, Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::sentence::FAILURES_REPORT;
 use crate::signed::ReaderOf;
 
@@ -49,8 +49,7 @@ struct FailuresView {
     #[schema(nullable = false)]
     obstacle: Option<ObstacleView>,
     /// Older failures are not listed (RFC 3339).
-    #[schema(format = DateTime)]
-    since: String,
+    since: Rfc3339,
     /// The failures, the newest first.
     failures: Vec<FailureView>,
 }
@@ -66,8 +65,8 @@ struct ObstacleView {
     message: &'static str,
     /// When a lockout ends (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    until: Option<String>,
+    #[schema(nullable = false)]
+    until: Option<Rfc3339>,
 }
 
 /// Attempts that have failed in the same way, from the same IP address.
@@ -75,11 +74,9 @@ struct ObstacleView {
 #[schema(as = SignInFailure)]
 struct FailureView {
     /// The time of the last attempt (RFC 3339).
-    #[schema(format = DateTime)]
-    at: String,
+    at: Rfc3339,
     /// The time of the first attempt (RFC 3339).
-    #[schema(format = DateTime)]
-    first_at: String,
+    first_at: Rfc3339,
     /// The number of attempts.
     count: u32,
     /// The name of the application. Absent if the sign-in itself has failed, which all applications share.
@@ -111,7 +108,7 @@ impl ObstacleView {
         let until = if let Obstacle::Locked { until, .. } | Obstacle::CodesLocked { until: Some(until), .. } =
             obstacle
         {
-            Some(time(*until))
+            Some(Rfc3339::from(*until))
         } else {
             None
         };
@@ -122,8 +119,8 @@ impl ObstacleView {
 impl From<SignInFailure> for FailureView {
     fn from(failure: SignInFailure) -> Self {
         Self {
-            at: time(failure.last_at),
-            first_at: time(failure.first_at),
+            at: Rfc3339::from(failure.last_at),
+            first_at: Rfc3339::from(failure.first_at),
             count: failure.count,
             application: failure.application,
             client_id: failure.client.as_ref().map(ToString::to_string),
@@ -161,7 +158,7 @@ async fn show(
     let obstacle = api.app.obstacle(permit, None, &user, call.context.deadline).await?;
     let body = FailuresView {
         obstacle: obstacle.as_ref().and_then(ObstacleView::new),
-        since: time(Timestamp(api.app.now(&signed.now).0.saturating_sub(failures.period.0))),
+        since: Rfc3339::from(Timestamp(api.app.now(&signed.now).0.saturating_sub(failures.period.0))),
         failures: failures.list.into_iter().map(FailureView::from).collect(),
     };
     Ok(JsonOrCsv::Json(Shown::new(revision, &body)))

@@ -12,10 +12,10 @@ use crate::app::sms::GatewaySettings;
 use crate::app::{App, Failure};
 use crate::domain::sms::{self, Gateway, PhoneNumber, Protocol, SmsCommand, Twilio, quota};
 use crate::domain::{AccountId, Action, Rejection};
+use crate::fields::{HttpUrlText, OutboundSecretText, Rfc3339, SmsGatewayKindText};
 use crate::handler::{Accepted, Json, NoContent, Shown};
 use crate::http::failures::sms_not_sent;
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::secret::Secret;
 use crate::signed::{Reader, WriteSmsGateway, Writer};
 
@@ -62,8 +62,7 @@ pub(super) struct GatewayView {
     /// Why a message last failed.
     last_error: Option<String>,
     /// When that was (RFC 3339).
-    #[schema(format = DateTime)]
-    last_error_at: Option<String>,
+    last_error_at: Option<Rfc3339>,
 }
 
 /// An SMS gateway.
@@ -72,26 +71,25 @@ pub(super) struct GatewayView {
 #[serde(deny_unknown_fields)]
 pub(super) struct GatewayRequest {
     /// `http` posts the JSON `{"to", "text"}` to `url`. `twilio` uses Twilio's Messages API.
-    pub(super) kind: String,
+    pub(super) kind: SmsGatewayKindText,
     /// An `https` URL. Required for `http`. Default for `twilio`: `https://api.twilio.com`.
-    pub(super) url: Option<String>,
+    pub(super) url: Option<HttpUrlText>,
     /// For `http`: the `Authorization` header. If it is missing and `url` is unchanged, the stored one is kept. An empty
     /// string removes it.
-    #[schema(value_type = Option<String>, format = Password)]
-    pub(super) authorization: Option<Secret<String>>,
+    pub(super) authorization: Option<OutboundSecretText>,
     /// For `twilio`: the account SID.
     pub(super) account_sid: Option<String>,
     /// For `twilio`, optional: the SID of an API key, to use instead of the account's auth token.
     pub(super) api_key_sid: Option<String>,
     /// For `twilio`: the secret of the API key, or else the account's auth token. If it is missing, and `url` and `api_key_sid`
     /// are unchanged, the stored one is kept.
-    #[schema(value_type = Option<String>, format = Password)]
-    pub(super) auth_token: Option<Secret<String>>,
+    pub(super) auth_token: Option<OutboundSecretText>,
     /// For `twilio`: a phone number, a sender ID, or the SID of a Messaging Service.
     pub(super) from: Option<String>,
     /// Only numbers with one of these prefixes get messages, such as `+49`.
     pub(super) prefixes: Vec<String>,
     /// The most messages in a day: 1 to 1000000. Default: 1000.
+    #[schema(minimum = 1, maximum = 1_000_000)]
     pub(super) daily_limit: Option<u32>,
 }
 
@@ -148,6 +146,9 @@ pub(super) fn action_of(
         }
         _ => return Err(Rejection::invalid("kind", "must be `http` or `twilio`").into()),
     };
+
+    let url = url.map(String::from);
+    let secret = secret.map(Secret::from);
     app.set_sms_gateway(account, GatewaySettings { protocol, url, secret, prefixes, daily_limit }, current)
 }
 
@@ -205,7 +206,7 @@ fn shown(app: &App, rows: &View, revision: u64, account: AccountId) -> Result<Sh
     let error = sms::last_error(rows, account)?;
     let view = GatewayView {
         sent_today: quota::sent_today(rows, account, app.now(rows))?,
-        last_error_at: error.as_ref().map(|error| time(error.at)),
+        last_error_at: error.as_ref().map(|error| Rfc3339::from(error.at)),
         last_error: error.map(|error| error.reason),
         ..sms::find_gateway(rows, account)?.as_ref().map(view_of).unwrap_or_default()
     };

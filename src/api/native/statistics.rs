@@ -8,9 +8,9 @@ use utoipa::{IntoParams, ToSchema};
 use super::{Api, Call, Operation, route};
 use crate::app::permit::ReadAudit;
 use crate::app::statistics::{Period, Statistics, shares};
+use crate::fields::Rfc3339;
 use crate::handler::{Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply::time;
 use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -59,16 +59,15 @@ struct StatisticsView {
     refused_addresses: Vec<CountView>,
     /// If the count is not finished: the time up to which it is complete (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    counted_until: Option<String>,
+    #[schema(nullable = false)]
+    counted_until: Option<Rfc3339>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = StatisticsPart)]
 struct PartView {
     /// The start of this interval (RFC 3339).
-    #[schema(format = DateTime)]
-    from: String,
+    from: Rfc3339,
     /// Sign-ins by method, such as `password` or `passkey`; `unknown` if the audit log does not record it.
     sign_ins: Vec<CountView>,
     /// Failed sign-ins by reason, such as `wrong password`.
@@ -102,7 +101,7 @@ impl StatisticsView {
     fn new(statistics: Statistics) -> Self {
         let [sign_ins, with_second_factor, with_passkey] = shares(&statistics.sum().sign_ins);
         let parts = statistics.parts.into_iter().map(|(from, counts)| PartView {
-            from: time(from),
+            from: Rfc3339::from(from),
             sign_ins: listed(counts.sign_ins),
             refused: listed(counts.refused),
             active_users: counts.active_users,
@@ -115,7 +114,7 @@ impl StatisticsView {
             with_second_factor,
             with_passkey,
             refused_addresses: addresses.map(|(what, count)| CountView { what, count }).collect(),
-            counted_until: statistics.counted_until.map(time),
+            counted_until: statistics.counted_until.map(Rfc3339::from),
         }
     }
 }

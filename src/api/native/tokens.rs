@@ -15,9 +15,9 @@ use crate::auth::claims::Audience;
 use crate::docs::{BodySchema, Contract};
 use crate::domain::session::TokenProfile;
 use crate::domain::{Rejection, effective};
+use crate::fields::{PasswordText, RoleNameText};
 use crate::handler::{Json, JsonOrForm, Shown};
 use crate::http::problem::Problem;
-use crate::secret::Secret;
 use crate::signed::{Asker, account_id};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -56,8 +56,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct RefreshToken {
     /// The refresh token from the sign-in or the last refresh.
-    #[schema(value_type = String, format = Password)]
-    refresh_token: Secret<String>,
+    refresh_token: PasswordText,
 }
 
 async fn refresh(
@@ -78,8 +77,7 @@ async fn refresh(
 #[derive(Deserialize, ToSchema)]
 struct Token {
     /// The token that the request is about.
-    #[schema(value_type = String, format = Password)]
-    token: Secret<String>,
+    token: PasswordText,
     /// The kind of token, such as `refresh_token`. It is ignored.
     #[expect(dead_code, reason = "typed all the same")]
     token_type_hint: Option<String>,
@@ -125,7 +123,7 @@ struct Introspection<'t> {
     /// The kind of principal: `root`, `user` or `service-account`.
     kind: &'t str,
     /// The current roles, even if the token has no room for all of them.
-    roles: Vec<String>,
+    roles: Vec<RoleNameText>,
     /// The issuer of the token.
     iss: &'t str,
     /// The audiences of the token.
@@ -161,7 +159,7 @@ impl<'t> Introspection<'t> {
             account: &claims.acct,
             session: &claims.sid,
             kind: &claims.kind,
-            roles: roles.iter().map(ToString::to_string).collect(),
+            roles: roles.iter().map(RoleNameText::new).collect(),
             iss: &claims.iss,
             aud: &claims.aud,
             iat: claims.iat,

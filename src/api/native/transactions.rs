@@ -55,6 +55,7 @@ struct Transaction {
     #[serde(default, deserialize_with = "or_default")]
     preconditions: Vec<Precondition>,
     /// 1 to 100 actions, applied in order, all or none.
+    #[schema(min_items = 1, max_items = 100)]
     actions: Vec<Step>,
 }
 

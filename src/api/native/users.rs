@@ -22,12 +22,13 @@ use crate::domain::user::{self, User, UserStatus, deletion};
 use crate::domain::{
     AccountId, Action, Label, Principal, Rejection, Resource, UserId, directory, end_date, factor, language,
 };
+use crate::fields::{
+    EmailText, LabelText, LanguageTag, PasswordText, Rfc3339, StoredEmailText, UserNameText, UuidText,
+};
 use crate::handler::{Created, Json, NoContent, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::names::NamePatch;
-use crate::reply::time;
-use crate::secret::Secret;
 use crate::signed::{AnyWriter, OrOwn, ReaderOf, WriteUsers, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -99,8 +100,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = User)]
 pub(super) struct UserView {
     /// The user's ID, a UUID that never changes.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// Whether this is the account's root user, who has all permissions.
     is_root: bool,
     /// The username, if there is one.
@@ -110,15 +110,15 @@ pub(super) struct UserView {
     /// The user's email address, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    email: Option<String>,
+    email: Option<StoredEmailText>,
     /// The user's first name: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The user's last name: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
     /// The language of the user's emails and hosted pages. Without it, emails are in the language of the account.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -130,11 +130,9 @@ pub(super) struct UserView {
     /// `active` or `disabled`.
     status: &'static str,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
     /// Whether the user has verified the email address, or an administrator vouches for it.
     email_verified: bool,
     /// Whether the user has an authenticator app, a passkey or a security key.
@@ -142,16 +140,16 @@ pub(super) struct UserView {
     /// When the user will be deleted (RFC 3339). `POST …/users/{user}/enable` cancels that, also if the user sends
     /// it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    deletion_due_at: Option<String>,
+    #[schema(nullable = false)]
+    deletion_due_at: Option<Rfc3339>,
     /// The ID of the SCIM directory that manages it. Others cannot change the names, email address and attributes.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = Uuid)]
-    managed_by: Option<String>,
+    #[schema(nullable = false)]
+    managed_by: Option<UuidText>,
     /// When the user is disabled (RFC 3339). A date that has passed stays until the user is enabled.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    expires_at: Option<String>,
+    #[schema(nullable = false)]
+    expires_at: Option<Rfc3339>,
 }
 
 impl UserView {
@@ -162,21 +160,22 @@ impl UserView {
             UserStatus::Deleted => "deleted",
         };
         Ok(Self {
-            id: user.id.to_string(),
+            id: UuidText::new(user.id),
             is_root: user.is_root,
             name: user.name.as_ref().map(ToString::to_string),
-            email: user.email.as_ref().map(ToString::to_string),
-            first_name: user.first_name.as_ref().map(ToString::to_string),
-            last_name: user.last_name.as_ref().map(ToString::to_string),
+            email: user.email.as_ref().map(StoredEmailText::new),
+            first_name: user.first_name.as_ref().map(LabelText::new),
+            last_name: user.last_name.as_ref().map(LabelText::new),
             language: language::of(rows, account, user.id)?.map(String::from),
             legacy_id: legacy_id::of(rows, account, user.id)?,
             status,
-            created_at: time(user.created_at),
-            updated_at: time(user.updated_at),
+            created_at: Rfc3339::from(user.created_at),
+            updated_at: Rfc3339::from(user.updated_at),
             email_verified: email::is_verified(rows, account, user)?,
             has_second_factor: factor::has_any(rows, account, user.id)?,
-            managed_by: directory::users::manager_of(rows, account, user.id)?.map(|id| id.to_string()),
-            deletion_due_at: deletion::find(rows, account, user.id)?.map(|deletion| time(deletion.due)),
+            managed_by: directory::users::manager_of(rows, account, user.id)?.map(UuidText::new),
+            deletion_due_at: deletion::find(rows, account, user.id)?
+                .map(|deletion| Rfc3339::from(deletion.due)),
             expires_at: end_dates::show(app, rows, end_date::of_user(rows, account, user.id)?),
         })
     }
@@ -211,23 +210,23 @@ async fn create(by: Writer<WriteUsers>, body: Json<'_, NewUser>) -> Result<Creat
 pub(super) struct UserPatch {
     /// A new username, unique in the account.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<UserNameText>)]
     name: Patch<String>,
     /// A new email address, unique in the account.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<EmailText>)]
     email: Patch<String>,
     /// The user's first name: at most 200 characters.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     first_name: Patch<String>,
     /// The user's last name: at most 200 characters.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     last_name: Patch<String>,
     /// The language of the user's emails and hosted pages.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LanguageTag>)]
     language: Patch<String>,
     /// When the user is disabled: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. An earlier date
     /// requires the right to disable the user; a later one, or none, the right to enable them. It never enables the user, and
@@ -279,11 +278,9 @@ async fn remove(by: Writer<OrOwn<WriteUsers>>, text: &str) -> Result<NoContent, 
 #[serde(deny_unknown_fields)]
 struct NewPassword {
     /// The current password. Required if users change their own.
-    #[schema(value_type = Option<String>, format = Password)]
-    current_password: Option<Secret<String>>,
+    current_password: Option<PasswordText>,
     /// The new password, which must satisfy the password policy.
-    #[schema(value_type = String, format = Password)]
-    new_password: Secret<String>,
+    new_password: PasswordText,
 }
 
 async fn set_password(
@@ -293,7 +290,7 @@ async fn set_password(
 ) -> Result<NoContent, Problem> {
     let body = body.parse()?;
     let current = body.current_password.map(Password::parse).transpose().map_err(Failure::from)?;
-    let new = WantedPassword::parse(body.new_password, PASSWORDS)?;
+    let new = WantedPassword::parse(body.new_password.into(), PASSWORDS)?;
     let user = named(&by, text).await?;
 
     let done = by.app.change_password(&by.caller, user, current, new, &by.request).await?;

@@ -14,12 +14,12 @@ use crate::domain::webhook::{
 };
 use crate::domain::{AccountId, Action, Label, Read, Rejection, Resource, WebhookId, level};
 use crate::event_types;
+use crate::fields::{HeaderValueText, HttpUrlText, Rfc3339, UuidText};
 use crate::handler::{Accepted, Created, Issued, Json, Listed, NoContent, Query, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
-use crate::reply::{Page, PageQuery, time};
-use crate::secret::Secret;
+use crate::reply::{Page, PageQuery};
 use crate::signed::{Reader, WriteWebhooks, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -74,8 +74,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = Webhook)]
 struct WebhookView {
     /// The webhook's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The `https` URL that receives the events: at most 2000 characters.
     url: String,
     /// The event types that it receives, such as `user.create` or `user.*`: at most 50. Empty: all.
@@ -83,27 +82,25 @@ struct WebhookView {
     /// `active`, `paused`, or `disabled`: the receiver responded with 410, or has failed for 30 days.
     state: &'static str,
     /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
+    created_at: Rfc3339,
     /// When it was last changed (RFC 3339).
-    #[schema(format = DateTime)]
-    updated_at: String,
+    updated_at: Rfc3339,
     /// When an event was last delivered (RFC 3339). This and the following fields are up to 30 seconds stale.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    last_success_at: Option<String>,
+    #[schema(nullable = false)]
+    last_success_at: Option<Rfc3339>,
     /// When a delivery last failed (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    last_error_at: Option<String>,
+    #[schema(nullable = false)]
+    last_error_at: Option<Rfc3339>,
     /// The receiver's response to that delivery, or why there was none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     last_error: Option<String>,
     /// Since when all deliveries fail (RFC 3339). The events stay queued.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    failing_since: Option<String>,
+    #[schema(nullable = false)]
+    failing_since: Option<Rfc3339>,
     /// The name of the custom header that deliveries carry. Its value is never shown.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -115,16 +112,16 @@ impl WebhookView {
         let state = webhook::state(rows, account, webhook.id)?;
         let (last_error, sent) = (state.as_ref().and_then(|state| state.last_error.as_ref()), state.as_ref());
         Ok(Self {
-            id: webhook.id.to_string(),
+            id: UuidText::new(webhook.id),
             url: webhook.url.to_string(),
             types: webhook.types.iter().map(ToString::to_string).collect(),
             state: sent.map_or(WebhookStatus::Paused, |state| state.status).text(),
-            created_at: time(webhook.created_at),
-            updated_at: time(webhook.updated_at),
-            last_success_at: sent.and_then(|state| state.last_success).map(time),
-            last_error_at: last_error.map(|error| time(error.at)),
+            created_at: Rfc3339::from(webhook.created_at),
+            updated_at: Rfc3339::from(webhook.updated_at),
+            last_success_at: sent.and_then(|state| state.last_success).map(Rfc3339::from),
+            last_error_at: last_error.map(|error| Rfc3339::from(error.at)),
             last_error: last_error.map(|error| error.what.to_string()),
-            failing_since: sent.and_then(|state| state.failing_since).map(time),
+            failing_since: sent.and_then(|state| state.failing_since).map(Rfc3339::from),
             header_name: webhook::header(rows, account, webhook.id)?.map(|header| header.name.to_string()),
         })
     }
@@ -135,9 +132,10 @@ impl WebhookView {
 #[serde(deny_unknown_fields)]
 struct WebhookRequest {
     /// The `https` URL that receives the events: at most 2000 characters.
-    url: String,
+    url: HttpUrlText,
     /// The event types that it receives, such as `user.create` or `user.*`: at most 50. Empty: all.
     #[serde(default, deserialize_with = "or_default")]
+    #[schema(pattern = r"^([a-z.-]{1,100}\*?|\*)$", min_items = 0, max_items = 50)]
     types: Vec<String>,
     /// A custom header for every delivery, for receivers that cannot verify signatures.
     header: Option<HeaderRequest>,
@@ -149,10 +147,10 @@ struct WebhookRequest {
 #[serde(deny_unknown_fields)]
 struct HeaderRequest {
     /// For example `Authorization` or `X-Api-Key`. Names that HTTP, proxies or the signature use are rejected.
+    #[schema(pattern = "^[A-Za-z0-9_-]{1,64}$")]
     name: String,
     /// Printable ASCII characters. It is stored encrypted and never shown.
-    #[schema(value_type = String, format = Password)]
-    value: Secret<String>,
+    value: HeaderValueText,
 }
 
 impl HeaderRequest {
@@ -176,11 +174,16 @@ struct NewWebhookView<'s> {
 struct WebhookPatch {
     /// The `https` URL that receives the events: at most 2000 characters.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<HttpUrlText>)]
     url: Patch<String>,
     /// Replaces the event types. `null` or an empty list: all.
     #[serde(default)]
-    #[schema(value_type = Option<Vec<String>>)]
+    #[schema(
+        value_type = Option<Vec<String>>,
+        pattern = r"^([a-z.-]{1,100}\*?|\*)$",
+        min_items = 0,
+        max_items = 50
+    )]
     types: Patch<Vec<String>>,
     /// `paused` holds events back; `active` resumes delivery.
     state: Option<WantedState>,
@@ -222,8 +225,7 @@ struct DeadLetterView {
     /// The event type.
     r#type: String,
     /// When delivery was abandoned (RFC 3339).
-    #[schema(format = DateTime)]
-    at: String,
+    at: Rfc3339,
     /// The last HTTP status.
     status: u16,
     /// The status and the beginning of the body of the last response.
@@ -235,7 +237,7 @@ impl DeadLetterView {
         Self {
             sequence,
             r#type: letter.action.to_string(),
-            at: time(letter.at),
+            at: Rfc3339::from(letter.at),
             status: letter.status,
             answer: letter.answer.to_string(),
         }

@@ -10,6 +10,7 @@ use super::{Api, Call, Operation, route};
 use crate::app::permit::Check;
 use crate::domain::Permission;
 use crate::domain::workflow::Steps;
+use crate::fields::PermissionText;
 use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
 use crate::signed::{Asker, Reader};
@@ -34,7 +35,8 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct Workflow {
     /// 1 to 50 permissions, in order.
-    steps: Vec<String>,
+    #[schema(min_items = 1, max_items = 50)]
+    steps: Vec<PermissionText>,
 }
 
 /// A permission check. If the principal is missing or `null`, it is the caller, who needs no permission for this. An
@@ -48,7 +50,8 @@ struct Question {
     /// A service account's ID or name.
     service_account: Option<String>,
     /// 1 to 50 permissions, in order.
-    steps: Vec<String>,
+    #[schema(min_items = 1, max_items = 50)]
+    steps: Vec<PermissionText>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -112,7 +115,7 @@ async fn check(
     Ok(Shown::new(signed.rows.revision(), &run))
 }
 
-fn parse(texts: &[String]) -> Result<Steps, Problem> {
+fn parse(texts: &[PermissionText]) -> Result<Steps, Problem> {
     Steps::may_be(texts.len())?;
     let permissions = texts.iter().map(|text| Permission::parse(text)).collect::<Result<_, _>>()?;
     Ok(Steps::new(permissions)?)

@@ -79,9 +79,10 @@ const NAMES: [(&str, &str); 24] = [
 #[serde(deny_unknown_fields)]
 struct AuditQuery {
     /// The page size: 1 to 500, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<usize>, minimum = 1, maximum = 500)]
     limit: Option<String>,
     /// The number of records to skip: at most 20000.
+    #[param(maximum = 20_000)]
     offset: Option<usize>,
     /// Only this event type, such as `CREATE_ROLE`, ignoring case.
     action: Option<String>,

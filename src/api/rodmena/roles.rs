@@ -12,6 +12,7 @@ use super::{Answer, Api, Call, MAX_ROWS, Operation, names, route};
 use crate::app::holders::Absent;
 use crate::domain::role::{self, NewRole};
 use crate::domain::{Action, Noun, Rejection};
+use crate::fields::LabelText;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -44,7 +45,7 @@ struct RoleView {
     /// The role's name.
     role: String,
     /// What the role is for.
-    description: Option<String>,
+    description: Option<LabelText>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -61,7 +62,7 @@ async fn list(api: &Api, call: &Call, reader: &Reader) -> Answer {
         .into_iter()
         .map(|row| RoleView {
             role: row.value.name.into(),
-            description: row.value.description.map(String::from),
+            description: row.value.description.map(LabelText::new),
         })
         .collect();
     api.seen(call, reader, Seen::new("list.roles", "all"));

@@ -263,6 +263,7 @@ struct KeyQuestion {
     #[schema(value_type = String)]
     api_key: Secret<String>,
     /// The permission to check for the key's user.
+    #[schema(pattern = "^[A-Za-z0-9_-]{1,128}$")]
     permission: String,
 }
 

@@ -80,6 +80,7 @@ async fn can_run_one(api: &Api, call: &Call, reader: &Reader, user: &str, workfl
 #[serde(deny_unknown_fields)]
 struct WorkflowSteps {
     /// 1 to 50 permissions, in order.
+    #[schema(pattern = "^[A-Za-z0-9_-]{1,128}$", min_items = 1, max_items = 50)]
     steps: Vec<String>,
 }
 

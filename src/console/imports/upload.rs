@@ -96,7 +96,7 @@ impl ImportForm {
                 created: grouped(view.created),
                 skipped: grouped(view.skipped),
                 started: Moment::new(one.started_at, page.now()),
-                id: view.id,
+                id: view.id.into(),
             })
         });
         Ok(Self {

@@ -8,6 +8,7 @@ use crate::app::Caller;
 use crate::domain::authority::permission;
 use crate::domain::effective::preview::{Difference, Preview, Privilege, Tally, Way};
 use crate::domain::{AccountId, Principal, Rejection, group, service, user};
+use crate::fields::UuidText;
 use crate::http::problem::Problem;
 
 /// Who would gain and lose what.
@@ -59,8 +60,8 @@ struct KeptView {
     through: &'static str,
     /// The ID of the group. They are its direct members.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = Uuid)]
-    id: Option<String>,
+    #[schema(nullable = false)]
+    id: Option<UuidText>,
     /// The name of the group or the role.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -88,8 +89,7 @@ struct NamedView {
     /// `user` or `service_account`.
     kind: &'static str,
     /// Its ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The username, else the email address, or the name of the service account. Missing if the caller may not read it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -150,7 +150,7 @@ impl Names<'_> {
             Way::Direct => ("direct", None, None),
             Way::Group(id) => {
                 let name = group::find(self.rows, self.account, *id)?.map(|row| row.value.name.to_string());
-                ("group", Some(id.to_string()), name)
+                ("group", Some(UuidText::new(id)), name)
             }
             Way::Role(name) => ("role", None, Some(name.to_string())),
         };
@@ -173,6 +173,6 @@ impl Names<'_> {
             }
             Principal::Subject(_) => ("user", None),
         };
-        Ok(NamedView { kind, id: principal.id(), name })
+        Ok(NamedView { kind, id: UuidText::new(principal.id()), name })
     }
 }

@@ -15,6 +15,7 @@ use super::values::{
 use crate::app::openid::keys::MAX_ACCESS_SECS;
 use crate::domain::openid::client::{ClientSetting, ClientType};
 use crate::domain::openid::options::ClientOption;
+use crate::fields::{ClientIdText, ClientSecretText, Title};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::native::client_options::{
@@ -22,7 +23,6 @@ use crate::native::client_options::{
     SharedGroupsBody, SubjectClaim, TokenFormat,
 };
 use crate::native::federated_credentials::body::CredentialBody;
-use crate::secret::Secret;
 
 /// The longest lifetime of refresh tokens that the configuration of a node allows.
 const MAX_REFRESH_SECS: u64 = 366 * 24 * 3_600;
@@ -31,18 +31,18 @@ client_fields! {
     /// A new OIDC client.
     struct ClientRequest {
         /// The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one.
-        pub(in crate::native) id: Option<String>,
+        pub(in crate::native) id: Option<ClientIdText>,
         /// The name that users see when they sign in: 1 to 200 characters.
-        name: String,
+        name: Title,
         /// `confidential` (the default) has a secret or another credential. `public` has none: for browser, mobile and
         /// command-line applications.
         r#type: Option<TypeRequest>,
         /// A secret of your choice, such as the one from a previous provider: 32 to 256 printable ASCII characters. Default: a
         /// generated one. A public client accepts requests with this secret or without any.
-        #[schema(value_type = Option<String>, format = Password)]
-        pub(in crate::native) client_secret: Option<Secret<String>>,
+        pub(in crate::native) client_secret: Option<ClientSecretText>,
         /// The tokens of platforms, such as GitHub Actions or Kubernetes, that the client sends in place of a secret: at most
         /// 20. With this field, the client gets no secret.
+        #[schema(min_items = 0, max_items = 20)]
         pub(in crate::native) federated_credentials: Option<Vec<CredentialBody>>,
         /// The grant types that the client may use. Default: `authorization_code` and `refresh_token`.
         /// `client_credentials` requires `service_account`.
@@ -58,7 +58,7 @@ client_fields! {
     struct ClientPatch {
         /// The name that users see when they sign in: 1 to 200 characters.
         #[serde(default)]
-        #[schema(value_type = String)]
+        #[schema(value_type = Title)]
         pub(super) name: Patch<String>,
         /// The grant types that the client may use. Default: `authorization_code` and `refresh_token`.
         /// `client_credentials` requires `service_account`.
@@ -194,7 +194,7 @@ impl From<ClientRequest> for ClientPatch {
     fn from(mut new: ClientRequest) -> Self {
         let declared = new.take_declared();
         Self {
-            name: Patch::Set(new.name),
+            name: Patch::Set(new.name.into()),
             grant_types: new.grant_types,
             jwks: new.jwks.map_or(Patch::Keep, Patch::Set),
             saml: new.saml.map(Box::new).map_or(Patch::Keep, Patch::Set),

@@ -7,6 +7,7 @@ use super::{each, invalid, texts};
 use crate::domain::openid::access::{Access, AccessChanges};
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::options::SharedGroups;
+use crate::fields::RoleNameText;
 use crate::http::problem::Problem;
 use crate::native::references::{self, Names};
 
@@ -20,7 +21,7 @@ pub(in crate::native) struct AccessBody {
     /// The groups whose members are admitted, also through other groups: at most 50 IDs. Requests may use names.
     groups: Option<Vec<String>>,
     /// The roles whose holders are admitted, also through groups: at most 50 names.
-    roles: Option<Vec<String>>,
+    roles: Option<Vec<RoleNameText>>,
     /// The users who are admitted: at most 50 IDs. Requests may use usernames and email addresses.
     users: Option<Vec<String>>,
     /// The required authentication: `aal1` (the default), `aal2` for MFA, or `phr` for a passkey.
@@ -32,7 +33,7 @@ impl AccessBody {
         Self {
             everyone: Some(access.everyone),
             groups: Some(texts(&access.groups)),
-            roles: Some(texts(&access.roles)),
+            roles: Some(access.roles.iter().map(RoleNameText::new).collect()),
             users: Some(texts(&access.users)),
             assurance: Some(access.assurance.name().to_owned()),
         }

@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 
 use super::{invalid, label};
 use crate::domain::openid::mapping::{Destination, Mapping, Source};
+use crate::fields::AsciiWord;
 use crate::http::problem::Problem;
 use crate::native::references::{self, Names};
 
@@ -15,7 +16,7 @@ use crate::native::references::{self, Names};
 #[serde(deny_unknown_fields)]
 pub(in crate::native) struct ClaimBody {
     /// The name of the claim. The first entry of a name that has a value wins.
-    name: String,
+    name: AsciiWord,
     /// `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`.
     #[serde(skip_serializing_if = "Option::is_none")]
     from: Option<String>,
@@ -59,7 +60,7 @@ pub(super) fn parse(entries: Vec<ClaimBody>, names: Names<'_>) -> Result<Vec<Map
 impl ClaimBody {
     pub(super) fn new(mapping: &Mapping) -> Self {
         Self {
-            name: mapping.name.to_string(),
+            name: AsciiWord::new(&mapping.name),
             from: source_name(&mapping.source),
             value: if let Source::Value(json) = &mapping.source {
                 serde_json::from_str(json).ok()

@@ -8,6 +8,7 @@ use super::{changed, label, texts, unless_empty};
 use crate::domain::Label;
 use crate::domain::openid::keycloak::{KeycloakFormat, KeycloakSetting};
 use crate::domain::openid::options::{ClientOption, Options};
+use crate::fields::RoleNameText;
 use crate::http::Patch;
 use crate::http::problem::Problem;
 
@@ -45,7 +46,7 @@ pub(in crate::native) struct KeycloakPatch {
     resolve_audiences: Patch<bool>,
     /// The roles that tokens may list besides the client's own: at most 500 names as in Keycloak, or `CLIENT:NAME`. Default: all.
     #[serde(default)]
-    #[schema(value_type = Option<Vec<String>>)]
+    #[schema(value_type = Option<Vec<RoleNameText>>)]
     roles: Patch<Vec<String>>,
     /// The name of the claim with the groups of which the user is a direct member. Default: no such claim.
     #[serde(default)]
@@ -141,7 +142,7 @@ struct KeycloakView {
     /// Whether `aud` also names each other client of which the token lists a role.
     resolve_audiences: bool,
     /// The roles that tokens may list besides the client's own; `null` for all.
-    roles: Option<Vec<String>>,
+    roles: Option<Vec<RoleNameText>>,
     /// The name of the claim with the user's groups; `null` for none.
     groups_claim: Option<String>,
     /// Whether that claim has paths such as `/staff/engineering`.
@@ -156,7 +157,7 @@ impl CompatibilityView {
             scopes: texts(&format.scopes),
             audiences: texts(&format.audiences),
             resolve_audiences: format.resolves_audiences,
-            roles: format.roles.as_deref().map(texts),
+            roles: format.roles.as_ref().map(|roles| roles.iter().map(RoleNameText::new).collect()),
             groups_claim: format.groups_claim.as_ref().map(ToString::to_string),
             group_paths: format.has_group_paths,
             groups_in: destination_names(&format.groups_in),

@@ -9,6 +9,7 @@ use super::{changed, invalid, label};
 use crate::domain::openid::brand::Logo;
 use crate::domain::openid::launcher::{Launcher, LauncherSetting};
 use crate::domain::openid::options::ClientOption;
+use crate::fields::LabelText;
 use crate::http::Patch;
 use crate::http::problem::Problem;
 
@@ -22,7 +23,7 @@ pub(in crate::native) struct LauncherPatch {
     hidden: Patch<bool>,
     /// The text below its name: at most 200 characters.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<LabelText>)]
     description: Patch<String>,
     /// A PNG or WebP file of at most 8 KiB, in base64.
     #[serde(default)]
@@ -58,7 +59,7 @@ pub(super) struct LauncherView {
     /// Whether it has no tile.
     hidden: bool,
     /// The text below its name.
-    description: Option<String>,
+    description: Option<LabelText>,
     /// A PNG or WebP file, in base64.
     icon: Option<String>,
 }
@@ -67,7 +68,7 @@ impl LauncherView {
     pub(super) fn new(launcher: &Launcher) -> Option<Self> {
         (*launcher != Launcher::default()).then(|| Self {
             hidden: launcher.is_hidden,
-            description: launcher.description.as_ref().map(ToString::to_string),
+            description: launcher.description.as_ref().map(LabelText::new),
             icon: launcher.icon.as_ref().map(|icon| STANDARD.encode(icon.bytes())),
         })
     }

@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use super::document::{NAME_PATTERN, VERSION};
 use super::entry::{Fields, into_fields, member, without};
 use super::kinds::KINDS;
+use crate::fields::{encode_components, encode_schema, remove_bounds};
 use crate::http::json::set;
 
 /// The fields of one kind of object.
@@ -22,8 +23,8 @@ impl Schema {
         let mut definitions = Vec::new();
         T::schemas(&mut definitions);
         Self {
-            properties: into_fields(member(&json!(T::schema()), "properties").clone()),
-            definitions: definitions.into_iter().map(|(name, schema)| (name, json!(schema))).collect(),
+            properties: into_fields(member(&encode_schema(&T::schema()), "properties").clone()),
+            definitions: encode_components(definitions).collect(),
         }
     }
 
@@ -92,12 +93,15 @@ fn build() -> Value {
     })
 }
 
-/// Points references into this document, and allows a substitution for each string.
+/// Points references into this document, leaves out the bounds of fields, and allows a substitution for each string.
 fn adapt(schema: &mut Value) {
     if let Value::Array(schemas) = schema {
         schemas.iter_mut().for_each(adapt);
     }
     let Value::Object(members) = schema else { return };
+    if let Some(Value::Object(fields)) = members.get_mut("properties") {
+        fields.values_mut().for_each(remove_bounds);
+    }
     members.values_mut().for_each(adapt);
     members.remove("propertyNames");
     if let Some(Value::String(reference)) = members.get_mut("$ref") {

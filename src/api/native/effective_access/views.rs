@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use crate::app::effective_access::{GrantedBy, Holding, ListedUser, Path, Profile, Step, UserAccess};
 use crate::domain::effective::Protocol;
-use crate::reply::time;
+use crate::fields::{EmailText, LabelText, Rfc3339, UuidText};
 
 /// A user, with the paths by which the user has access.
 #[derive(Serialize, ToSchema)]
@@ -38,8 +38,7 @@ pub(super) struct UserAccessView {
 #[schema(as = AccessProfile)]
 struct ProfileView {
     /// The user's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The username, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -47,15 +46,15 @@ struct ProfileView {
     /// The user's email address, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    email: Option<String>,
+    email: Option<EmailText>,
     /// The user's first name.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    first_name: Option<String>,
+    first_name: Option<LabelText>,
     /// The user's last name.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    last_name: Option<String>,
+    last_name: Option<LabelText>,
     /// `active`, `locked`, `disabled`, or `deleted` while the user can still be restored. The last three cannot sign in now, but
     /// keep their access.
     status: &'static str,
@@ -64,8 +63,8 @@ struct ProfileView {
     mfa: &'static str,
     /// When the user last signed in (RFC 3339). Missing if never.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    last_sign_in_at: Option<String>,
+    #[schema(nullable = false)]
+    last_sign_in_at: Option<Rfc3339>,
 }
 
 /// An application, group or role of a user.
@@ -92,8 +91,8 @@ struct HoldingView {
     on: Option<String>,
     /// For such a role: when it expires (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    expires_at: Option<String>,
+    #[schema(nullable = false)]
+    expires_at: Option<Rfc3339>,
     /// Each way in which the user has it.
     paths: Vec<PathView>,
 }
@@ -127,16 +126,16 @@ struct StepView {
     everyone: bool,
     /// When it was granted (RFC 3339). Missing if that is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    granted_at: Option<String>,
+    #[schema(nullable = false)]
+    granted_at: Option<Rfc3339>,
     /// Who granted it. Missing if that is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     granted_by: Option<GrantorView>,
     /// For the user's own membership in a group: when it ends (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    expires_at: Option<String>,
+    #[schema(nullable = false)]
+    expires_at: Option<Rfc3339>,
 }
 
 /// Who granted a step, and by which means.
@@ -150,8 +149,8 @@ struct GrantorView {
     kind: &'static str,
     /// The ID of the user or service account, if the caller may read it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = Uuid)]
-    id: Option<String>,
+    #[schema(nullable = false)]
+    id: Option<UuidText>,
     /// Its current name. Missing also if it has been deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -191,14 +190,14 @@ impl From<Profile> for ProfileView {
     fn from(profile: Profile) -> Self {
         let Profile { user, status, mfa, last_sign_in } = profile;
         Self {
-            id: user.id.to_string(),
+            id: UuidText::new(user.id),
             name: user.name.as_ref().map(ToString::to_string),
-            email: user.email.as_ref().map(ToString::to_string),
-            first_name: user.first_name.map(String::from),
-            last_name: user.last_name.map(String::from),
+            email: user.email.as_ref().map(EmailText::new),
+            first_name: user.first_name.map(LabelText::new),
+            last_name: user.last_name.map(LabelText::new),
             status: status.name(),
             mfa: mfa.name(),
-            last_sign_in_at: last_sign_in.map(time),
+            last_sign_in_at: last_sign_in.map(Rfc3339::from),
         }
     }
 }
@@ -212,7 +211,7 @@ impl From<Holding> for HoldingView {
             assurance: application.as_ref().map(|details| details.assurance.name()),
             protocols: application.map(|details| details.protocols.into_iter().map(name_protocol).collect()),
             on: on.map(|on| on.as_str().to_owned()),
-            expires_at: expires_at.map(time),
+            expires_at: expires_at.map(Rfc3339::from),
             paths: convert(paths),
         }
     }
@@ -231,9 +230,9 @@ impl From<Step> for StepView {
             id: step.to.id,
             name: step.to.name,
             everyone: step.is_open_to_all,
-            granted_at: step.granted_at.map(time),
+            granted_at: step.granted_at.map(Rfc3339::from),
             granted_by: step.granted_by.map(GrantorView::from),
-            expires_at: step.expires_at.map(time),
+            expires_at: step.expires_at.map(Rfc3339::from),
         }
     }
 }
@@ -242,7 +241,7 @@ impl From<GrantedBy> for GrantorView {
     fn from(grantor: GrantedBy) -> Self {
         let text = grantor.to_string();
         let GrantedBy { kind, id, name, login, via, via_name } = grantor;
-        Self { text, kind: kind.name(), id, name, login, via: via.name(), via_name }
+        Self { text, kind: kind.name(), id: id.map(UuidText::new), name, login, via: via.name(), via_name }
     }
 }
 

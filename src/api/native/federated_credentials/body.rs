@@ -10,6 +10,7 @@ use crate::app::openid::workload::parse_issuer_keys;
 use crate::domain::federation::ProviderUrl;
 use crate::domain::openid::federated::{IssuerKeys, Trust};
 use crate::domain::{Label, Rejection};
+use crate::fields::Title;
 use crate::http::json::or_default;
 
 /// Which tokens of a platform a client may send in place of a secret.
@@ -18,7 +19,7 @@ use crate::http::json::or_default;
 #[serde(deny_unknown_fields)]
 pub(crate) struct CredentialBody {
     /// A name for people, unique in the client: 1 to 200 characters.
-    pub label: String,
+    pub label: Title,
     /// The exact `iss` of the tokens: an `https` URL that is not this cluster's.
     pub issuer: String,
     /// 1 to 10 claims, all of which must match. A name that begins with `/` is a JSON pointer. One claim that identifies the
@@ -26,6 +27,7 @@ pub(crate) struct CredentialBody {
     pub claims: BTreeMap<String, ClaimValues>,
     /// What `aud` must contain: at most 200 characters. Default: the account's issuer.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200)]
     pub audience: Option<String>,
     /// The `https` URL of the issuer's keys. Default: the one that OIDC discovery names.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -57,7 +59,7 @@ impl CredentialBody {
             IssuerKeys::Inline(keys) => (None, serde_json::from_str(keys).ok()),
         };
         Self {
-            label: trust.label.to_string(),
+            label: Title::new(&trust.label),
             issuer: trust.issuer.as_str().to_owned(),
             claims: trust
                 .claims

@@ -11,15 +11,14 @@ use crate::app::imports::wording;
 use crate::domain::import::report::{self, Line};
 use crate::domain::import::{Import, State};
 use crate::domain::{AccountId, Rejection};
-use crate::reply::time;
+use crate::fields::{Rfc3339, UuidText};
 
 /// An import, or a dry run. The counts of a dry run are those that the import would have.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Import)]
 pub struct ImportView {
     /// The import's ID.
-    #[schema(format = Uuid)]
-    pub id: String,
+    pub id: UuidText,
     /// `running`, `finished`, `stopped` or `failed`.
     pub state: &'static str,
     /// Why it has stopped or failed.
@@ -69,11 +68,9 @@ pub struct ImportView {
     /// An estimate of how long the import takes.
     pub expected_seconds: u64,
     /// When it started (RFC 3339).
-    #[schema(format = DateTime)]
-    pub started_at: String,
+    pub started_at: Rfc3339,
     /// When it last made progress, or ended (RFC 3339).
-    #[schema(format = DateTime)]
-    pub updated_at: String,
+    pub updated_at: Rfc3339,
 }
 
 /// Something that an import has left out.
@@ -103,7 +100,7 @@ impl ImportView {
         let state = import.state_at(rows, account, api.app.now(rows));
         let (plan, tally) = (import.plan.clone(), import.tally.clone());
         Ok(Self {
-            id: import.id.to_string(),
+            id: UuidText::new(import.id),
             state: match state {
                 State::Running => "running",
                 State::Finished => "finished",
@@ -132,8 +129,8 @@ impl ImportView {
             new_roles: tally.roles.names,
             notes: plan.notes,
             expected_seconds: plan.expected.seconds(),
-            started_at: time(import.started_at),
-            updated_at: time(import.updated_at),
+            started_at: Rfc3339::from(import.started_at),
+            updated_at: Rfc3339::from(import.updated_at),
         })
     }
 }

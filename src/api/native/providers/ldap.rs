@@ -57,7 +57,7 @@ pub(super) fn changes(
     };
     let urls =
         |texts: Vec<String>| texts.iter().map(|text| LdapUrl::parse(text)).collect::<Result<Vec<_>, _>>();
-    let password = request.bind_password.as_ref();
+    let password = request.bind_password.as_deref();
     if password.is_some_and(|password| !(1..=MAX_PASSWORD_BYTES).contains(&password.expose().len())) {
         return Err(Rejection::invalid("bind_password", "must have 1 to 1024 bytes").into());
     }

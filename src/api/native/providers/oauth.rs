@@ -7,6 +7,7 @@ use super::{ProviderView, texts};
 use crate::app::federation::is_apple_key;
 use crate::domain::federation::{OAuth, OAuthChanges, OAuthKind, ProviderUrl};
 use crate::domain::{Rejection, Sealed};
+use crate::fields::PasswordText;
 use crate::http::problem::Problem;
 use crate::secret::Secret;
 
@@ -40,16 +41,16 @@ pub(super) fn changes(
         secret: secret(request, kind)?.map(seal).transpose()?,
         issuer: url("issuer", request.issuer.take())?,
         api_url: url("api_url", request.api_url.take())?,
-        client_id: optional_label("client_id", request.client_id.take())?,
-        team_id: optional_label("team_id", request.team_id.take())?,
-        key_id: optional_label("key_id", request.key_id.take())?,
+        client_id: optional_label("client_id", request.client_id.take().as_deref())?,
+        team_id: optional_label("team_id", request.team_id.take().as_deref())?,
+        key_id: optional_label("key_id", request.key_id.take().as_deref())?,
         scopes: labels("scopes", take(&mut request.scopes).or(default_scopes))?,
         tenants: labels("tenants", take(&mut request.tenants).or(Vec::new()))?,
     })
 }
 
 fn secret(request: &ProviderRequest, kind: OAuthKind) -> Result<Option<&Secret<String>>, Rejection> {
-    let is_short = |secret: &Secret<String>| (1..=MAX_SECRET_BYTES).contains(&secret.expose().len());
+    let is_short = |secret: &PasswordText| (1..=MAX_SECRET_BYTES).contains(&secret.expose().len());
     let (field, rule) = match (kind == OAuthKind::Apple, &request.client_secret, &request.private_key) {
         (true, Some(_), _) => {
             ("client_secret", "Apple requires `team_id`, `key_id` and `private_key` instead")
@@ -61,7 +62,7 @@ fn secret(request: &ProviderRequest, kind: OAuthKind) -> Result<Option<&Secret<S
         (false, Some(secret), None) if !is_short(secret) || secret.expose().contains(char::is_control) => {
             ("client_secret", "a client secret must have 1 to 4096 bytes and no control characters")
         }
-        (_, secret, key) => return Ok(secret.as_ref().or(key.as_ref())),
+        (_, secret, key) => return Ok(secret.as_deref().or(key.as_deref())),
     };
     Err(Rejection::invalid(field, rule))
 }

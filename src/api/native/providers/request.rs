@@ -16,6 +16,7 @@ use crate::domain::federation::{
 };
 use crate::domain::saml::application::Binding;
 use crate::domain::{AccountId, GroupId, Label, ProviderUid, Read, Rejection};
+use crate::fields::{AsciiWord, ClientIdText, PasswordText, Title};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::secret::Secret;
@@ -26,12 +27,15 @@ use crate::secret::Secret;
 #[serde(deny_unknown_fields)]
 pub struct ProviderRequest {
     /// The ID, which is part of the redirect URI: 1 to 128 ASCII letters, digits and `_ . -`. It cannot change.
-    id: Option<String>,
+    id: Option<ClientIdText>,
     /// `oidc` for any OpenID Provider, `google`, `entra`, `github`, `apple`, `saml` or `ldap`. It cannot change.
+    #[schema(pattern = "^(ldap|oidc|google|entra|github|apple|saml)$")]
     kind: Option<String>,
     /// For LDAP: `openldap` (default) or `active_directory`. It decides the default filters and attributes, and cannot change.
+    #[schema(pattern = "^(openldap|active_directory)$")]
     pub(super) preset: Option<String>,
     /// Required for LDAP: up to four replicas, as `ldaps://HOST` or `ldap://HOST`. The latter uses `StartTLS`, except on loopback.
+    #[schema(min_items = 1, max_items = 4)]
     pub(super) urls: Option<Vec<String>>,
     /// For LDAP: the certificate authorities to trust instead of those of the system, in PEM format.
     #[serde(default)]
@@ -42,8 +46,7 @@ pub struct ProviderRequest {
     #[schema(value_type = Option<String>)]
     pub(super) bind_dn: Patch<String>,
     /// Required with `bind_dn`, and again when `urls` or `ca_certificates` change. It is stored encrypted and never shown.
-    #[schema(value_type = Option<String>, format = Password)]
-    pub(super) bind_password: Option<Secret<String>>,
+    pub(super) bind_password: Option<PasswordText>,
     /// Required for LDAP: the DN below which users are.
     pub(super) users_base: Option<String>,
     /// For LDAP: the filter that users match. Default: all people.
@@ -74,28 +77,26 @@ pub struct ProviderRequest {
     /// For GitHub Enterprise Server: the URL of its API, `https://HOST/api/v3`. It cannot change.
     pub(super) api_url: Option<String>,
     /// The name on the sign-in page.
-    name: Option<String>,
+    name: Option<Title>,
     /// Whether users can sign in there. Default: `true`.
     enabled: Option<bool>,
     /// The client ID at the provider. Required with OAuth. For Apple: the Services ID.
-    pub(super) client_id: Option<String>,
+    pub(super) client_id: Option<AsciiWord>,
     /// The client secret. Required, except for Apple. It is stored encrypted and never shown.
-    #[schema(value_type = Option<String>, format = Password)]
-    pub(super) client_secret: Option<Secret<String>>,
+    pub(super) client_secret: Option<PasswordText>,
     /// Required for Apple: the team ID.
-    pub(super) team_id: Option<String>,
+    pub(super) team_id: Option<AsciiWord>,
     /// Required for Apple: the ID of the private key.
-    pub(super) key_id: Option<String>,
+    pub(super) key_id: Option<AsciiWord>,
     /// Required for Apple: the content of the `.p8` file. It is stored encrypted and never shown.
-    #[schema(value_type = Option<String>, format = Password)]
-    pub(super) private_key: Option<Secret<String>>,
+    pub(super) private_key: Option<PasswordText>,
     /// The scopes that a sign-in requests. Default: `openid`, `email` and `profile`, or what GitHub and Apple have instead.
     #[serde(default)]
-    #[schema(value_type = Option<Vec<String>>)]
+    #[schema(value_type = Option<Vec<AsciiWord>>, min_items = 0, max_items = 20)]
     pub(super) scopes: Patch<Vec<String>>,
     /// Required for Entra: the IDs of the tenants whose users may sign in, or `["*"]` for all.
     #[serde(default)]
-    #[schema(value_type = Option<Vec<String>>)]
+    #[schema(value_type = Option<Vec<String>>, min_items = 0, max_items = 100)]
     pub(super) tenants: Patch<Vec<String>>,
     /// For SAML: the provider's metadata, as XML of at most 256 KiB. It sets `entity_id`, `sso_url`, `sso_binding` and
     /// `certificates`, and is not stored.
@@ -112,6 +113,7 @@ pub struct ProviderRequest {
     /// For SAML: how requests go there, `redirect` or `post`. Default: `redirect`, unless the metadata offers only HTTP-POST.
     pub(super) sso_binding: Option<String>,
     /// For SAML: 1 to 10 signing certificates, as PEM or base64.
+    #[schema(min_items = 1, max_items = 10)]
     pub(super) certificates: Option<Vec<String>>,
     /// For SAML: the attribute that identifies a user, or `NameID`. Default: `objectidentifier` of Entra ID, else `subject-id` or
     /// `pairwise-id`, else the `NameID`. It cannot change.
@@ -124,12 +126,13 @@ pub struct ProviderRequest {
     pub(super) encrypt: Option<bool>,
     /// If there are any, only verified email addresses in these domains get a new user or a link. Subdomains do not count.
     #[serde(default)]
-    #[schema(value_type = Option<Vec<String>>)]
+    #[schema(value_type = Option<Vec<String>>, min_items = 0, max_items = 100)]
     domains: Patch<Vec<String>>,
     /// Just-in-time (JIT) provisioning: whether the first sign-in of an unknown person creates a user. Default: `false`.
     create: Option<bool>,
     /// How an identity is linked to the user with its email address. `confirm` (default): the user signs in once in another
     /// way. `verified-email`: at once, if the provider is authoritative for the address. `never`: not by address.
+    #[schema(pattern = "^(confirm|verified-email|never)$")]
     link: Option<String>,
     /// Whether each sign-in updates the first and last name. Default: `true`.
     update_profile: Option<bool>,
@@ -229,7 +232,7 @@ impl ProviderRequest {
         let has_structured_groups =
             groups.as_ref().map(|groups| groups.structured == Some(true) && !groups.map.is_empty());
         let settings = ProviderChanges {
-            name: optional_label("name", self.name)?,
+            name: optional_label("name", self.name.as_deref())?,
             is_enabled: self.enabled,
             protocol: Some(protocol),
             domains: labels("domains", self.domains.or(Vec::new()))?,
@@ -351,8 +354,8 @@ fn link_policy(name: &str) -> Result<LinkPolicy, Rejection> {
         .ok_or_else(|| Rejection::invalid("link", "must be `confirm`, `verified-email` or `never`"))
 }
 
-pub(super) fn optional_label(field: &str, text: Option<String>) -> Result<Option<Label>, Rejection> {
-    text.map(|text| label(field, &text)).transpose()
+pub(super) fn optional_label(field: &str, text: Option<&str>) -> Result<Option<Label>, Rejection> {
+    text.map(|text| label(field, text)).transpose()
 }
 
 pub(super) fn labels(field: &str, texts: Option<Vec<String>>) -> Result<Option<Vec<Label>>, Rejection> {

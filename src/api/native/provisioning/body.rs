@@ -12,11 +12,14 @@ use crate::domain::provisioning::{
     self, AttributeMapping, MAX_GROUPS, Profile, ProvisioningChanges, ProvisioningUrl, State,
 };
 use crate::domain::{AccountId, GroupId, Label, Read, Rejection};
+use crate::fields::{HttpUrlText, ProvisioningTokenText};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::native::client_options::claims::{source, source_name};
 use crate::native::references::Names;
 use crate::secret::Secret;
+
+const _: () = assert!(MAX_GROUPS == 500, "update `max_items` of `groups`, which must be a literal");
 
 /// The provisioning settings of an application.
 #[derive(Deserialize, ToSchema)]
@@ -24,18 +27,21 @@ use crate::secret::Secret;
 #[serde(deny_unknown_fields)]
 pub(crate) struct ProvisioningRequest {
     /// The `https` base URL of the application's SCIM API, without `/Users`. A new URL forgets all links.
-    url: String,
+    url: HttpUrlText,
     /// The application's bearer token. It is stored encrypted and never shown. Required with a new `url`; otherwise the stored
     /// one stays.
-    #[schema(value_type = Option<String>, format = Password)]
-    token: Option<Secret<String>>,
+    token: Option<ProvisioningTokenText>,
     /// Whose rules the requests follow: `generic` (the default), `aws`, `slack`, `github` or `atlassian`.
+    #[schema(pattern = "^(generic|aws|slack|github|atlassian)$")]
     profile: Option<String>,
     /// `active`, `paused` or `removals_only`. Without it, a new `url` means `paused`, and the same one keeps the state.
+    #[schema(pattern = "^(active|paused|removals_only)$")]
     state: Option<String>,
     /// The groups that are sent, by ID or name: at most 500. Members of nested groups are included.
+    #[schema(min_items = 0, max_items = 500)]
     groups: Option<Vec<String>>,
     /// Attributes that override or add to the default ones: at most 50.
+    #[schema(min_items = 0, max_items = 50)]
     attributes: Option<Vec<AttributeBody>>,
 }
 
@@ -46,27 +52,27 @@ pub(crate) struct ProvisioningPatch {
     /// The `https` base URL of the application's SCIM API. A new URL forgets all links, requires `token`, and pauses unless
     /// you send `state`.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<HttpUrlText>)]
     url: Patch<String>,
     /// Replaces the application's bearer token.
     #[serde(default)]
-    #[schema(value_type = Option<String>, format = Password)]
+    #[schema(value_type = Option<ProvisioningTokenText>)]
     token: Patch<Secret<String>>,
     /// `generic`, `aws`, `slack`, `github` or `atlassian`.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, pattern = "^(generic|aws|slack|github|atlassian)$")]
     profile: Patch<String>,
     /// `active` sends everything, `paused` nothing, `removals_only` deactivations and removals from groups.
     #[serde(default)]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, pattern = "^(active|paused|removals_only)$")]
     state: Patch<String>,
     /// Replaces the groups, by ID or name. An unlisted group loses its linked members in the application.
     #[serde(default)]
-    #[schema(value_type = Option<Vec<String>>)]
+    #[schema(value_type = Option<Vec<String>>, min_items = 0, max_items = 500)]
     groups: Patch<Vec<String>>,
     /// Replaces the attribute mappings.
     #[serde(default)]
-    #[schema(value_type = Option<Vec<AttributeBody>>)]
+    #[schema(value_type = Option<Vec<AttributeBody>>, min_items = 0, max_items = 50)]
     attributes: Patch<Vec<AttributeBody>>,
 }
 
@@ -89,8 +95,8 @@ pub(crate) struct AttributeBody {
 impl From<ProvisioningRequest> for ProvisioningPatch {
     fn from(request: ProvisioningRequest) -> Self {
         Self {
-            url: Patch::Set(request.url),
-            token: request.token.map_or(Patch::Keep, Patch::Set),
+            url: Patch::Set(request.url.into()),
+            token: request.token.map_or(Patch::Keep, |token| Patch::Set(token.into())),
             profile: request.profile.map_or(Patch::Remove, Patch::Set),
             state: request.state.map_or(Patch::Keep, Patch::Set),
             groups: request.groups.map_or(Patch::Remove, Patch::Set),

@@ -10,11 +10,12 @@ use crate::app::provisioning::listing::{
 };
 use crate::domain::provisioning::ProvisioningCommand;
 use crate::domain::{Action, GroupId, UserId};
+use crate::fields::{PageSizeText, Rfc3339, UuidText};
 use crate::handler::{Listed, NoContent, Query};
 use crate::http::problem::Problem;
 use crate::native::clients::client_id;
 use crate::native::{Api, Operation, find_user, route};
-use crate::reply::{Page, PageQuery, time};
+use crate::reply::{Page, PageQuery};
 use crate::signed::{Reader, WriteClients, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -39,9 +40,10 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct UserQuery {
     /// Only users in this state: `active`, `deactivated`, `pending` or `failed`.
+    #[param(pattern = "^(active|deactivated|pending|failed)$")]
     state: Option<String>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,
@@ -52,8 +54,7 @@ struct UserQuery {
 #[schema(as = ProvisionedUser)]
 struct UserView {
     /// The user's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The username, else the email address. A deleted user has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -72,16 +73,16 @@ struct UserView {
     has_access: bool,
     /// Since when the user's deactivation has been waiting (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    deactivation_waiting_since: Option<String>,
+    #[schema(nullable = false)]
+    deactivation_waiting_since: Option<Rfc3339>,
     /// Why the last attempt failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     error: Option<String>,
     /// When it failed (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    error_at: Option<String>,
+    #[schema(nullable = false)]
+    error_at: Option<Rfc3339>,
 }
 
 /// A group in a provisioned application.
@@ -89,8 +90,7 @@ struct UserView {
 #[schema(as = ProvisionedGroup)]
 struct GroupView {
     /// The group's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// Its name. For a deleted group, the name that was sent last.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -107,21 +107,21 @@ struct GroupView {
     error: Option<String>,
     /// When it failed (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, format = DateTime)]
-    error_at: Option<String>,
+    #[schema(nullable = false)]
+    error_at: Option<Rfc3339>,
 }
 
 impl From<ProvisionedUser> for UserView {
     fn from(user: ProvisionedUser) -> Self {
         Self {
-            id: user.id.to_string(),
+            id: UuidText::new(user.id),
             login: user.login,
             user_name: user.user_name,
             remote_id: user.remote_id,
             state: user.state.name(),
             has_access: user.is_wanted,
-            deactivation_waiting_since: user.waiting_since.map(time),
-            error_at: user.error.as_ref().map(|error| time(error.at)),
+            deactivation_waiting_since: user.waiting_since.map(Rfc3339::from),
+            error_at: user.error.as_ref().map(|error| Rfc3339::from(error.at)),
             error: user.error.map(|error| error.detail.into()),
         }
     }
@@ -130,11 +130,11 @@ impl From<ProvisionedUser> for UserView {
 impl From<ProvisionedGroup> for GroupView {
     fn from(group: ProvisionedGroup) -> Self {
         Self {
-            id: group.id.to_string(),
+            id: UuidText::new(group.id),
             name: group.name.map(String::from),
             remote_id: group.remote_id,
             state: group.state.name(),
-            error_at: group.error.as_ref().map(|error| time(error.at)),
+            error_at: group.error.as_ref().map(|error| Rfc3339::from(error.at)),
             error: group.error.map(|error| error.detail.into()),
         }
     }

@@ -4,6 +4,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::app::provisioning::preview::{ProvisioningPreview, Tally};
+use crate::fields::UuidText;
 use crate::handler::Shown;
 use crate::http::problem::Problem;
 use crate::native::clients::client_id;
@@ -69,8 +70,7 @@ struct TallyView {
 #[schema(as = PreviewedUser)]
 struct NamedView {
     /// The user's ID.
-    #[schema(format = Uuid)]
-    id: String,
+    id: UuidText,
     /// The username or email address. For a deactivation, the `userName` in the application.
     name: String,
 }
@@ -97,7 +97,7 @@ impl From<ProvisioningPreview> for PreviewView {
 impl From<Tally> for TallyView {
     fn from(tally: Tally) -> Self {
         let first =
-            tally.examples.into_iter().map(|user| NamedView { id: user.id.to_string(), name: user.name });
+            tally.examples.into_iter().map(|user| NamedView { id: UuidText::new(user.id), name: user.name });
         Self { count: tally.count, first: first.collect() }
     }
 }

@@ -5,6 +5,7 @@ use utoipa::ToSchema;
 
 use crate::domain::delegation::{Manages, Template};
 use crate::domain::{GroupId, Rejection};
+use crate::fields::RoleNameText;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::native::references;
@@ -35,7 +36,7 @@ pub(super) struct Named {
     /// The names of at most 100 roles. A deleted role drops out.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
-    roles: Vec<String>,
+    roles: Vec<RoleNameText>,
     /// The IDs of at most 100 groups. A deleted group drops out.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
@@ -58,7 +59,7 @@ impl ManagesField {
         match manages {
             Manages::All => Self::All(All::All),
             Manages::Named { roles, groups } => Self::Named(Named {
-                roles: roles.iter().map(ToString::to_string).collect(),
+                roles: roles.iter().map(RoleNameText::new).collect(),
                 groups: groups.iter().map(ToString::to_string).collect(),
             }),
         }

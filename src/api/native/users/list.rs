@@ -9,6 +9,7 @@ use crate::app::user_list::{Part, State, Wanted};
 use crate::app::{App, Permit};
 use crate::domain::search::Search;
 use crate::domain::{Rejection, Stored, Timestamp, UserId, user};
+use crate::fields::{PageSizeText, RoleNameText};
 use crate::handler::{Listed, Query};
 use crate::http::problem::Problem;
 use crate::native::{Api, references};
@@ -23,7 +24,7 @@ pub(super) struct UserQuery {
     /// part of a name is enough. At most 200 characters.
     search: Option<String>,
     /// Only users to whom this role is assigned directly.
-    role: Option<String>,
+    role: Option<RoleNameText>,
     /// Only direct members of this group, by its ID or name. Requires `iam:groups:read`.
     group: Option<String>,
     /// `true`: `role` and `group` also match users who have them through a group, at any depth.
@@ -37,7 +38,7 @@ pub(super) struct UserQuery {
     #[param(inline)]
     status: Option<StatusFilter>,
     /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
+    #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,

@@ -65,7 +65,7 @@ impl Kind for EmailTemplates {
             )
         })?;
         let ((kind, language), NewMailText { subject, text }) = (named(kind, language)?, item.parse()?);
-        Ok(vec![Action::Mail(MailCommand::SetText { kind, language, text: MailText { subject, text } })]
-            .into())
+        let text = MailText { subject: subject.into(), text: text.into() };
+        Ok(vec![Action::Mail(MailCommand::SetText { kind, language, text })].into())
     }
 }
