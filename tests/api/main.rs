@@ -37,6 +37,7 @@ mod reference;
 mod requests;
 mod revocation;
 mod rodmena;
+mod route_needs;
 mod schema;
 #[path = "../security/mod.rs"]
 mod security;
