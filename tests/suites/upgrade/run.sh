@@ -20,6 +20,7 @@ if [ "$*" = full ]; then
   OLD=$oldest tests/formats/clusters.py "$BIN"
   OLD=$second NEW=$BIN SAME_LEVEL='' tests/suites/upgrade/rolling.sh
   OLD=$third NEW=$BIN SAME_LEVEL='' tests/suites/upgrade/rolling.sh
+  tests/formats/check_order.py "$last" "$BIN"
   OLD=$last NEW=$BIN tests/suites/upgrade/rolling.sh
   OLD=$last NEW=$BIN LINKS=rtt=20 tests/suites/upgrade/rolling.sh
 else
