@@ -89,10 +89,76 @@ impl MemoryRows {
         self.revision += 1;
         #[cfg(test)]
         crate::tests::decisions::recorder::note(self.revision, at, command);
-        let mut next = self.clone();
-        let reply = apply(&mut next, at, self.revision, command)?;
-        *self = next;
-        Ok(reply)
+
+        let revision = self.revision;
+        let (result, before) = self.record_changes(|rows| apply(rows, at, revision, command));
+        if result.is_err() {
+            self.undo_changes(before);
+        }
+        result
+    }
+
+    /// Also returns the previous values of the written rows, which costs far less than a copy of all rows.
+    pub(crate) fn record_changes<T>(&mut self, write: impl FnOnce(&mut dyn Rows) -> T) -> (T, Before) {
+        let mut journal = Journal { rows: self, before: Before::new() };
+        let result = write(&mut journal);
+        (result, journal.before)
+    }
+
+    pub(crate) fn undo_changes(&mut self, before: Before) {
+        for (key, row) in before {
+            match row {
+                Some(row) => self.rows.insert(key, row),
+                None => self.rows.remove(&key),
+            };
+        }
+    }
+}
+
+/// The rows that a command changed, with their previous values.
+pub(crate) type Before = BTreeMap<Vec<u8>, Option<MemoryRow>>;
+
+/// Rows that record the changes of a command, so that they can be hashed or undone.
+struct Journal<'r> {
+    rows: &'r mut MemoryRows,
+    before: Before,
+}
+
+impl Journal<'_> {
+    fn remember(&mut self, key: &[u8]) {
+        let rows = &self.rows.rows;
+        self.before.entry(key.to_vec()).or_insert_with(|| rows.get(key).cloned());
+    }
+}
+
+impl Read for Journal<'_> {
+    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
+        self.rows.get(key)
+    }
+
+    fn scan(
+        &self,
+        prefix: &[u8],
+        after: Option<&[u8]>,
+        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
+    ) {
+        self.rows.scan(prefix, after, visit);
+    }
+}
+
+impl Rows for Journal<'_> {
+    fn put(&mut self, key: &[u8], value: &[u8]) {
+        self.remember(key);
+        self.rows.put(key, value);
+    }
+
+    fn delete(&mut self, key: &[u8]) {
+        self.remember(key);
+        self.rows.delete(key);
+    }
+
+    fn forget(&mut self, key: &[u8]) {
+        self.delete(key);
     }
 }
 

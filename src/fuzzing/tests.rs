@@ -9,16 +9,12 @@
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 use std::{env, fs};
 
 use super::targets;
 
-/// Mutations of each target.
-const MUTATIONS: u64 = 1_500;
-/// A target that is slow has as many as it gets done in this time, and some at least.
-const LONGEST: Duration = Duration::from_millis(700);
-const FEWEST: u64 = 20;
+/// Mutations of each target. `tests/run properties` runs more.
+const MUTATIONS: u64 = 50;
 
 /// What no input is longer than: an HTTP body and a bit.
 const MAX_BYTES: usize = 70_000;
@@ -43,11 +39,7 @@ fn run_all() {
         let seeds = seeds(name);
         let mut random = Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ digest(name));
         let fault = seeds.iter().find_map(|bytes| fault(target, bytes)).or_else(|| {
-            let begun = Instant::now();
-            let is_on = |done: u64| {
-                done < FEWEST * times || begun.elapsed() < LONGEST * u32::try_from(times).unwrap()
-            };
-            (0..MUTATIONS * times).take_while(|done| is_on(*done)).find_map(|_| {
+            (0..MUTATIONS * times).find_map(|_| {
                 let bytes = mutated(&seeds, &mut random);
                 fault(target, &bytes)
             })

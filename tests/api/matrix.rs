@@ -47,8 +47,7 @@ async fn every_caller_gets_from_every_route_what_the_table_says() {
         let _ = write!(matrix, "{:<72}", route.name);
         let mut may_have_changed = true;
         for (index, caller) in CALLERS.into_iter().enumerate() {
-            // Each new SAML application or provider costs an RSA key.
-            if may_have_changed || !route.pattern.contains("}/saml") {
+            if may_have_changed {
                 things.renew(&world, route).await;
             }
             let mut sample = things.sample(route);
@@ -63,10 +62,6 @@ async fn every_caller_gets_from_every_route_what_the_table_says() {
             assert!(reply.status < 500, "{} as {caller}: {}", route.name, reply.json);
             let _ = write!(matrix, " {:>8}", reply.status);
             may_have_changed = route.method != "GET" && reply.status < 400;
-            if SPENDING.contains(&route.name) {
-                things.keystone = Desk::make(&world, &account).await;
-                keystone = keystone_tokens(&world, &account, &things).await;
-            }
             // These take a secret instead of a token, and the samples have no good one.
             let takes_secret = [
                 "POST /v1/setup",
@@ -81,6 +76,11 @@ async fn every_caller_gets_from_every_route_what_the_table_says() {
             }
         }
         matrix.push('\n');
+        // Each caller has spent only its own token.
+        if SPENDING.contains(&route.name) {
+            things.keystone = Desk::make(&world, &account).await;
+            keystone = keystone_tokens(&world, &account, &things).await;
+        }
     }
     let changed =
         [("matrix.golden", matrix), ("open_routes.golden", open)].map(|(name, now)| differs(name, &now));

@@ -6,6 +6,7 @@ use std::process::{Command, Output};
 use std::sync::Arc;
 
 use conclave::api::Api;
+use conclave::api::access::{Access, Need};
 use conclave::api::routes::Route;
 use conclave::app::Request;
 use conclave::auth::kek::Kek;
@@ -217,7 +218,10 @@ async fn every_denial_leaves_exactly_one_record_that_says_who_was_denied_what() 
     let mut things = Things::make(&world, &account).await;
     let mut denied = Vec::new();
     for (index, route) in Api::routes().iter().enumerate().filter(|(_, route)| !of_keystone(route)) {
-        things.renew(&world, route).await;
+        // These routes reject the caller before they look at what the request names.
+        if !matches!(route.access, Access::Bearer(Need::Permission(_))) && !of_client_key(route) {
+            things.renew(&world, route).await;
+        }
         let ask = things.sample(route).ask(&world, index).by(&plain.token).header("user-agent", "walker/1");
         let reply = ask.await;
         if reply.status == 403 {

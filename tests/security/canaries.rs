@@ -274,12 +274,12 @@ async fn l2_names_and_headers_cannot_write_lines_of_the_log() {
     }
     for node in 0..3 {
         let log = processes.log(node);
-        assert!(log.lines().count() > 1_000, "nothing to look through");
+        assert!(log.lines().nth(1_000).is_some(), "nothing to look through");
         for (what, sign) in
             [("escape", '\u{1b}'), ("right to left", '\u{202e}'), ("NUL", '\0'), ("CSI", '\u{9b}')]
         {
-            let line = log.lines().find(|line| line.contains(sign));
-            assert!(line.is_none(), "{what} in {:?}", line.unwrap_or_default());
+            let line = log.split_once(sign).map(|(before, _)| before.lines().next_back().unwrap_or_default());
+            assert!(line.is_none(), "{what} after {:?}", line.unwrap_or_default());
         }
         let forged = log.lines().find(|line| line.starts_with("2026-01-01T00:00:00Z"));
         assert!(forged.is_none(), "{forged:?}");

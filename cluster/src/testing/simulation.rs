@@ -144,7 +144,7 @@ fn simulation_replays_exactly() {
 }
 
 /// The number in an ordinary test run; `scripts/release.sh simulation` runs more.
-const SEEDS: u64 = 30;
+const SEEDS: u64 = 12;
 const THREADS: u64 = 2;
 const CLIENTS: u64 = 4;
 const FIGHT: Duration = Duration::from_secs(4);

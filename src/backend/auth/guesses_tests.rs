@@ -228,6 +228,19 @@ proptest! {
         }
         prop_assert_eq!(length, unrepeated(&chars).len());
     }
+}
+
+/// Estimates are slow, so only `tests/run properties` runs the usual number of cases.
+fn sample_config() -> ProptestConfig {
+    if std::env::var_os("PROPTEST_CASES").is_some() {
+        ProptestConfig::default()
+    } else {
+        ProptestConfig::with_cases(32)
+    }
+}
+
+proptest! {
+    #![proptest_config(sample_config())]
 
     #[test]
     fn any_text_has_a_strength(text in texts(), about in texts()) {

@@ -156,7 +156,6 @@ fn an_existing_url_stays_with_its_issuers() {
 #[test]
 fn a_cluster_with_more_than_a_thousand_users_is_not_set_up() {
     let mut rows = new_cluster();
-    // Not `MemoryRows::apply`, which copies all rows for each command.
     let apply = |rows: &mut MemoryRows, account, action| {
         crate::apply(rows, Timestamp(1), 1, &command(account, Actor::System, action))
     };

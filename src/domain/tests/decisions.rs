@@ -13,7 +13,6 @@ pub(crate) mod recorder;
 
 use std::collections::BTreeMap;
 use std::io;
-use std::ops::ControlFlow;
 use std::path::Path;
 
 use flate2::Compression;
@@ -23,8 +22,8 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::rows::tables;
-use crate::testing::{MemoryRow, MemoryRows};
-use crate::{Command, RawRow, Read, Rejection, Reply, Rows, Timestamp, level};
+use crate::testing::{Before, MemoryRows};
+use crate::{Command, Rejection, Reply, Timestamp, level};
 
 /// The decisions of the last release.
 #[derive(Serialize, Deserialize)]
@@ -52,73 +51,16 @@ struct Recorded {
 }
 
 type Decision = Result<Reply, Rejection>;
-/// The rows that a command changed, with their previous values.
-type Before = BTreeMap<Vec<u8>, Option<MemoryRow>>;
-
-/// Rows that record the changes of a command, so that they can be hashed or undone.
-struct Journal<'r> {
-    rows: &'r mut MemoryRows,
-    before: Before,
-}
-
-impl Journal<'_> {
-    fn remember(&mut self, key: &[u8]) {
-        let rows = &self.rows.rows;
-        self.before.entry(key.to_vec()).or_insert_with(|| rows.get(key).cloned());
-    }
-}
-
-impl Read for Journal<'_> {
-    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
-        self.rows.get(key)
-    }
-
-    fn scan(
-        &self,
-        prefix: &[u8],
-        after: Option<&[u8]>,
-        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-    ) {
-        self.rows.scan(prefix, after, visit);
-    }
-}
-
-impl Rows for Journal<'_> {
-    fn put(&mut self, key: &[u8], value: &[u8]) {
-        self.remember(key);
-        self.rows.put(key, value);
-    }
-
-    fn delete(&mut self, key: &[u8]) {
-        self.remember(key);
-        self.rows.delete(key);
-    }
-
-    fn forget(&mut self, key: &[u8]) {
-        self.delete(key);
-    }
-}
 
 /// Applies the next command. Undoes the changes of a rejected one.
 fn decide(rows: &mut MemoryRows, at: Timestamp, command: &Command) -> (Decision, Before) {
     let revision = rows.revision;
-    let mut journal = Journal { rows, before: Before::new() };
-    let decision = crate::apply(&mut journal, at, revision, command);
-    let mut before = journal.before;
+    let (decision, mut before) = rows.record_changes(|rows| crate::apply(rows, at, revision, command));
     if decision.is_err() {
-        take_back(rows, std::mem::take(&mut before));
+        rows.undo_changes(std::mem::take(&mut before));
     }
     before.retain(|key, row| rows.rows.get(key) != row.as_ref());
     (decision, before)
-}
-
-fn take_back(rows: &mut MemoryRows, before: Before) {
-    for (key, row) in before {
-        match row {
-            Some(row) => rows.rows.insert(key, row),
-            None => rows.rows.remove(&key),
-        };
-    }
 }
 
 fn hash(decision: &Decision, changed: &Before, rows: &MemoryRows) -> u32 {
@@ -274,13 +216,13 @@ fn what_the_new_level_decides_otherwise_is_listed() {
 
 /// The decision and the changes of a cluster at this level. The rows stay unchanged.
 fn decided_at(level: u32, rows: &mut MemoryRows, at: Timestamp, command: &Command) -> (Decision, Before) {
-    let now = rows.rows.clone();
     let revision = std::mem::take(&mut rows.revision);
-    tables::LEVEL.put(rows, &[], &level).unwrap();
+    let ((), old_level) = rows.record_changes(|rows| tables::LEVEL.put(rows, &[], &level).unwrap());
     rows.revision = revision;
     let (decision, before) = decide(rows, at, command);
     let written = written_by(&before, rows);
-    rows.rows = now;
+    rows.undo_changes(before);
+    rows.undo_changes(old_level);
     (decision, written)
 }
 

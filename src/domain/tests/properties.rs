@@ -109,8 +109,9 @@ fn histories_reach_every_action() {
     let mut groups = proptest::test_runner::TestRunner::deterministic();
     let mut done = std::collections::BTreeMap::<String, usize>::new();
     let mut refused = std::collections::BTreeMap::<String, usize>::new();
+    let histories = prop::collection::vec(steps::step(), 1..100);
     for _ in 0..300 {
-        let steps = prop::collection::vec(steps::step(), 1..100).new_tree(&mut runner).unwrap().current();
+        let steps = histories.new_tree(&mut runner).unwrap().current();
         let mut world = World::new();
         // Short histories rarely create a group and then use it.
         let id = pools::any_group().new_tree(&mut groups).unwrap().current();

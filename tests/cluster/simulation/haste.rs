@@ -12,6 +12,7 @@ use conclave_cluster::testing::{self, Random, Setup, World};
 use tokio::time::{self, Instant};
 
 use super::history::{History, request};
+use super::seeds;
 use super::system::{Bug, System};
 
 async fn hurry(random: Random) -> Result<(), String> {
@@ -55,7 +56,7 @@ async fn hurry(random: Random) -> Result<(), String> {
 
 #[test]
 fn who_is_told_that_nothing_was_done_finds_nothing() {
-    for seed in 1..=3 {
+    for seed in seeds(1) {
         testing::run(seed, hurry).unwrap_or_else(|reason| panic!("seed {seed}: {reason}"));
     }
 }

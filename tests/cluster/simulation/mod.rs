@@ -83,19 +83,19 @@ async fn fight(random: Random, bug: Bug) -> Result<Outcome, String> {
     Ok(Outcome { changes: history.changes(), checks: history.checks(), revision })
 }
 
-fn seeds() -> Vec<u64> {
+fn seeds(default_count: u64) -> Vec<u64> {
     let number = |name| std::env::var(name).ok().and_then(|text| text.parse().ok());
     if let Some(seed) = number("CONCLAVE_SIM_SEED") {
         return vec![seed];
     }
     let first = number("CONCLAVE_SIM_FIRST").unwrap_or(1);
-    (first..first + number("CONCLAVE_SIM_SEEDS").unwrap_or(SEEDS)).collect()
+    (first..first + number("CONCLAVE_SIM_SEEDS").unwrap_or(default_count)).collect()
 }
 
 #[test]
 fn what_people_are_told_fits_together_whatever_goes_wrong() {
     let mut failed = Vec::new();
-    for seed in seeds() {
+    for seed in seeds(SEEDS) {
         match testing::run(seed, |random| fight(random, Bug::None)) {
             Ok(outcome) => {
                 println!("seed {seed}: {outcome:?}");
@@ -133,4 +133,4 @@ fn bugs_that_are_put_in_are_found() {
 const PEOPLE: u64 = 5;
 const FIGHT: Duration = Duration::from_secs(10);
 /// `scripts/release.sh simulation` runs more.
-const SEEDS: u64 = 4;
+const SEEDS: u64 = 2;

@@ -188,8 +188,10 @@ async fn applying_waits_for_a_copy_that_lags() {
     let disk = MemoryDisk::new();
     let store = open(&disk).0;
     let lag = |index: u64, commands: u64, bytes: usize| {
-        let proposals: Vec<_> =
-            (0..commands).map(|number| put(index << 32 | number, "x", &vec![0; bytes])).collect();
+        let encoded = put(0, "x", &vec![0; bytes]);
+        let proposals: Vec<_> = (0..commands)
+            .map(|number| Proposal { request: request(index << 32 | number), ..encoded.clone() })
+            .collect();
         store.apply(at_index(index), Entry::Commands { at: LogTime(1), proposals: &proposals }).unwrap();
     };
     // Many short commands, then few long ones.

@@ -258,6 +258,9 @@ fn histories_lock_and_unlock() {
             judged += usize::from(after.strangers.judged == 1);
             spent += usize::from(after.strangers.judged > JUDGED_WHILE_LOCKED);
         }
+        if locked > 50 && ended > 20 && judged > 20 && spent > 20 {
+            return;
+        }
     }
-    assert!(locked > 50 && ended > 20 && judged > 20 && spent > 20, "{locked} {ended} {judged} {spent}");
+    panic!("{locked} {ended} {judged} {spent}");
 }

@@ -33,14 +33,16 @@ struct Simulation {
     last_number: usize,
 }
 
-const SEEDS: u64 = 8;
+/// `tests/run simulation` runs more.
+const SEEDS: u64 = 4;
 const STEPS: usize = 250;
 const OWN_USER: &str = "own@x.test";
 const SHARED_GROUP: &str = "group0";
 
 #[tokio::test(start_paused = true)]
 async fn the_application_ends_in_the_intended_state() {
-    for seed in 0..SEEDS {
+    let seeds = std::env::var("CONCLAVE_SIM_SEEDS").map_or(SEEDS, |text| text.parse().unwrap());
+    for seed in 0..seeds {
         println!("seed {seed}");
         let profile = if seed % 3 == 0 { Profile::Aws } else { Profile::Generic };
         Simulation::new(seed, profile, seed % 2 == 1).run().await;

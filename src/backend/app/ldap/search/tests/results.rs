@@ -172,8 +172,9 @@ fn list_members(tree: &Tree, key: Key) -> Vec<String> {
 
 #[test]
 fn a_planned_search_equals_a_scan() {
+    let seeds: usize = std::env::var("CONCLAVE_SEARCH_SEEDS").map_or(4, |text| text.parse().unwrap());
     let mut found = 0;
-    for seed in 0..12 {
+    for seed in (0..).take(seeds) {
         let random = &mut Random(seed);
         // The rows of another history stand for those before a restore, or before a snapshot was installed.
         let views = [draw_history(random), draw_history(random)].concat();
@@ -207,7 +208,7 @@ fn a_planned_search_equals_a_scan() {
             found += usize::from(!scanned.is_empty());
         }
     }
-    assert!(found > 500, "only {found} searches have found something");
+    assert!(found > seeds * 250 / 6, "only {found} searches have found something");
 }
 
 #[test]
