@@ -1,7 +1,7 @@
 //! Reads the sources and fails where one knows what it must not know, or has grown too long.
 //!
-//! A module imports only what stands to its right in [`LAYERS`], and [`LEAVES`]. Test modules (behind
-//! `#[cfg(test)]`) may look anywhere: they do not run on a node.
+//! Cargo keeps the crates apart. These checks order the modules inside a crate, and limit what a crate uses of its
+//! dependencies. Test modules (behind `#[cfg(test)]`) may look anywhere: they do not run on a node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -9,24 +9,20 @@ use std::path::{Path, PathBuf};
 
 use crate::root;
 
-/// From the outside in.
-const LAYERS: [&str; 13] = [
-    "main", "serve", "sample", "cli", "node", "api", "http", "app", "leader", "tenants", "auth", "replica",
-    "domain",
-];
+/// The modules of the root crate, and the crate `cli` between them. None imports one to its left.
+const ROOT_LAYERS: [&str; 5] = ["main", "serve", "sample", "cli", "node"];
 
-/// Crates of their own: `crate::x` is a module of theirs, or one that their `lib.rs` imports.
-const CRATES: [&str; 8] = ["cli", "client", "domain", "http", "import", "ldap", "saml", "scim"];
+/// The same for the backend.
+const BACKEND_LAYERS: [&str; 5] = ["app", "leader", "tenants", "auth", "replica"];
 
-/// What programs of others use: it knows the wire and nothing of the server, and of the server only the command line uses it.
-const CLIENT: &str = "client";
-const CLIENT_MAY: [&str; 2] = ["clock", "secret"];
-
-/// What anybody may import, but the domain, and what imports nothing but each other.
+/// The modules of the backend and of `base` that import nothing of ours but each other.
 const LEAVES: [&str; 6] = ["config", "clock", "date", "rate", "secret", "telemetry"];
 
 /// Who may name the crate that replicates.
 const CLUSTER_USERS: [&str; 7] = ["main", "node", "cli", "app", "leader", "tenants", "replica"];
+
+/// Who may name only its [`READ_ONLY`] part.
+const CLUSTER_READERS: [&str; 5] = ["sample", "console", "api", "http", "auth"];
 
 /// What of that crate is only read, and so may be named by whoever answers a caller: no command can be
 /// given with it.
@@ -172,19 +168,19 @@ fn wrong_arrows_are_seen() {
         ("src/backend/replica.rs", "use super::leader::Leader;"),
         ("src/backend/auth/mod.rs", "use crate::{domain::UserId, app::{Caller, x::Y}};"),
         ("src/backend/auth/mod.rs", "use conclave_cluster::Cluster;"),
-        ("src/backend/tenants/mod.rs", "fn f() { crate::http::router::go() }"),
+        ("src/backend/tenants/mod.rs", "fn f() { crate::app::jobs::go() }"),
         ("src/backend/config/mod.rs", "use crate::domain::Lifetime;"),
         ("src/http/lib.rs", "use conclave_cluster::Cluster;"),
-        ("src/http/lib.rs", "use conclave_cli::dev;"),
+        ("src/api/call.rs", "use conclave_cluster::Cluster;"),
+        ("src/console/cluster.rs", "use conclave_cluster::{Cluster, NodeId};"),
+        ("src/node/admin.rs", "use crate::sample::fill;"),
+        ("src/node.rs", "use crate::dev::SAMPLE_ADMINISTRATOR;"),
+        ("src/node.rs", "use conclave_client::Client;"),
         ("src/node.rs", "use crate::cli::dev;"),
         ("src/node.rs", "use sled::Db;"),
         ("src/node.rs", "use openraft::Raft;"),
         ("src/surprise.rs", "use crate::domain::UserId;"),
-        ("src/client/native/users.rs", "use conclave_domain::UserId;"),
-        ("src/client/lib.rs", "use conclave_backend::clock;"),
-        ("src/client/lib.rs", "use conclave_cluster::LogTime;"),
-        ("src/api/call.rs", "use conclave_client::Client;"),
-        ("src/base/secret.rs", "use crate::client::Error;"),
+        ("src/backend/surprise.rs", "use std::fmt;"),
     ] {
         assert_eq!(faults(path, text), 1, "{path}: {text}");
     }
@@ -193,14 +189,12 @@ fn wrong_arrows_are_seen() {
         ("src/domain/lib.rs", "mod user;\npub use user::User;\n// use tokio::time;"),
         ("src/backend/auth/mod.rs", "use conclave_cluster::LogTime;\nuse crate::secret::Secret;"),
         ("src/domain/user.rs", "pub enum Cause { A }\nconst A: u8 = 1;"),
+        ("src/backend/telemetry.rs", r#"format!(",conclave_cli::{rest}")"#),
         ("src/main.rs", "use conclave::cli;"),
-        ("src/client/lib.rs", "pub use conclave_base::{clock, secret};"),
-        ("src/cli/dev/mod.rs", "use crate::Stop;"),
-        (
-            "src/client/verify.rs",
-            "use super::native::Account;\nuse crate::clock::Clock;\nuse crate::secret::Secret;",
-        ),
-        ("src/backend/replica.rs", "#[cfg(test)]\nmod tests {\n    use crate::api::x;\n}"),
+        ("src/node.rs", "use crate::{api::Api, console};"),
+        ("src/console/page.rs", "use crate::{api::Api, app::App};\nuse conclave_cluster::state::View;"),
+        ("src/api/signed.rs", "use super::Api;\nuse crate::{app::App, domain::Action};"),
+        ("src/backend/replica.rs", "#[cfg(test)]\nmod tests {\n    use crate::app::x;\n}"),
     ] {
         assert_eq!(faults(path, text), 0, "{path}: {text}");
     }
@@ -219,10 +213,12 @@ fn wrong_arrows(source: &Source) -> Vec<String> {
     let top = module.first().map_or("lib", String::as_str);
     let code = code_of(&source.text);
     let mut wrong: BTreeSet<String> = BTreeSet::new();
+    let layers = find_layers(&source.path).filter(|_| top != "lib");
+    if layers.is_some_and(|layers| !layers.contains(&top) && !LEAVES.contains(&top)) {
+        wrong.insert(format!("{top} has no place in the layers of its crate"));
+    }
     for path in paths(&code, &module) {
-        if let Some(why) = refusal(top, &path) {
-            wrong.insert(why);
-        }
+        wrong.extend(refusal(top, &path).or_else(|| check_layers(layers?, top, &path)));
     }
     if top == "domain" && code.split_whitespace().any(|word| word == "async") {
         wrong.insert("the domain waits for nothing".to_owned());
@@ -232,12 +228,11 @@ fn wrong_arrows(source: &Source) -> Vec<String> {
 
 /// Why a module below `top` must not name `path`.
 fn refusal(top: &str, path: &str) -> Option<String> {
-    let mut parts = path.split("::");
-    let (root, second) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let root = path.split("::").next().unwrap_or_default();
     if REPLICATION.contains(&root) {
         return Some(format!("{root} is named in cluster/ only"));
     }
-    let may_read = ["sample", "api", "http", "auth"].contains(&top) && READ_ONLY.contains(&path);
+    let may_read = CLUSTER_READERS.contains(&top) && READ_ONLY.contains(&path);
     if root == "conclave_cluster" && !may_read && !CLUSTER_USERS.contains(&top) {
         return Some(format!("{top} must not know {path}"));
     }
@@ -247,30 +242,35 @@ fn refusal(top: &str, path: &str) -> Option<String> {
             return Some(format!("the domain must not know {path}"));
         }
     }
-    let other = match root {
-        "crate" if CRATES.contains(&top) => return None,
-        "conclave_backend" if top == CLIENT => "backend",
-        "crate" | "conclave" | "conclave_backend" | "conclave_base" => second,
-        _ => root.strip_prefix("conclave_").filter(|name| CRATES.contains(name))?,
-    };
-    (!["", top].contains(&other) && !may_import(top, other)).then(|| format!("{top} must not import {other}"))
+    None
 }
 
-fn may_import(top: &str, other: &str) -> bool {
-    if top == CLIENT || other == CLIENT {
-        return ["lib", "cli"].contains(&top) || CLIENT_MAY.contains(&other);
+/// The layers of a file's crate. The other crates have none: `crate::app` there is an alias of a dependency.
+fn find_layers(file: &Path) -> Option<&'static [&'static str]> {
+    if file.starts_with("src/backend") {
+        return Some(&BACKEND_LAYERS);
     }
-    let rank = |name: &str| LAYERS.iter().position(|layer| *layer == name);
-    match (rank(top), rank(other)) {
-        // The list of modules itself.
-        _ if top == "lib" => true,
-        // A macro or a type of the crate's root, not a module.
-        (_, None) if !LEAVES.contains(&other) => rank(top).is_some(),
-        (Some(from), Some(to)) => from < to,
-        (Some(_), None) => true,
-        (None, Some(_)) => false,
-        (None, None) => LEAVES.contains(&top) || (top, other) == ("import", "date"),
-    }
+    let directory: PathBuf = file.components().take(2).collect();
+    let is_own_crate = root().join(directory).join("Cargo.toml").exists();
+    (!is_own_crate).then_some(&ROOT_LAYERS)
+}
+
+/// Why the layers forbid a module below `top` to name `path`.
+fn check_layers(layers: &[&str], top: &str, path: &str) -> Option<String> {
+    let mut parts = path.split("::");
+    let other = match (parts.next()?, parts.next()?) {
+        // The root crate exports `cli::dev` under this name.
+        ("crate" | "conclave", "dev") => "cli",
+        ("crate" | "conclave" | "conclave_base", module) => module,
+        (name, _) => name.strip_prefix("conclave_")?,
+    };
+
+    let is_wrong = match layers.iter().position(|layer| *layer == top) {
+        // The root crate depends on the client only to export it.
+        Some(rank) => layers[..rank].contains(&other) || other == "client",
+        None => LEAVES.contains(&top) && !LEAVES.contains(&other),
+    };
+    is_wrong.then(|| format!("{top} must not import {other}"))
 }
 
 /// `src/a/b.rs` is `a::b`, as are `src/a/b/mod.rs`, `src/backend/a/b.rs` and `src/base/a/b.rs`.
@@ -320,8 +320,8 @@ fn paths(code: &str, module: &[String]) -> Vec<String> {
         root != "self" && !local.contains(&root) && !root.starts_with(char::is_uppercase)
     });
     let mut found: Vec<String> = found.iter().map(|path| absolute(path, module)).collect();
-    // A log target is no dependency.
-    let rest = rest.replace("\"openraft::", "\"");
+    // A log target is no dependency, alone or after the comma of a filter.
+    let rest = rest.replace("\"openraft::", "\"").replace("\"conclave::", "\"").replace(",conclave_", ",");
     let ends = |c: char| !(c.is_alphanumeric() || c == '_' || c == ':');
     let roots = ["crate::", "conclave::", "conclave_", "std::", "tokio::", "sled::", "openraft::"];
     found.extend(
