@@ -16,7 +16,8 @@
 //! receives one when it joins ([`enrol`]), may replace it while it runs (`certificates`), and is refused once it is
 //! removed (`fence`). A leader whose disk is nearly full refuses most commands (`disk_space`). `timekeeper` keeps the time
 //! that entries are stamped with (`time`). `raft` implements the interfaces of openraft. `testing` runs whole nodes on
-//! simulated parts.
+//! simulated parts. `archive` writes and reads backups, and `offline` creates a data directory from a backup or from the
+//! last surviving node.
 //!
 //! # A counter
 //!

@@ -3,6 +3,9 @@
 //! Every request passes the same steps: authenticate → authorize → parse → execute or read → respond; `access`
 //! describes how this order is enforced. This layer has no business rules: `domain` decides what is allowed, and `app`
 //! runs operations of several steps. The path selects the surface, never the format of a token.
+//!
+//! `routes` declares and finds routes. The handlers of `/v1` (`native`) are typed: see `handler`. Those of the older APIs
+//! and the protocols return an [`Answer`]. The console is a crate of its own, which builds on this one.
 
 pub mod access;
 pub mod authzen;
@@ -61,7 +64,7 @@ pub struct Api {
     pub metrics: Arc<Metrics>,
 }
 
-/// The result of a handler: a reply, or a problem that its surface renders in its own format.
+/// The result of an untyped handler: a reply, or a problem that its surface renders in its own format.
 pub type Answer = Result<Response, Problem>;
 
 impl Api {
@@ -99,7 +102,7 @@ impl Api {
         Ok(all)
     }
 
-    /// Every route of every API, and the pages of the cluster. The routes of [`authzen`], [`openid`], [`saml`] and [`scim`]
+    /// Every route of every API, with probes and API docs. The routes of [`authzen`], [`openid`], [`saml`] and [`scim`]
     /// are not included: standards define them.
     pub fn routes() -> Vec<Route> {
         [

@@ -3,6 +3,10 @@
 //! The server renders the pages, and they work without JavaScript. Changes use the commands of `/v1`, with the permissions of the
 //! signed-in user: the browser session of the OpenID Provider becomes a [`Caller`].
 //!
+//! `page!` declares a route and its permission. The handler gets a `Page`, reads with the same permits as `/v1`, and renders
+//! an Askama template from `pages/`. A change is a POST form with a hidden idempotency key, and its response redirects to a
+//! page that confirms it. `pages/console.js` refreshes parts of pages.
+//!
 //! [`Caller`]: crate::app::Caller
 
 mod applications;

@@ -1,4 +1,7 @@
 //! Authenticates the user of a page: the browser session of the OpenID Provider becomes a caller with the user's own permissions.
+//!
+//! The session is looked up after a linearizable read. The user must sign in again after 12 hours, or after an hour without
+//! opening a page. Forms are accepted only from the cluster's own origin (CSRF protection).
 
 use std::cmp::Reverse;
 

@@ -3,6 +3,9 @@
 //! Each action is authorized and audited as if it were sent by hand. The API layer derives the actions from a file, on a
 //! [`Draft`] of the rows.
 //!
+//! The whole command is rejected if the rows that the plan depends on have changed, or if its caller would lose an
+//! administrative right.
+//!
 //! # Why a fingerprint, and not an expectation for each object
 //! A plan also depends on rows without a revision of their own in the API, such as the roles of a group, and on rows that do not
 //! exist, such as a second webhook with the same URL.

@@ -10,6 +10,10 @@
 //! | `changes` | the row guard that begins, resets and completes offboardings |
 //! | [`upkeep`] | erases old offboardings, and catches up with changes that affect all users at once |
 //!
+//! It begins when an administrator, a directory or an end date disables the user. In the same command, the row guards revoke
+//! the credentials and queue logout tokens. Then the leader updates the user's accounts in applications: see
+//! [`crate::provisioning`].
+//!
 //! # Why items are derived
 //! Deleting a client, pausing its provisioning or restoring the account changes the items of any number of users. No command could
 //! rewrite them all.

@@ -2,6 +2,8 @@
 //!
 //! Registration is optional, also for a parent. Attributes are stored for applications, and decide nothing.
 //!
+//! Inherited access is never stored, so moving a resource with any number of descendants writes a few rows.
+//!
 //! # Why a move requires more than the resource's own type
 //! A new parent passes its bindings to all descendants. With `folder:*` alone, a caller could move any folder into its own, and
 //! so read the records in it. No command may walk the descendants, so `nesting` knows which types can be among them.

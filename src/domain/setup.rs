@@ -1,5 +1,7 @@
 //! The setup of a cluster for an organization, and the commands by which operators manage sign-up and accounts.
 //!
+//! The setup creates the first administrator, stores the cluster's URL, makes `default` the main account and closes sign-up.
+//!
 //! # Why the setup is one command
 //! A cluster must never have its administrator and still be open to strangers, and of two racing setups one must win whole.
 //! Its steps are ordinary actions, so each leaves its usual audit record.

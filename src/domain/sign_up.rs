@@ -1,4 +1,6 @@
 //! Whether anonymous callers can create accounts in this cluster. Each node has settings for that too, and both must allow it.
+//!
+//! The cluster's setting is a row that `apply` checks, so closing sign-up holds on all nodes at once.
 
 use serde::{Deserialize, Serialize};
 

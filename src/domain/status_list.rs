@@ -1,6 +1,8 @@
 //! Token status lists (IETF Token Status List): one bit for each session, from which services that validate tokens offline
 //! learn of revocations.
 //!
+//! A session gets the next index of a list when it opens.
+//!
 //! # Why no bit is stored
 //! A session ends in many ways that do not touch its row: by an epoch, a parent, a consent, a disabled client. So only the
 //! indexes are stored, and the bits are computed by [`session::live`], like the result of an online check.

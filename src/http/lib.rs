@@ -12,8 +12,8 @@
 //! # Why
 //! - A separate accept loop: `warp::serve` has no protection against slow clients, no limits and no TLS.
 //! - A router in front of the filters: in a chain of filters the last route costs five times as much as the first.
-//! - A body is read completely before its handler runs. No body is longer than 64 KiB, so its length, time and errors
-//!   are checked in one place, independent of the handler.
+//! - A body is read completely before its handler runs, so its length, time and errors are checked in one place. It has
+//!   at most 64 KiB, unless its route declares another limit or a streamed upload.
 
 pub mod context;
 pub mod cors;

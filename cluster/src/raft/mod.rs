@@ -1,4 +1,5 @@
-//! Connects openraft to the storage, transport and runtime of this crate.
+//! Connects openraft to the storage, transport and runtime of this crate. Replication is pipelined, and an interrupted
+//! snapshot transfer resumes.
 //!
 //! openraft's own types are neither stored nor sent: [`convert`] maps them to records that carry a version, because
 //! openraft does not promise their layouts.

@@ -1,9 +1,9 @@
 //! The OpenAPI specification and its browser, both served by this node from the binary.
 //!
 //! # Why
-//! - Schemas are derived from the types that handlers read and write, so they cannot drift. The rest is declared at the
-//!   route itself, in the list of its module. So the document has every route, with its path and its access rule. A
-//!   test parses the example of each request with the type of its handler.
+//! - In `/v1`, the access rule, body, query and response follow from the handler's signature (`contract`), so they cannot
+//!   drift. The older APIs and AuthZEN name their types at the route (`untyped`). Texts, examples and further error
+//!   statuses are declared at the route too (`operation`). A test parses the example of each request with its type.
 //! - Only the files that the browser loads are served, and none comes from another host. Its page is part of this
 //!   project, in `page/`: it fits a phone, and opens no group by default, because showing all operations takes seconds.
 

@@ -2,6 +2,9 @@
 //!
 //! A configuration is JSON here. YAML, files and environment variables are the CLI's business.
 //!
+//! If the account changes before the command is in the log, the node plans again. It continues if the result still matches
+//! the request's `digest`.
+//!
 //! # Why a plan compares rows with rows
 //! A [`kind::Kind`] turns a listed object into the actions that the API would send, and the [`planner`] runs them on a draft. The
 //! plan is the difference between the export of the account and that of the draft. So validation, defaults and normalization are

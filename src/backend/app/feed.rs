@@ -1,5 +1,8 @@
 //! Event feeds: send new records of an account's audit log to programs and pages that stay connected.
 //!
+//! One task on each node wakes all feeds when entries were applied, at most ten times a second. Each feed checks that its
+//! session and permission are still valid, and sends the records that are new to it.
+//!
 //! # Why the audit log
 //! It is replicated, and numbered without gaps. So a client can continue on any node, and no node stores anything for clients
 //! that are disconnected. A node applies only committed entries, so no feed reports an event that did not happen.

@@ -1,6 +1,7 @@
 //! Signs token status lists, and refers to them in access tokens.
 //!
-//! A node computes a list only on request, and at most once in `MAX_AGE`, however many verifiers poll it.
+//! A node computes a list only on request, and at most once in `MAX_AGE`, however many verifiers poll it. It does so
+//! after a linearizable read, and concurrent requests wait for that result.
 
 use std::sync::Arc;
 use std::time::Duration;

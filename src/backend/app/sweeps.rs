@@ -1,5 +1,7 @@
 //! The job that continues the sweeps of [`revocation`](crate::domain::openid::revocation), of identity providers and of POSIX
 //! numbers, and the [purges](crate::domain::purge). Accounts take turns, one page each.
+//!
+//! Other commands get at least half of the log's time.
 
 use std::sync::Arc;
 use std::time::Duration;

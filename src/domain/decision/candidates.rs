@@ -2,6 +2,10 @@
 //!
 //! The candidates include everything that is allowed, and may include more. `None` means that they are too many to collect.
 //! Rows are counted before they are read, so that giving up costs little.
+//!
+//! A search for resources follows the subject's bindings down to the parents of the results, and merges their sorted children
+//! as far as the page needs them. If the way down exceeds the page's budget of rows, all resources of the type are
+//! candidates.
 
 use std::collections::BTreeSet;
 

@@ -2,6 +2,7 @@
 //!
 //! A search walks candidates in the order of their IDs, and asks [`decide`] about each. A page ends with a position in that order,
 //! so the next page can read a newer revision: whatever is allowed throughout comes exactly once, and a revocation holds at once.
+//! No node keeps state between pages.
 //!
 //! If the bindings lead to few candidates, only these are tried. Otherwise all are, and many of them are likely to be allowed.
 //! Both orders are the same, so each page chooses for itself.

@@ -5,6 +5,9 @@
 //! `VOID_KEPT`, and only marked rows are visible. So a role that is created again has exactly its new members, and listing them
 //! does not walk over the old ones.
 //!
+//! A backup contains the position, so a restore continues from it. `tests/properties/purges.rs` runs the same commands with
+//! and without hiding, and compares the results.
+//!
 //! # Why marks, and no comparison of times or revisions
 //! One command can delete a role, create it and assign it, all at the same time and revision. A restore changes revisions, and
 //! can bring times from the future.

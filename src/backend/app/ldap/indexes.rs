@@ -2,6 +2,9 @@
 //!
 //! A job follows the rows at a short distance, and publishes the indexes together with the view that they show. A search updates
 //! its own copy from there to its view. So it finds what a scan would find, takes no lock, and never waits for the job.
+//!
+//! The job (started in `src/node/ldap.rs`) reads the differences between two views, so no command, restore or snapshot has to
+//! know the indexes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

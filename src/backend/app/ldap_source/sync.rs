@@ -1,5 +1,7 @@
 //! The sync: reads all users and groups, and then stores what differs.
 //!
+//! It runs on the leader, and sends the entries in batches that are safe to repeat.
+//!
 //! # Why nothing is stored before everything is read
 //! Only a complete listing shows that somebody is missing. So an outage, a size limit or a referral changes nothing, except
 //! that the entries which were read as disabled still disable their users.

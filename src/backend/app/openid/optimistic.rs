@@ -4,7 +4,11 @@
 //! only if none of that has changed. The token is then built from the rows at the revision of that command. So no input needs a
 //! check of its own here, not even a future one.
 //!
+//! The command carries the read set, but no secret. `apply` also checks the credential's expiry and the access rules, and
+//! consumes an assertion. A retry finds its own session, so the cluster need not remember the request.
+//!
 //! This path never rejects a request, counts against no limit and records no failure. Whatever it does not grant, [`App::grant_tokens`] decides.
+//! That includes clients with a weak imported secret, and read sets that are too large for a command.
 
 use conclave_cluster::state::{Recorder, View};
 

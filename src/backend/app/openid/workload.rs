@@ -1,6 +1,9 @@
 //! Workload identity federation: authenticates a client by a token that its platform has issued, such as that of a CI job.
 //!
 //! A sign-in and an administrator's test apply the same rules, in `App::verify_workload`.
+//!
+//! The node compares the claims with the client's federated credentials, and only then gets the issuer's keys. A command
+//! opens the session, unless the credential has been deleted meanwhile.
 
 mod credentials;
 mod token;

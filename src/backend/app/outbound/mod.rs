@@ -1,6 +1,9 @@
 //! Sends requests to URLs that clients or administrators have entered: notices of sign-outs, documents and keys of
 //! applications, events, SCIM requests, and requests to identity providers.
 //!
+//! The export of traces, and `ask` and `transfer` in the CLI, each wrap hyper themselves: they share nothing else with this
+//! module.
+//!
 //! # Why so many checks
 //! A URL that a client enters makes this node send a request from inside the operator's network (server-side request forgery).
 //! So only public addresses are allowed, and others only if the operator lists them and an administrator has entered the URL.

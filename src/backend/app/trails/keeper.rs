@@ -1,6 +1,9 @@
 //! Maintains the rows on the leader: makes all members store old records, removes these from the rows, and deletes expired
 //! records in files.
 //!
+//! Each member writes the files from its own rows, and responds after the sync. When a quorum has responded, a command
+//! deletes the rows. Expiry is a command too; the files stay two hours longer, for reads of earlier revisions.
+//!
 //! # Why this runs so rarely
 //! A trail with more than two blocks of records in the rows is shortened in the next round, by about one command for each
 //! block. In all other trails, records that are older than a day leave the rows. Once an hour is enough for this, and all
