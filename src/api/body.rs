@@ -24,7 +24,7 @@ impl BodyLimit {
     /// Room for 256 KiB of SAML metadata, however it is escaped.
     pub const WITH_METADATA: Self = Self { bytes: 1 << 20, applies: has_valid_token };
 
-    pub const fn for_anyone(bytes: usize) -> Self {
+    pub(crate) const fn for_anyone(bytes: usize) -> Self {
         Self { bytes, applies: |_, _, _| true }
     }
 }

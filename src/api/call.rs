@@ -112,7 +112,7 @@ impl Call {
 
     /// The body of a `PUT` that changes only the members that it has. Typed clients send `null` for members that they
     /// leave alone, so `null` removes a value only in a merge patch, and in the members that `nullable` names.
-    pub fn json_changes<T: DeserializeOwned>(&self, nullable: &[&str]) -> Result<T, Problem> {
+    pub(crate) fn json_changes<T: DeserializeOwned>(&self, nullable: &[&str]) -> Result<T, Problem> {
         json::check_content_type(&self.headers)?;
         if json::is_merge_patch(&self.headers) {
             return json::parse(&self.body);
@@ -121,7 +121,7 @@ impl Call {
     }
 
     /// The body, or the default where it is empty.
-    pub fn json_or_default<T: DeserializeOwned + Default>(&self) -> Result<T, Problem> {
+    pub(crate) fn json_or_default<T: DeserializeOwned + Default>(&self) -> Result<T, Problem> {
         if self.body.is_empty() { Ok(T::default()) } else { self.json() }
     }
 
@@ -129,7 +129,7 @@ impl Call {
     ///
     /// # Errors
     /// When the body is neither, or not of that shape.
-    pub fn json_or_form<T: DeserializeOwned>(&self) -> Result<T, Problem> {
+    pub(crate) fn json_or_form<T: DeserializeOwned>(&self) -> Result<T, Problem> {
         if form::is_form(&self.headers) {
             return form::parse(&self.body);
         }
@@ -156,7 +156,7 @@ impl Call {
     }
 
     /// The query, and the values of `resource`, which may be repeated (RFC 8707).
-    pub fn query_with_resources<T: DeserializeOwned>(&self) -> Result<(T, Vec<String>), Problem> {
+    pub(crate) fn query_with_resources<T: DeserializeOwned>(&self) -> Result<(T, Vec<String>), Problem> {
         let (resources, rest) = query::split_off(self.query.as_deref().unwrap_or_default(), query::REPEATED);
         Ok((query::parse(Some(&rest))?, resources))
     }
@@ -165,7 +165,7 @@ impl Call {
     ///
     /// # Errors
     /// When the body is not a form, or not of that shape.
-    pub fn form_with_resources<T: DeserializeOwned>(&self) -> Result<(T, Vec<String>), Problem> {
+    pub(crate) fn form_with_resources<T: DeserializeOwned>(&self) -> Result<(T, Vec<String>), Problem> {
         let (resources, rest) = query::split_off(self.form_text()?, query::REPEATED);
         let (_, rest) = query::split_off(&rest, query::AUDIENCE);
         Ok((form::parse(rest.as_bytes())?, resources))
@@ -190,7 +190,7 @@ impl Call {
     }
 
     /// Whether the query has this parameter with an empty value.
-    pub fn leaves_empty(&self, name: &str) -> bool {
+    pub(crate) fn leaves_empty(&self, name: &str) -> bool {
         query::leaves_empty(self.query.as_deref(), name)
     }
 

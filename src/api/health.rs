@@ -50,7 +50,7 @@ pub(super) fn operations() -> Section {
             .local("getMetrics", "Prometheus metrics")
             .about("The metrics of this node, in a text format that Prometheus scrapes.")
             .gives_text(Metrics::CONTENT_TYPE)
-.documents_headers(ResponseHeaders::None),
+            .documents_headers(ResponseHeaders::None),
     ];
     Section {
         tag: "Probes",

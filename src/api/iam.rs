@@ -15,7 +15,7 @@ use super::call::{Call, bad_id, no_token};
 use super::docs::{Operation, Section, routes_of};
 use super::names::{NamePatch, given};
 use super::reply;
-use super::signed::{AnyWriter, Signed, Varied, Writer, expected, signed_command};
+use super::signed::{Signed, Varied, Writer};
 use super::{Answer, Api, Route, route};
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
@@ -308,7 +308,7 @@ struct Changes {
 }
 
 async fn put_user(api: &Api, call: &Call, by: &Writer<Varied>, id: &str) -> Answer {
-    let AnyWriter { caller, request, .. } = &**by;
+    let caller = &by.caller;
     let id = reachable(caller, id)?;
     let body: Changes = call.json_changes(&[])?;
     let names = NamePatch {
@@ -319,7 +319,7 @@ async fn put_user(api: &Api, call: &Call, by: &Writer<Varied>, id: &str) -> Answ
     };
     let changes = names.parse()?;
     let password = body.password.kept("password")?;
-    if password.is_some() && api.app.needs_current_password(caller, id, request).await? {
+    if password.is_some() && api.app.needs_current_password(caller, id, &by.request).await? {
         return Err(Problem::forbidden(
             "current_password_needed",
             "Only tokens from a sign-in at /iam/v1 change their own password here. Send the current and the new password to PUT \
@@ -327,20 +327,18 @@ async fn put_user(api: &Api, call: &Call, by: &Writer<Varied>, id: &str) -> Answ
         ));
     }
     let password = password.map(|text| WantedPassword::parse(text, PASSWORDS)).transpose()?;
-    let expect = expected(call, Some(Resource::User(id)))?;
-    let done = api.app.update_user(caller, id, changes, password, expect, request).await?;
+    let expect = by.expect_revision(Some(Resource::User(id)))?;
+    let done = api.app.update_user(caller, id, changes, password, expect, &by.request).await?;
     record(StatusCode::OK, &done, caller.account(), id)
 }
 
-async fn delete_user(api: &Api, call: &Call, by: &Writer<Varied>, id: &str) -> Answer {
-    let AnyWriter { caller, request, .. } = &**by;
+async fn delete_user(_: &Api, _: &Call, by: &Writer<Varied>, id: &str) -> Answer {
+    let caller = &by.caller;
     let id = reachable(caller, id)?;
     if !caller.is_root() {
         return Err(Problem::forbidden("not_root", "Only the account's root user deletes users."));
     }
-    let about = Some(Resource::User(id));
-    let command = signed_command(call, caller, request, about, Action::DeleteUser { user: id })?;
-    let done = api.app.execute(&command, request).await?;
+    let done = by.execute_on(Resource::User(id), Action::DeleteUser { user: id }).await?;
     Ok(reply::at(done.revision, StatusCode::OK, &Message { message: "User deactivated" }))
 }
 

@@ -62,7 +62,7 @@ pub fn at(revision: u64, status: StatusCode, body: &impl Serialize) -> Response 
 }
 
 /// A reply about one resource, last changed at the revision `tag`.
-pub fn tagged(revision: u64, tag: u64, status: StatusCode, body: &impl Serialize) -> Response {
+pub(crate) fn tagged(revision: u64, tag: u64, status: StatusCode, body: &impl Serialize) -> Response {
     let mut response = at(revision, status, body);
     if let Ok(tag) = HeaderValue::from_str(&format!("\"{tag}\"")) {
         response.headers_mut().insert(ETAG, tag);

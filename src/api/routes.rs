@@ -40,7 +40,7 @@ use crate::http::{limit, websocket};
 pub type Handler = for<'r> fn(&'r Api, &'r Call) -> BoxFuture<'r, Answer>;
 
 /// Puts the account into a call whose pattern names none. A response ends the request.
-pub type ResolveAccount =
+pub(crate) type ResolveAccount =
     for<'r> fn(&'r Api, &'r mut Call, &'static str) -> BoxFuture<'r, Result<Option<Response>, Problem>>;
 
 /// The parameters of a path, by name, decoded.

@@ -400,7 +400,7 @@ pub fn account_id(text: &str) -> Result<AccountId, Problem> {
 ///
 /// # Errors
 /// When `If-Match` is malformed.
-pub fn signed_command(
+pub(crate) fn signed_command(
     call: &Call,
     caller: &Caller,
     request: &Request,

@@ -37,14 +37,14 @@ pub type TakesUpload = Box<dyn Fn(&Method, &str) -> bool + Send + Sync>;
 pub type IsSlow = fn(&str) -> bool;
 
 /// The longest body of a request with this path and these headers, in bytes.
-pub type BodyLimit = Box<dyn Fn(&str, &HeaderMap) -> usize + Send + Sync>;
+pub type FindBodyLimit = Box<dyn Fn(&str, &HeaderMap) -> usize + Send + Sync>;
 
 /// All paths below one prefix: their filter and the format of their errors.
 pub struct Surface {
     prefix: &'static str,
     gate: Option<Gate>,
     takes_upload: TakesUpload,
-    body_limit: Option<BodyLimit>,
+    body_limit: Option<FindBodyLimit>,
     is_slow: IsSlow,
     filter: BoxedFilter<(Response,)>,
     render: Render,
@@ -132,7 +132,7 @@ impl Surface {
 
     /// Allows some requests longer bodies than [`MAX_BODY_BYTES`].
     #[must_use]
-    pub fn body_limit(mut self, body_limit: BodyLimit) -> Self {
+    pub fn body_limit(mut self, body_limit: FindBodyLimit) -> Self {
         self.body_limit = Some(body_limit);
         self
     }

@@ -3,21 +3,38 @@
 use std::fmt::Write as _;
 
 use conclave::api::body::UploadMode;
-use conclave::api::{Api, authzen, openid, saml, scim};
+use conclave::api::{Api, Route, authzen, openid, saml, scim};
 use conclave::console;
+use conclave::http::json::MAX_BODY_BYTES;
+use support::harness::World;
+use warp::http::HeaderMap;
 
 use crate::matrix::differs;
 
-#[test]
-fn each_route_has_the_body_limit_trimming_and_upload_of_the_table() {
+fn list_routes() -> Vec<Route> {
     let of_openid = [openid::routes(), openid::well_known_routes(), openid::root::routes()].concat();
     let mut routes =
         [Api::routes(), authzen::routes(), of_openid, saml::routes(), scim::routes(), console::routes()]
             .concat();
     routes.sort_by_key(|route| (route.pattern, route.method));
+    routes
+}
 
+/// Bodies are read before authentication. Only a SAML assertion is itself the credential.
+#[test]
+fn strangers_get_no_larger_body_limit() {
+    let app = World::node(0).app();
+    let larger = list_routes().into_iter().filter(|route| route.body_limit.bytes > MAX_BODY_BYTES);
+    let open = larger.filter(|route| (route.body_limit.applies)(app, route.pattern, &HeaderMap::new()));
+
+    let names: Vec<&str> = open.map(|route| route.name).collect();
+    assert_eq!(names, ["POST /saml/{account}/sp/{provider}/acs"]);
+}
+
+#[test]
+fn each_route_has_the_body_limit_trimming_and_upload_of_the_table() {
     let mut table = String::new();
-    for route in routes {
+    for route in list_routes() {
         let upload = match route.upload {
             UploadMode::None => "",
             UploadMode::Stream => ", streamed upload",

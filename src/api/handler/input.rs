@@ -84,6 +84,11 @@ parsed_input! {
 }
 
 parsed_input! {
+    /// The same, where the published specification requires the body. Not for new routes.
+    LenientJson<T: ToSchema, Default>, json_or_default, set_body
+}
+
+parsed_input! {
     /// A JSON body, which OAuth clients may send as a form.
     JsonOrForm<T: ToSchema>, json_or_form, set_body
 }

@@ -19,7 +19,7 @@ mod output;
 
 use futures_util::future::BoxFuture;
 
-pub(crate) use input::{Input, InputSource, Json, JsonOrForm, OptionalJson, Query};
+pub(crate) use input::{Input, InputSource, Json, JsonOrForm, LenientJson, OptionalJson, Query};
 pub(crate) use output::{
     Accepted, Added, Created, Issued, JsonOrCsv, Listed, NewOrExisting, NoContent, Output, RawResponse,
     Shown, Tagged, Unstamped,

@@ -260,6 +260,7 @@ async fn add_secret(
 
 /// Ten years.
 const MAX_SECRET_SECS: u64 = 10 * 365 * 24 * 3_600;
+const _: () = assert!(MAX_SECRET_SECS == 315_360_000, "`SecretRequest` documents this maximum");
 
 async fn revoke_secret(
     by: Writer<WriteClients>,

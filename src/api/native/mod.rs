@@ -122,7 +122,7 @@ const fn section(tag: &'static str, about: &'static str, operations: Vec<Operati
     Section { tag, about, operations }
 }
 
-/// Clients and identity providers take SAML metadata.
+/// Clients and identity providers take SAML metadata. The documented limit holds for every route below them.
 fn allow_metadata(mut operations: Vec<Operation>) -> Vec<Operation> {
     for operation in &mut operations {
         operation.route.body_limit = BodyLimit::WITH_METADATA;

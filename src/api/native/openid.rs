@@ -12,7 +12,6 @@ use super::{Api, Call, Operation, route};
 use crate::access::Operator;
 use crate::app::permit::ReadClients;
 use crate::auth::passkey::RelyingParty;
-use crate::docs::Contract;
 use crate::domain::openid::brand::{Brand, Logo};
 use crate::domain::openid::client::parse_name;
 use crate::domain::openid::key::Algorithm;
@@ -20,7 +19,7 @@ use crate::domain::openid::settings::{self, OpenIdSetting, OpenIdSettings};
 use crate::domain::openid::{self, Base, OpenIdCommand};
 use crate::domain::{AccountId, Action, Label, Rejection, Reply, Resource, account};
 use crate::fields::{LanguageTag, Title};
-use crate::handler::{Input, InputSource, Json, OptionalJson, Shown, Tagged};
+use crate::handler::{Json, LenientJson, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::names::given;
@@ -358,22 +357,9 @@ struct Rotation {
     registrations: bool,
 }
 
-/// The body may be missing, although the published specification requires it.
-struct RotationBody<'r>(OptionalJson<'r, Rotation>);
-
-impl<'r> Input<'r> for RotationBody<'r> {
-    fn extract(source: &mut InputSource<'r, '_>) -> Self {
-        Self(OptionalJson::extract(source))
-    }
-
-    fn describe(contract: &mut Contract) {
-        contract.set_body::<Rotation>();
-    }
-}
-
 async fn rotate_keys(
     by: Writer<WriteKeys>,
-    RotationBody(body): RotationBody<'_>,
+    body: LenientJson<'_, Rotation>,
 ) -> Result<Shown<Changed>, Problem> {
     let Rotation { immediately, registrations } = body.parse()?;
     let mut algorithms = vec![Algorithm::Rs256, Algorithm::Es256];

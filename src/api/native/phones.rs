@@ -31,6 +31,7 @@ pub(super) fn operations() -> Vec<Operation> {
                  factor with it within 5 minutes. For another code, enroll again.",
             )
             .example(json!({"phone": "+44 7700 900123"}))
+            // As published, although the response has no `ETag`.
             .documents_headers(ResponseHeaders::Tagged)
             .refuses(&[409, 424]),
         route!(POST "/v1/accounts/{account}/sign-in/sms" => send_code, account)

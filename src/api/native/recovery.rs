@@ -7,8 +7,7 @@ use utoipa::ToSchema;
 use super::{Operation, PASSWORDS, route};
 use crate::app::passwords::WantedPassword;
 use crate::app::recovery::{Credentials, NextStep, PasswordState, Recovered};
-use crate::call::bad_id;
-use crate::domain::{Email, Principal};
+use crate::domain::Email;
 use crate::fields::{EmailText, PasswordText};
 use crate::handler::{OptionalJson, Shown};
 use crate::http::problem::Problem;
@@ -109,9 +108,7 @@ async fn recover(
     let password = body.password.map(|text| WantedPassword::parse(text.into(), PASSWORDS)).transpose()?;
     // Rejects `If-Match`: the user's ETag does not cover the credentials.
     by.expect_revision(None)?;
-    let Principal::User(user) = by.resolve_principal("users", text).await? else {
-        return Err(bad_id());
-    };
+    let user = super::factors::named(&by, text).await?;
 
     let recovered = by.app.recover_user(&by.caller, user, email, password, &by.request).await?;
     Ok(Shown::new(recovered.revision, &RecoveredUser::from(recovered)))

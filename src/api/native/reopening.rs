@@ -9,10 +9,9 @@ use super::links::{self, PasswordLink};
 use super::{Api, Call, Operation, PASSWORDS, route};
 use crate::access::Operator;
 use crate::app::passwords::WantedPassword;
-use crate::docs::Contract;
 use crate::domain::Email;
 use crate::fields::{EmailText, PasswordText, StoredEmailText};
-use crate::handler::{Input, InputSource, Issued, NoContent, OptionalJson, Shown};
+use crate::handler::{Issued, LenientJson, NoContent, Shown};
 use crate::http::problem::Problem;
 use crate::names::given;
 use crate::signed::account_id;
@@ -50,19 +49,6 @@ struct Reopening {
     password: Option<PasswordText>,
 }
 
-/// The body may be missing, although the published specification requires it.
-struct ReopeningBody<'r>(OptionalJson<'r, Reopening>);
-
-impl<'r> Input<'r> for ReopeningBody<'r> {
-    fn extract(source: &mut InputSource<'r, '_>) -> Self {
-        Self(OptionalJson::extract(source))
-    }
-
-    fn describe(contract: &mut Contract) {
-        contract.set_body::<Reopening>();
-    }
-}
-
 /// The reopened account.
 #[derive(Serialize, ToSchema)]
 struct Reopened {
@@ -77,9 +63,9 @@ async fn reopen(
     api: &Api,
     call: &Call,
     account: &str,
-    body: ReopeningBody<'_>,
+    body: LenientJson<'_, Reopening>,
 ) -> Result<Shown<Reopened>, Problem> {
-    let body = body.0.parse()?;
+    let body = body.parse()?;
     let email = given(body.email.as_deref(), Email::parse)?;
     let password = body.password.map(|text| WantedPassword::parse(text.into(), PASSWORDS)).transpose()?;
     let account = account_id(account)?;

@@ -163,6 +163,7 @@ async fn commit(
         actions.extend(step);
     }
 
+    // Not `by.execute`: this route ignores `If-Match`.
     let command = by.caller.command(&by.request, expect, Action::Transaction(actions));
     let done = by.app.execute(&command, &by.request).await?;
     Ok(Shown::new(done.revision, &Committed { revision: done.revision, results }))

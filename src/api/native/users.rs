@@ -195,6 +195,7 @@ async fn create(by: Writer<WriteUsers>, body: Json<'_, NewUser>) -> Result<Creat
     let id = UserId::new(by.app.draw_id(&by.request)?);
 
     let action = newcomer.action(&by.app, by.account(), id, &by.request).await?;
+    // Not `by.execute`: this route ignores `If-Match`.
     let done = by.app.execute(&by.caller.command(&by.request, Vec::new(), action), &by.request).await?;
 
     let stored = user::find(&done.view, by.account(), id)?.ok_or_else(bad_id)?;

@@ -76,7 +76,7 @@ pub(super) fn in_language(api: &Api, call: &Call, problem: Problem) -> Problem {
 }
 
 /// Renders a problem of `/me` as a page. A user without a session is redirected to the sign-in page.
-pub fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
+pub(crate) fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
     let member = |name: &str| problem.extra().get(name);
     let (sign_in, fields) =
         (member(SIGN_IN).and_then(Value::as_str), member(FIELDS).and_then(Value::as_array));

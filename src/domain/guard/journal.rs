@@ -120,7 +120,7 @@ impl Diff<'_> {
         &self,
         table: &Table<V>,
     ) -> Result<Vec<Change<V>>, Rejection> {
-        #[cfg(any(test, feature = "testing"))]
+        #[cfg(any(test, debug_assertions, feature = "testing"))]
         assert!(WATCHED.contains(&table.tag()), "a guard reads a table that is not watched");
 
         let prefix = table.key(self.account, &[]);
