@@ -178,10 +178,13 @@ pub async fn caller<C: Authorized>(api: &Api, call: &Call) -> Result<C, Problem>
 #[derive(Clone)]
 pub struct Routes {
     paths: Arc<matchit::Router<BTreeMap<&'static str, Route>>>,
+    largest_limit: BodyLimit,
 }
 
 impl Routes {
     pub fn new(routes: Vec<Route>) -> Result<Self, RouteConflict> {
+        let largest_limit = find_largest_limit(routes.iter()).unwrap_or(BodyLimit::DEFAULT);
+
         let mut by_path: BTreeMap<&'static str, BTreeMap<&'static str, Route>> = BTreeMap::new();
         for route in routes {
             by_path.entry(route.pattern).or_default().insert(route.method, route);
@@ -190,7 +193,7 @@ impl Routes {
         for (pattern, methods) in by_path {
             paths.insert(pattern, methods)?;
         }
-        Ok(Self { paths: Arc::new(paths) })
+        Ok(Self { paths: Arc::new(paths), largest_limit })
     }
 
     /// The surface that serves the routes below `prefix`, and reads each body as its route declares.
@@ -204,11 +207,10 @@ impl Routes {
 
         let routes = self.clone();
         let app = Arc::clone(&api.app);
-        // All methods share the limit, so that a wrong method gets 405 and not 413.
+        // A wrong method or path must get 405 or 404, and not 413.
         let find_limit = move |path: &str, headers: &HeaderMap| {
-            let largest = routes.list_at(path).map(|route| route.body_limit).max_by_key(|limit| limit.bytes);
-            let granted = largest.filter(|limit| (limit.applies)(&app, path, headers));
-            granted.map_or(MAX_BODY_BYTES, |limit| limit.bytes)
+            let limit = find_largest_limit(routes.list_at(path)).unwrap_or(routes.largest_limit);
+            if (limit.applies)(&app, path, headers) { limit.bytes } else { MAX_BODY_BYTES }
         };
 
         let filter = self.clone().filter(api.clone());
@@ -321,6 +323,10 @@ impl Routes {
         }
         Ok((*route, parameters))
     }
+}
+
+fn find_largest_limit<'r>(routes: impl Iterator<Item = &'r Route>) -> Option<BodyLimit> {
+    routes.map(|route| route.body_limit).max_by_key(|limit| limit.bytes)
 }
 
 /// `…/users/by-name/{name}` and `…/by-id/{id}` name one user, on every route that has a user. This joins the two

@@ -57,6 +57,10 @@ pub(super) struct Ends {
     pub(super) is_spare: bool,
 }
 
+/// After these, a part of the request is unread.
+const UNREAD: [StatusCode; 3] =
+    [StatusCode::PAYLOAD_TOO_LARGE, StatusCode::REQUEST_TIMEOUT, StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE];
+
 impl Edge {
     /// Answers a request; never fails, never panics.
     pub(super) async fn answer(&self, ends: Ends, request: Request<Incoming>) -> Response {
@@ -94,6 +98,7 @@ impl Edge {
         if let Some(parent) = parts.headers.get(&TRACEPARENT).and_then(|value| value.to_str().ok()) {
             trace::adopt(&span, parent);
         }
+        let has_body = !body.is_end_stream();
         // Pinned here, because each wrapper would copy it.
         let handled = pin!(self.handle(ends, surface, parts, body, context));
         let handled = handled.instrument(span.clone());
@@ -105,6 +110,11 @@ impl Edge {
                 trace::in_name_of(id.clone(), || tracing::error!("a handler panicked"));
                 Err(Problem::internal())
             });
+        let is_upload = || surface.is_some_and(|surface| surface.takes_upload(&asked, uri.path()));
+        let may_be_unread = match &outcome {
+            Ok(response) => !response.status().is_success() && is_upload(),
+            Err(_) => true,
+        };
         let mut response = outcome.unwrap_or_else(Reply::into_response);
         let endpoint = endpoint(surface, &response);
         let left = response.extensions_mut().remove::<Allowance>();
@@ -117,7 +127,12 @@ impl Edge {
         if let Some(left) = left {
             limit::tell(response.headers_mut(), left, (self.date)());
         }
-        Self::finish(ends, surface, version, &id, &mut response);
+        // hyper closes a connection with an unread body. A client that is not told so sends its next request there.
+        let is_last = ends.is_spare || (has_body && may_be_unread) || UNREAD.contains(&response.status());
+        if is_last && version < Version::HTTP_2 {
+            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+        }
+        Self::finish(ends, surface, &id, &mut response);
         if let Some(sent) = echoed_id {
             response.headers_mut().insert(REQUEST_ID, sent);
         }
@@ -217,21 +232,7 @@ impl Edge {
     }
 
     /// Adds the headers of all replies. `Cache-Control` and the content policy of a handler remain.
-    fn finish(
-        ends: Ends,
-        surface: Option<&Surface>,
-        version: Version,
-        id: &Arc<str>,
-        response: &mut Response,
-    ) {
-        const UNREAD: [StatusCode; 3] = [
-            StatusCode::PAYLOAD_TOO_LARGE,
-            StatusCode::REQUEST_TIMEOUT,
-            StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
-        ];
-        if version < Version::HTTP_2 && (ends.is_spare || UNREAD.contains(&response.status())) {
-            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
-        }
+    fn finish(ends: Ends, surface: Option<&Surface>, id: &Arc<str>, response: &mut Response) {
         let headers = response.headers_mut();
         let mut set = |name: HeaderName, value: &'static str| {
             headers.entry(name).or_insert(HeaderValue::from_static(value));

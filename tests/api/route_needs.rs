@@ -1,4 +1,4 @@
-//! How the request of each route is read: a table under review. `CONCLAVE_GOLDEN=write` writes it anew.
+//! How the request of each route is read. `CONCLAVE_GOLDEN=write` writes the table anew.
 
 use std::fmt::Write as _;
 
@@ -7,6 +7,7 @@ use conclave::api::{Api, Route, authzen, openid, saml, scim};
 use conclave::console;
 use conclave::http::json::MAX_BODY_BYTES;
 use support::harness::World;
+use support::raw::send;
 use warp::http::HeaderMap;
 
 use crate::matrix::differs;
@@ -47,4 +48,29 @@ fn each_route_has_the_body_limit_trimming_and_upload_of_the_table() {
 
     let changed = differs("route_needs.golden", &table);
     assert!(changed.is_none(), "{}", changed.unwrap_or_default());
+}
+
+#[tokio::test]
+async fn a_large_body_does_not_hide_a_wrong_path_or_method() {
+    let world = World::new();
+    let account = world.account().await;
+    // The limit depends on the rows of the node.
+    World::view(0).await;
+
+    for (method, path, status) in
+        [("POST", "/clients/", 404), ("POST", "/clients/x/y", 404), ("PUT", "/clients", 405)]
+    {
+        account.ask(&world, 0, method, path).body("x".repeat(100_000)).await.is(status);
+    }
+}
+
+#[tokio::test]
+async fn a_rejection_before_the_body_announces_the_end_of_the_connection() {
+    for (path, status) in
+        [("/api/role/x", 401), ("/v1/accounts/123456789012/imports", 401), ("/nothing", 404)]
+    {
+        let head = format!("POST {path} HTTP/1.1\r\nhost: localhost\r\ncontent-length: 2\r\n\r\n");
+        let response = send(World::node(0).http_address(), head.as_bytes()).await.unwrap();
+        assert_eq!((response.status, response.header("connection")), (status, Some("close")), "{path}");
+    }
 }

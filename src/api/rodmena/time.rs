@@ -4,7 +4,7 @@ use crate::clock::{DATE_LENGTH, moment, split_zone};
 use crate::domain::Timestamp;
 
 /// `2026-11-22T03:55:33.734000`: UTC without a time zone.
-pub(crate) fn naive(at: Timestamp) -> String {
+pub fn naive(at: Timestamp) -> String {
     let mut text = crate::reply::time(at);
     text.truncate(text.len().saturating_sub(1));
     text.push_str("000");
