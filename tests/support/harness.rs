@@ -51,7 +51,7 @@ pub const TEST_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Asks again until there is an answer.
 pub async fn eventually<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + TEST_TIMEOUT;
+    let started = Instant::now();
     // Not as fast as can be: what is waited for needs the processor too.
     let mut ticks = interval(Duration::from_millis(20));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -60,7 +60,13 @@ pub async fn eventually<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) 
         if let Some(answer) = ask().await {
             return answer;
         }
-        assert!(Instant::now() < deadline, "still not: {what}");
+
+        let waited = started.elapsed();
+        assert!(waited < TEST_TIMEOUT, "still not: {what}");
+        // Some questions start a process, so a long wait would keep a core busy.
+        if waited > Duration::from_secs(2) {
+            ticks.reset_after(Duration::from_millis(200));
+        }
     }
 }
 

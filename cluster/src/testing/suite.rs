@@ -22,8 +22,16 @@ use crate::raft::transfers::Transfers;
 use crate::seal::Vault;
 use crate::state::{Disk, Folder, Limits, MemoryDisk, Store};
 
-struct Real;
-struct Simulated;
+/// One type for both kinds, because the suite is large, and compiled again for each type.
+struct Builder(fn() -> Stores);
+
+type Stores = (Option<TempDir>, LogStore, MachineStore);
+
+impl StoreBuilder<Types, LogStore, MachineStore, Option<TempDir>> for Builder {
+    async fn build(&self) -> Result<Stores, StorageError<Types>> {
+        Ok(self.0())
+    }
+}
 
 fn stores(log: Arc<dyn LogDevice>, disk: &Disk) -> (LogStore, MachineStore) {
     let (store, _) = Store::open(disk, Arc::new(Names), Limits::default()).unwrap();
@@ -35,33 +43,29 @@ fn stores(log: Arc<dyn LogDevice>, disk: &Disk) -> (LogStore, MachineStore) {
     )
 }
 
-impl StoreBuilder<Types, LogStore, MachineStore, TempDir> for Real {
-    async fn build(&self) -> Result<(TempDir, LogStore, MachineStore), StorageError<Types>> {
-        let folder = TempDir::new().unwrap();
-        let owner = Identity { cluster: ClusterId::from_random([7; 16]), node: NodeId(1) };
-        let vault = Arc::new(Vault::new(folder.path(), owner, Arc::new(TestKeys::new(&[1]))));
-        let log = Arc::new(DiskLog::open(&folder.path().join("log"), &vault).unwrap());
-        let mut disk = Folder::new(folder.path().join("state"), vault);
-        disk.cache_bytes = 1 << 20;
-        let (log, machine) = stores(log, &Disk::Folder(disk));
-        Ok((folder, log, machine))
-    }
+fn open_real_stores() -> Stores {
+    let folder = TempDir::new().unwrap();
+    let owner = Identity { cluster: ClusterId::from_random([7; 16]), node: NodeId(1) };
+    let vault = Arc::new(Vault::new(folder.path(), owner, Arc::new(TestKeys::new(&[1]))));
+    let log = Arc::new(DiskLog::open(&folder.path().join("log"), &vault).unwrap());
+    let mut disk = Folder::new(folder.path().join("state"), vault);
+    disk.cache_bytes = 1 << 20;
+    let (log, machine) = stores(log, &Disk::Folder(disk));
+    (Some(folder), log, machine)
 }
 
-impl StoreBuilder<Types, LogStore, MachineStore, ()> for Simulated {
-    async fn build(&self) -> Result<((), LogStore, MachineStore), StorageError<Types>> {
-        let log = Arc::new(SimDisk::new(Random::new(1), Bug::None).open());
-        let (log, machine) = stores(log, &Disk::Memory(MemoryDisk::prompt()));
-        Ok(((), log, machine))
-    }
+fn open_simulated_stores() -> Stores {
+    let log = Arc::new(SimDisk::new(Random::new(1), Bug::None).open());
+    let (log, machine) = stores(log, &Disk::Memory(MemoryDisk::prompt()));
+    (None, log, machine)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stores_on_disk_keep_openrafts_rules() {
-    Suite::test_all(Real).await.unwrap();
+    Suite::test_all(Builder(open_real_stores)).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
 async fn simulated_stores_keep_openrafts_rules() {
-    Suite::test_all(Simulated).await.unwrap();
+    Suite::test_all(Builder(open_simulated_stores)).await.unwrap();
 }
