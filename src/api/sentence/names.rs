@@ -293,6 +293,7 @@ impl Name {
     }
 
     /// The same with the result of a lookup.
+    #[must_use]
     pub fn with(self, text: Option<String>) -> Self {
         Self { is_deleted: text.is_none(), text, ..self }
     }

@@ -18,6 +18,7 @@ impl Account {
     }
 
     /// The same. Low limits restore it in steps.
+    #[expect(clippy::async_yields_async, reason = "the caller awaits the restore later")]
     pub fn backup_within(
         &self,
         node: &Node,
