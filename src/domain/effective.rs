@@ -14,6 +14,7 @@ mod audience;
 pub(crate) mod grantor;
 mod path;
 pub mod preview;
+mod protocol;
 mod user_access;
 
 use std::collections::BTreeSet;
@@ -21,9 +22,9 @@ use std::collections::BTreeSet;
 pub use audience::{Audience, Entitlement, Roster, count_users, users_of};
 pub use grantor::{Granted, Grantor, Source};
 pub use path::{Path, Step, paths_to};
+pub use protocol::{Protocol, is_application, protocols_of};
 pub use user_access::{
-    ApplicationAccess, GroupAccess, MAX_LISTED_BINDINGS, Protocol, RoleAccess, UserAccess, access_of,
-    is_application, protocols_of,
+    ApplicationAccess, GroupAccess, MAX_LISTED_BINDINGS, RoleAccess, UserAccess, access_of,
 };
 
 use crate::authority::permission::is_administrative;

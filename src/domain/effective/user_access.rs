@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::path::{Path, Tracer};
-use super::{Entitlement, grants_of};
+use super::{Entitlement, Protocol, grants_of, protocols_of};
 use crate::binding::Target;
+use crate::openid::access;
 use crate::openid::assurance::Assurance;
 use crate::openid::client::Client;
-use crate::openid::{access, proxy};
-use crate::{AccountId, GroupId, Principal, Read, Rejection, RoleName, Timestamp, UserId, ldap, saml};
+use crate::{AccountId, GroupId, Principal, Read, Rejection, RoleName, Timestamp, UserId};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserAccess {
@@ -46,39 +46,8 @@ pub struct RoleAccess {
     pub paths: Vec<Path>,
 }
 
-/// How users reach an application.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Protocol {
-    Oidc,
-    Saml,
-    ForwardAuth,
-    Ldap,
-    /// Other applications get tokens for it in the user's name.
-    Api,
-}
-
 /// The most bindings of one user that are listed.
 pub const MAX_LISTED_BINDINGS: usize = 10_000;
-
-/// Whether users reach a client by any protocol. They do not reach a machine-to-machine client.
-pub fn is_application(rows: &dyn Read, account: AccountId, client: &Client) -> Result<bool, Rejection> {
-    Ok(!protocols_of(rows, account, client)?.is_empty())
-}
-
-pub fn protocols_of(
-    rows: &dyn Read,
-    account: AccountId,
-    client: &Client,
-) -> Result<Vec<Protocol>, Rejection> {
-    let all = [
-        (Protocol::Oidc, !client.grants.is_empty()),
-        (Protocol::Saml, saml::application::of(rows, account, &client.id)?.is_some()),
-        (Protocol::ForwardAuth, proxy::of(rows, account, &client.id)?.is_some()),
-        (Protocol::Ldap, ldap::of(rows, account, &client.id)?.is_some()),
-        (Protocol::Api, !client.resources.is_empty()),
-    ];
-    Ok(all.into_iter().filter(|(_, is_used)| *is_used).map(|(protocol, _)| protocol).collect())
-}
 
 pub fn access_of(
     rows: &dyn Read,
