@@ -5,17 +5,23 @@
 //! | which event revokes which kind | [`table`] |
 //! | the same for the credentials of clients | [`clients`] |
 //! | whether a credential still holds, in any protocol | [`Basis`] |
+//! | which removed ones a restore must leave out | `tombstone` |
 //! | who may know a credential, apart from its user | [`origin`] |
+//! | the same for service accounts and clients | [`machine`] |
 //! | what new rights revoke | `promotion` |
+//! | what administrators see of the authors, and how they keep a credential | [`authorship`] |
 
+pub mod authorship;
 mod basis;
 pub mod clients;
 mod command;
+pub mod machine;
 pub mod origin;
 pub(crate) mod promotion;
 pub mod recovery;
 mod revocation;
 pub mod table;
+pub(crate) mod tombstone;
 
 pub use basis::{Basis, Lapse};
 pub use command::CredentialCommand;

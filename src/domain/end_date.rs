@@ -15,10 +15,13 @@ mod store;
 
 pub use command::EndDateCommand;
 pub use expiry::{EXPIRED, MAX_PRINCIPALS, list_due};
-pub(crate) use store::{clear_past, forget, forget_expiry, index_all, note_work};
+pub(crate) use store::{
+    clear_past, forget, forget_expiry, index_all, inherit, keep_after_deletion, note_work,
+};
 
 use uuid::Uuid;
 
+use crate::credential::promotion;
 use crate::rows::tables;
 use crate::{AccountId, GroupId, Principal, Read, Rejection, Timestamp, UserId, group, user};
 
@@ -40,7 +43,7 @@ pub(crate) struct Pending {
 const MEMBER_TAG: u8 = b'g';
 
 impl Expiring {
-    /// The key in `END_DATE` and `EXPIRY`.
+    /// The key in `END_DATE`, `KEPT_END_DATE` and `EXPIRY`.
     pub(crate) fn key(&self) -> Vec<u8> {
         match self {
             Self::User(user) => Principal::User(*user).key(),
@@ -123,6 +126,16 @@ pub fn of_user(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Opti
     Ok((!is_active).then_some(expiry.value))
 }
 
+/// The same, also if the user was deleted, or removed by a restore.
+pub(crate) fn last_of_user(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<Option<Timestamp>, Rejection> {
+    let kept = tables::KEPT_END_DATE.get(rows, account, &Expiring::User(user).key())?;
+    Ok(of_user(rows, account, user)?.or(kept.map(|row| row.value)))
+}
+
 /// The end date of a direct membership.
 pub fn of_member(
     rows: &dyn Read,
@@ -169,8 +182,8 @@ pub fn cap(
     Ok(earliest(rows, account, principal)?.map_or(end, |date| date.min(end)))
 }
 
-/// Holds a principal back whose date has passed, until its expiry is applied. Call this only after the principal, or whoever
-/// asks about it, has authenticated.
+/// Holds a principal back whose date has passed, until its expiry is applied, and likewise one whose credentials a promotion
+/// is about to revoke. Call this only after the principal, or whoever asks about it, has authenticated.
 ///
 /// # Errors
 /// [`Rejection::ExpiryPending`], which ends nothing: the same request may succeed a moment later.
@@ -181,7 +194,8 @@ pub fn check(
     now: Timestamp,
 ) -> Result<(), Rejection> {
     let is_due = earliest(rows, account, principal)?.is_some_and(|date| date <= now);
-    if is_due { Err(Rejection::ExpiryPending) } else { Ok(()) }
+    let must_wait = is_due || promotion::awaits_revocation(rows, account, *principal, now)?;
+    if must_wait { Err(Rejection::ExpiryPending) } else { Ok(()) }
 }
 
 /// Whether the members of a group can have dates.

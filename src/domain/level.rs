@@ -137,6 +137,22 @@ pub const RESOURCES: u32 = 7;
 pub const WORKLOADS: u32 = 7;
 /// The recovery codes that come with a new factor have no notice of their own.
 pub const FIRST_RECOVERY_CODES: u32 = 7;
+/// Removed identities and factors stay removed in every restore.
+pub const TOMBSTONES: u32 = 8;
+/// An end date outlasts its user, and holds for the user's former identities.
+pub const KEPT_END_DATES: u32 = 8;
+/// Turning `migrate_passwords` off revokes the migrated passwords.
+pub const REVOKED_MIGRATIONS: u32 = 8;
+/// A resource can be deleted with its bindings.
+pub const RESOURCE_BINDINGS: u32 = 8;
+/// A federated credential names its tenant at every known shared issuer.
+pub const SHARED_ISSUERS: u32 = 8;
+/// People cannot choose another principal's `sub` as their username.
+pub const RESERVED_SUBJECTS: u32 = 8;
+/// The authors of machine credentials, and a review of credentials after every grant of administrative rights.
+pub const CREDENTIAL_REVIEWS: u32 = 8;
+/// MFA for roles on resources, and moves of resources for which managing is not enough.
+pub const RESOURCE_GUARDS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

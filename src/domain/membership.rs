@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::binding::{self, Grantee};
-use crate::end_date::{self, Expiring};
+use crate::end_date;
 use crate::openid::options;
 use crate::operator;
 use crate::rows::void::Range;
@@ -228,7 +228,7 @@ pub(super) fn remove_all(context: &mut Context<'_>, principal: &Principal) -> Re
     crate::configuration::forget_guesses(context, principal)?;
     if let Principal::User(user) = principal {
         operator::forget(context, *user);
-        end_date::forget(context, Expiring::User(*user))?;
+        end_date::keep_after_deletion(context, *user)?;
         attributes::forget(context, *user)?;
         options::forget_user(context, *user)?;
     }

@@ -7,6 +7,7 @@ mod imported;
 mod kinds;
 mod linking;
 mod mock;
+mod removed;
 mod requests;
 mod saml;
 mod ways_in;

@@ -1,7 +1,7 @@
 //! The changes of a record as a table.
 
 use crate::api::sentence::Sentence;
-use crate::domain::audit::changes::{BY_IMPORT, BY_INVITATION, Change, Difference};
+use crate::domain::audit::changes::{BY_IDENTITY, BY_IMPORT, BY_INVITATION, Change, Difference};
 
 pub(crate) struct ChangeTable {
     pub(crate) rows: Vec<ChangeRow>,
@@ -26,7 +26,7 @@ impl ChangeTable {
         (!changes.changes.is_empty()).then(|| Self {
             rows: changes.changes.iter().cloned().map(ChangeRow::new).collect(),
             through: changes.cause.map(|cause| match cause {
-                BY_INVITATION | BY_IMPORT => format!("an {cause}"),
+                BY_INVITATION | BY_IDENTITY | BY_IMPORT => format!("an {cause}"),
                 protocol => protocol.to_uppercase(),
             }),
             is_continued: changes.is_continued,

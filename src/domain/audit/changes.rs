@@ -24,6 +24,8 @@ pub const CONTINUATION: &str = "audit.continue";
 
 /// The cause of the attributes that a new user gets from an invitation.
 pub const BY_INVITATION: &str = "invitation";
+/// The cause of the end date that a user gets with an identity.
+pub const BY_IDENTITY: &str = "identity";
 
 /// The cause of the applications and service accounts that an import creates.
 pub const BY_IMPORT: &str = "import";
@@ -36,7 +38,7 @@ pub const HOST: &str = "host";
 /// What the `detail` of a record says.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
-    /// `scim` or `ldap`, if a directory has made the changes; or [`BY_INVITATION`] or [`BY_IMPORT`].
+    /// `scim` or `ldap`, if a directory has made the changes; or [`BY_INVITATION`], [`BY_IDENTITY`] or [`BY_IMPORT`].
     pub cause: Option<&'static str>,
     pub changes: Vec<Change>,
     /// Whether the next record has more.

@@ -3,17 +3,40 @@
 use super::{Expiring, Pending, has_passed};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
-use crate::{AccountId, Context, Rejection, Rows, Timestamp, UserId, user};
+use crate::{AccountId, Audited, Context, Principal, Rejection, Rows, Timestamp, UserId, audit, level, user};
 
 /// Replaces the date, also one that has been applied.
 pub(super) fn set(context: &mut Context<'_>, of: Expiring, date: Option<Timestamp>) -> Result<(), Rejection> {
     forget_expiry(context, of);
     forget(context, of)?;
+    tables::KEPT_END_DATE.set(context.rows, context.account, &of.key(), None)?;
     let Some(at) = date else { return Ok(()) };
 
     tables::END_DATE.put(context.rows, context.account, &of.key(), &at)?;
     index(context.rows, context.account, Pending { of, at })?;
     note_work(context.rows, context.account)
+}
+
+/// Gives a user the date of an earlier user of the same person.
+pub(crate) fn inherit(context: &mut Context<'_>, id: UserId, date: Timestamp) -> Result<(), Rejection> {
+    let before = audit::facts_of(context, Audited::UserEndDate(id))?;
+    set(context, Expiring::User(id), Some(date))?;
+    user::touch(context, id)?;
+    let after = audit::facts_of(context, Audited::UserEndDate(id))?;
+
+    let target = Principal::User(id).to_string();
+    audit::append_caused(context, "user.set-end-date", &target, audit::changes::BY_IDENTITY, &before, &after)
+}
+
+/// Nobody applies the date of a deleted user. But it holds for the user's identities, and if a restore brings the user back.
+pub(crate) fn keep_after_deletion(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
+    let of = Expiring::User(id);
+    if context.level >= level::KEPT_END_DATES
+        && let Some(date) = of.stored_date(context.rows, context.account)?
+    {
+        tables::KEPT_END_DATE.put(context.rows, context.account, &of.key(), &date)?;
+    }
+    forget(context, of)
 }
 
 /// Deletes the date of a user or membership that ends in another way.

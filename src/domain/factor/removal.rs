@@ -3,13 +3,14 @@
 use super::{Factor, delete, existing, has_any, list, recovery_codes};
 use super::{key, provider_mfa};
 use crate::Timestamp;
-use crate::credential::{self, Cause, Revocation};
+use crate::credential::{self, Cause, Revocation, tombstone};
 use crate::mail::outbox::{Notice, notify};
 use crate::rows::tables;
 use crate::{Context, FactorId, Rejection, Reply, UserId, level, mail, sign_in, sms, user};
 
 pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> Result<Reply, Rejection> {
     let factor = existing(context, user, id)?;
+    add_tombstone(context, user, &factor)?;
     delete(context, user, id);
     sms::code::forget(context, user);
     if !has_any(context.rows, context.account, user)? {
@@ -52,7 +53,15 @@ pub(super) fn reset(context: &mut Context<'_>, user: UserId) -> Result<Reply, Re
 }
 
 pub(crate) fn revoke_all(context: &mut Context<'_>, revocation: &Revocation) -> Result<(), Rejection> {
-    delete_all(context, revocation.user())
+    let user = revocation.user();
+
+    // Those of a deleted user come back with the user.
+    if revocation.cause() != Cause::UserDeleted {
+        for factor in list(context.rows, context.account, user)? {
+            add_tombstone(context, user, &factor)?;
+        }
+    }
+    delete_all(context, user)
 }
 
 pub(crate) fn revoke_recovery_codes(
@@ -73,6 +82,7 @@ pub(crate) fn revoke_since(
         let row = tables::FACTOR.revision(context.rows, context.account, &key(user, factor.id));
         let is_of_this_command = factor.created_at == context.at && row == Some(context.revision);
         if since <= factor.created_at && !is_of_this_command {
+            add_tombstone(context, user, &factor)?;
             delete(context, user, factor.id);
         }
     }
@@ -82,6 +92,14 @@ pub(crate) fn revoke_since(
         recovery_codes::forget(context, user)?;
     }
     Ok(())
+}
+
+/// An unconfirmed factor signs nobody in, and no restore brings back recovery codes.
+fn add_tombstone(context: &mut Context<'_>, user: UserId, factor: &Factor) -> Result<(), Rejection> {
+    if factor.is_waiting() || factor.is_recovery_codes() {
+        return Ok(());
+    }
+    tombstone::add(context, user, factor.id.uuid())
 }
 
 fn delete_all(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {

@@ -7,7 +7,7 @@ use super::changes::{self, NewProvider, ProviderChanges};
 use super::failure::RejectedResponse;
 use super::options::{self, ProviderOptions};
 use super::provider::{self, ProviderId, ProviderRef};
-use super::{connect, failure, identity, saml, sessions};
+use super::{connect, failure, former_owner, identity, saml, sessions};
 use crate::authority::{Me, permission, system_only};
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, SESSION, Spec, UNAUDITED};
 use crate::saml::Certificate;
@@ -24,7 +24,7 @@ pub enum FederationCommand {
     DeleteProvider {
         provider: ProviderRef,
     },
-    /// An administrator links an identity, without the provider's word.
+    /// An administrator links an identity, without the provider's word. The end date of its former user no longer holds for it.
     AddIdentity {
         user: UserId,
         provider: ProviderRef,
@@ -204,6 +204,7 @@ impl Rule for FederationCommand {
             Self::DeleteProvider { provider } => changes::delete(context, provider),
             Self::AddIdentity { user, provider, subject } => {
                 let provider = provider::existing(context.rows, context.account, provider)?;
+                former_owner::forget(context, provider.uid, identity::id_of(provider.uid, subject))?;
                 identity::add_with_notice(
                     context,
                     *user,

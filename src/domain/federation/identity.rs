@@ -6,11 +6,12 @@ use uuid::Uuid;
 
 use super::connect::MayConnect;
 use super::exclusive;
+use super::former_owner;
 use super::groups;
 use super::provider::{self, Provider, ProviderId};
 use super::sessions::{self, Lost};
 use crate::authority::Caller;
-use crate::credential::{Cause, Revocation};
+use crate::credential::{Cause, Revocation, tombstone};
 use crate::level;
 use crate::mail::outbox::{Notice, notify};
 use crate::rows::tables;
@@ -136,7 +137,11 @@ pub(crate) fn add(
         let what = "identities per user".to_owned();
         return Err(Rejection::LimitReached { what, limit: MAX_IDENTITIES as u64 });
     }
+
     let id = id_of(provider.uid, subject);
+    former_owner::pass_on_date(context, user, provider.uid, id)?;
+    tombstone::forget(context, user, id.uuid())?;
+
     let identity =
         Identity { id, provider: provider.uid, subject: subject.to_owned(), created_at: context.at };
     tables::IDENTITY.put(context.rows, account, &key(user, id), &identity)?;
@@ -182,7 +187,7 @@ pub(super) fn remove(
             return Err(Rejection::LastCredential);
         }
     }
-    delete(context, id, identity.provider, identity.id)?;
+    detach(context, id, &identity)?;
     sessions::end_those(context, id, Lost::Identity(identity.id))?;
     Ok(Reply::Done)
 }
@@ -209,7 +214,16 @@ pub(crate) fn revoke_those(
             audit::append_beside(context, "identity.remove", target(user, &provider.id), cause.detail())?;
         }
     }
-    meant.iter().try_for_each(|identity| delete(context, user, identity.provider, identity.id))
+
+    for identity in meant {
+        if cause == Cause::UserDeleted {
+            former_owner::record_deleted(context, user, identity.provider, identity.id)?;
+            delete(context, user, identity.provider, identity.id)?;
+        } else {
+            detach(context, user, identity)?;
+        }
+    }
+    Ok(())
 }
 
 /// Removes the user's identities at one provider, and ends the sessions that it opened.
@@ -220,7 +234,7 @@ pub(crate) fn unlink(
 ) -> Result<(), Rejection> {
     for identity in stored(context.rows, context.account, user)? {
         if identity.provider == provider {
-            delete(context, user, provider, identity.id)?;
+            detach(context, user, &identity)?;
         }
     }
     sessions::end_those(context, user, Lost::Provider { uid: provider, kept_epoch: None })
@@ -234,6 +248,13 @@ pub(super) fn target(user: UserId, provider: &ProviderId) -> String {
 pub(crate) fn stored(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<Identity>, Rejection> {
     let page = tables::IDENTITY.scan(rows, account, user.uuid().as_bytes(), None, usize::MAX)?;
     Ok(page.into_iter().map(|(_, row)| row.value).collect())
+}
+
+/// Takes an identity from a user who stays. No restore undoes that, and the user's end date still holds for its subject.
+fn detach(context: &mut Context<'_>, user: UserId, identity: &Identity) -> Result<(), Rejection> {
+    tombstone::add(context, user, identity.id.uuid())?;
+    former_owner::record(context, user, identity.provider, identity.id)?;
+    delete(context, user, identity.provider, identity.id)
 }
 
 /// Deletes an identity, with the memberships that it has given.
@@ -258,6 +279,6 @@ pub(crate) fn key(user: UserId, id: IdentityId) -> Vec<u8> {
     [*user.uuid().as_bytes(), *id.uuid().as_bytes()].concat()
 }
 
-fn owner_key(provider: ProviderUid, id: IdentityId) -> Vec<u8> {
+pub(crate) fn owner_key(provider: ProviderUid, id: IdentityId) -> Vec<u8> {
     [*provider.uuid().as_bytes(), *id.uuid().as_bytes()].concat()
 }

@@ -11,6 +11,7 @@ mod command;
 mod connect;
 pub mod exclusive;
 pub mod failure;
+pub mod former_owner;
 pub(crate) mod groups;
 pub mod identity;
 pub mod link;

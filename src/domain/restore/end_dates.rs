@@ -1,22 +1,31 @@
 //! Merges end dates: the earlier one of cluster and backup counts, also if the cluster has applied it already.
 //!
 //! What has expired does not come back for a moment, to expire again: applications would get the user in between.
+//!
+//! The date of a user who is gone stays in `KEPT_END_DATE`. It moves there with a user whom the restore removes, and back with one
+//! whom it brings back.
 
 use super::merge::{Value, Versions, decode};
 use super::revoked::{group_in, member_in, user_in};
-use crate::end_date::{Expiring, Pending};
-use crate::rows::{encode, tables};
+use crate::end_date::{self, Expiring, Pending};
+use crate::federation::{Identity, identity};
+use crate::rows::{encode, from_bytes, tables};
 use crate::user::{User, UserStatus};
-use crate::{AccountId, Principal, Read, Rejection, Timestamp};
+use crate::{AccountId, Principal, Read, Rejection, Timestamp, level};
 
 macro_rules! tags {
     ($($table:ident),*) => { $(const $table: u8 = tables::$table.tag();)* };
 }
 
-tags! { USER, MAPPED_MEMBER, GROUP_MEMBER, MEMBER_GROUP, EXPIRY, END_DATE, END_DATE_DUE, PRINCIPAL_END_DATE }
+tags! {
+    USER, IDENTITY, MAPPED_MEMBER, GROUP_MEMBER, MEMBER_GROUP, KEPT_END_DATE, EXPIRY, END_DATE, END_DATE_DUE, PRINCIPAL_END_DATE
+}
 
-/// The account in the cluster and in the backup. Users and memberships are merged first, then expiries, then dates, and then
-/// their indexes.
+/// A complete key with its value.
+type Successor = (Vec<u8>, Value);
+
+/// The account in the cluster and in the backup. Identities are merged first, then users and memberships, kept dates,
+/// expiries, dates, and then their indexes.
 pub(super) struct EndDates<'d> {
     pub(super) now: &'d dyn Read,
     pub(super) backup: &'d dyn Read,
@@ -43,7 +52,8 @@ impl EndDates<'_> {
                 let of = Expiring::Member(group_in(rest)?, Principal::User(user_in(rest)?));
                 Ok(merged.filter(|_| !self.has_expired(of)))
             }
-            EXPIRY => earlier(row),
+            KEPT_END_DATE if Expiring::from_key(rest)?.exists(self.now, self.account)? => Ok(None),
+            EXPIRY | KEPT_END_DATE => earlier(row),
             END_DATE if self.can_expire(Expiring::from_key(rest)?)? => earlier(row),
             END_DATE => Ok(None),
             END_DATE_DUE => self.index_entry(Pending::from_due_key(rest)?),
@@ -69,6 +79,45 @@ impl EndDates<'_> {
         let missing =
             keys.into_iter().filter(|key| self.now.get(key).or_else(|| self.backup.get(key)).is_none());
         Ok(missing.map(|key| (key, Some(empty.clone()))).collect())
+    }
+
+    /// The row that keeps a user's date in force, if the merge deletes the current row under `rest`.
+    pub(super) fn find_successor(
+        &self,
+        (table, rest): (u8, &[u8]),
+        row: &Versions,
+        merged: Option<&[u8]>,
+    ) -> Result<Option<Successor>, Rejection> {
+        let Some(current) = row.current.as_deref().filter(|_| merged.is_none()) else { return Ok(None) };
+
+        let successor = match table {
+            IDENTITY => self.keep_owner(rest, &from_bytes(current)?)?,
+            END_DATE => self.keep_date(Expiring::from_key(rest)?, current)?,
+            KEPT_END_DATE => Some(self.resume_date(Expiring::from_key(rest)?, from_bytes(current)?)?),
+            _ => return Ok(None),
+        };
+        Ok(if level::of(self.now)? >= level::KEPT_END_DATES { successor } else { None })
+    }
+
+    fn keep_owner(&self, rest: &[u8], lost: &Identity) -> Result<Option<Successor>, Rejection> {
+        let user = user_in(rest)?;
+        if end_date::last_of_user(self.now, self.account, user)?.is_none() {
+            return Ok(None);
+        }
+
+        let key = tables::FORMER_OWNER.key(self.account, &identity::owner_key(lost.provider, lost.id));
+        Ok(Some((key, Some(encode(&user)?))))
+    }
+
+    fn keep_date(&self, of: Expiring, date: &[u8]) -> Result<Option<Successor>, Rejection> {
+        let is_gone = matches!(of, Expiring::User(_)) && !of.exists(self.now, self.account)?;
+        Ok(is_gone.then(|| (tables::KEPT_END_DATE.key(self.account, &of.key()), Some(date.to_vec()))))
+    }
+
+    /// The merge of the dates then compares it with that of the backup, and indexes it.
+    fn resume_date(&self, of: Expiring, kept: Timestamp) -> Result<Successor, Rejection> {
+        let date = of.stored_date(self.now, self.account)?.map_or(kept, |own| own.min(kept));
+        Ok((tables::END_DATE.key(self.account, &of.key()), Some(encode(&date)?)))
     }
 
     fn has_expired(&self, of: Expiring) -> bool {

@@ -24,7 +24,7 @@ use crate::federation::Provider;
 use crate::holder::KeyHolder;
 use crate::ldap::app_password::AppPassword;
 use crate::level::{self, GUARDS, HISTORY};
-use crate::openid::client::Client;
+use crate::openid::client::{Client, ClientKeys};
 use crate::openid::federated::FederatedCredential;
 use crate::openid::secret::ClientSecret;
 use crate::rows::{Kind, RestoreRule, encode, from_bytes, tables, void};
@@ -290,6 +290,7 @@ impl Merge<'_> {
                 value = end_dates.correct((table.tag, rest), &row, value)?;
                 writes.extend(revoked.index_logins(table.tag, value.as_deref())?);
                 writes.extend(end_dates.index((table.tag, rest), value.as_deref())?);
+                writes.extend(end_dates.find_successor((table.tag, rest), &row, value.as_deref())?);
             }
 
             // An unchanged row keeps its revision.
@@ -383,21 +384,7 @@ impl Merge<'_> {
                 row.both::<FederatedCredential>()?.is_some_and(|(known, saved)| known.trust == saved.trust),
             ),
             API_KEY_HASH | SUBJECT_KEY_HASH => current_if(self.is_of_kept_key(table.tag, rest, row)?),
-            // A disabled client stays disabled, and keeps its current keys.
-            OPENID_CLIENT if saved.is_some() => row.combined(|known: Client, saved| Client {
-                keys: known.keys,
-                is_enabled: saved.is_enabled && known.is_enabled,
-                ..saved
-            })?,
-            OPENID_CLIENT => {
-                match decode::<Client>(current.as_deref())?.filter(|known| known.id.is_self_made()) {
-                    // Its access rule is not in the backup, and without one it would admit everyone.
-                    Some(known) if tables::CLIENT_ACCESS.has(self.now, self.account, rest) => {
-                        Some(encode(&Client { is_enabled: false, ..known })?)
-                    }
-                    known => current_if(known.is_some()),
-                }
-            }
+            OPENID_CLIENT => self.client(rest, row)?,
             // The merge leaves out some memberships of the backup.
             GRANTED if grantor::has_lost_member(self.now, self.account, rest) => None,
             // A replaced certificate must not be trusted again.
@@ -412,6 +399,31 @@ impl Merge<'_> {
             },
             _ => by_rule.clone(),
         })
+    }
+
+    /// A disabled client stays disabled. Like its other credentials, its keys must be in both: older ones may have leaked, and newer
+    /// ones would get the rights of the backup.
+    fn client(&self, id: &[u8], row: &Versions) -> Result<Value, Rejection> {
+        let drops_new_keys = level::of(self.now)? >= level::CREDENTIAL_REVIEWS;
+        if row.saved.is_some() {
+            return row.combined(|known: Client, saved| Client {
+                keys: if drops_new_keys && known.keys != saved.keys { ClientKeys::None } else { known.keys },
+                is_enabled: saved.is_enabled && known.is_enabled,
+                ..saved
+            });
+        }
+
+        let known = decode::<Client>(row.current.as_deref())?;
+        let Some(known) = known.filter(|known| known.id.is_self_made()) else { return Ok(None) };
+        // Its access rule is not in the backup, and without one it would admit everyone.
+        let loses_rule = tables::CLIENT_ACCESS.has(self.now, self.account, id);
+        let loses_keys = drops_new_keys && known.keys != ClientKeys::None;
+        if !loses_rule && !loses_keys {
+            return Ok(row.current.clone());
+        }
+
+        let keys = if loses_keys { ClientKeys::None } else { known.keys.clone() };
+        encode(&Client { keys, is_enabled: known.is_enabled && !loses_rule, ..known }).map(Some)
     }
 
     fn identities(&self) -> crate::federation::restore::Sides<'_> {

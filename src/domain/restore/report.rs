@@ -5,12 +5,13 @@ use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
 use super::merge::Merge;
-use super::revoked::{Revoked, group_in};
+use super::revoked::{Revoked, group_in, user_in};
 use super::staged::{Backup, Staged};
 use super::terms::{RestoreOptions, Terms};
 use super::{RestoredRow, merge_at_once};
 use crate::authority::Caller;
 use crate::binding::{BindingKey, Grantee};
+use crate::credential::tombstone;
 use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::{Table, Ungated, is_row, prefix_of, tables};
 use crate::user::{self, User, UserStatus};
@@ -290,6 +291,15 @@ impl Sides<'_> {
             Ok(())
         })?;
         self.list_lost_provisioning(left_out)?;
+        self.list_removed_factors(left_out)?;
+        self.each(&tables::OPENID_CLIENT, self.before, |key, known| {
+            if tables::OPENID_CLIENT.get(after, account, key)?.is_some_and(|row| row.value.keys != known.keys)
+            {
+                let item = Item::new("application_keys", &known.id, known.name.as_str());
+                left_out.add(item.with("changed since the backup; set `jwks` or `jwks_uri` again"));
+            }
+            Ok(())
+        })?;
         self.each(&tables::SAML_KEY, self.backup, |key, saved| {
             if !tables::SAML_KEY.has(after, account, key) {
                 left_out.add(Item::new("saml_key", &saved.id, &saved.owner.to_string()));
@@ -307,6 +317,22 @@ impl Sides<'_> {
             }
         }
         Ok(())
+    }
+
+    /// The factors that a deleted user does not get back. Those that replaced them are gone too, so the user may have none.
+    fn list_removed_factors(&self, left_out: &mut Items) -> Result<(), Rejection> {
+        self.each(&tables::FACTOR, self.backup, |key, saved| {
+            if !tombstone::exists(self.before, self.account, key) {
+                return Ok(());
+            }
+
+            let user = Principal::User(user_in(key)?);
+            if !user.exists(self.before, self.account)? && user.exists(self.after, self.account)? {
+                let detail = format!("the MFA factor {} was removed since the backup", saved.label);
+                left_out.add(self.name_principal(user)?.with(&detail));
+            }
+            Ok(())
+        })
     }
 
     /// Settings that only the backup has, and those that go with a client which the backup lacks.

@@ -14,7 +14,7 @@ use uuid::Uuid;
 use super::merge::{Value, Versions, decode};
 use super::terms::Terms;
 use crate::credential::origin::Authors;
-use crate::credential::{LastingRevocation, last_lasting};
+use crate::credential::{LastingRevocation, last_lasting, tombstone};
 use crate::federation::restore::Sides;
 use crate::federation::{Identity, identity};
 use crate::openid::client::{Client, ClientKeys};
@@ -60,6 +60,9 @@ impl Revoked<'_> {
             DEAD_LETTER if self.terms.is_foreign => None,
             _ if !self.is_known => merged,
 
+            FACTOR | IDENTITY if row.current.is_none() && tombstone::exists(self.now, self.account, rest) => {
+                None
+            }
             USER => self.user(row, merged)?,
             USER_NAME | USER_EMAIL => self.login(table, rest, row)?,
             PASSWORD | AWAITED_PASSWORD if self.keeps_password(user_in(rest)?)? => current(),

@@ -7,9 +7,11 @@ use crate::audit::{AuditHead, AuditRecord, Released};
 use crate::binding::Validity;
 use crate::cluster::{ClusterSecrets, SetupOffer};
 use crate::configuration::{Ownership, WrongGuess};
-use crate::credential::LastingRevocation;
+use crate::credential::machine::MachineAuthors;
 use crate::credential::origin::Authors;
+use crate::credential::promotion::PromotionSweep;
 use crate::credential::recovery::RepairStep;
+use crate::credential::{Cause, LastingRevocation};
 use crate::delegation::Manages;
 use crate::directory::Directory;
 use crate::directory::activity::Activity;
@@ -40,6 +42,7 @@ use crate::level::{
     SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
 use crate::level::{END_DATES, GUARDS, PURGES, RESOURCES, WORKLOADS};
+use crate::level::{KEPT_END_DATES, REVOKED_MIGRATIONS, TOMBSTONES};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::first_password::DailyCount;
@@ -205,6 +208,10 @@ tables! {
     IDENTITY: Identity = 0x28, since FEDERATION, restore Merge, times shift;
     /// By provider uid, then identity id.
     IDENTITY_OWNER: UserId = 0x29, since FEDERATION, restore Merge, times none;
+    /// By the same key, while no user has the identity: the last one who had it.
+    FORMER_OWNER: UserId = 0xba, since KEPT_END_DATES, restore KeepCurrent, times none;
+    /// By user id, then the id of a removed identity or factor. It outlives the user, whom a restore may bring back.
+    TOMBSTONE: () = 0xb9, since TOMBSTONES, restore KeepCurrent, times none;
     /// By provider uid: only if they are not the defaults.
     PROVIDER_OPTIONS: federation::ProviderOptions = 0xdf, since GUARDS, restore KeepCurrent, times none;
     /// By user id, then identity id: only if the user connected it.
@@ -213,10 +220,18 @@ tables! {
     MAPPED_MEMBER: IdentityId = 0x2b, since GUARDS, restore FromBackup, times none;
     /// By user id: only if an administrator without `*` has set a credential.
     CREDENTIAL_AUTHORS: Authors = 0x2c, since GUARDS, restore Merge, times shift;
+    /// By service account, then client. A restore keeps only machine credentials that the backup has too.
+    MACHINE_AUTHORS: MachineAuthors = 0xb0, since CREDENTIAL_REVIEWS, restore FromBackup, times shift;
+    /// The promotions that the leader is still reviewing. They come back with the rights that they gave.
+    PROMOTION_SWEEP: PromotionSweep = 0xb1, since CREDENTIAL_REVIEWS, restore FromBackup, times none;
+    /// The setting `review_manual_grants`.
+    REVIEW_MANUAL_GRANTS: bool = 0xb2, since CREDENTIAL_REVIEWS, restore FromBackup, times none;
+    /// The setting `mfa_for_resource_roles`.
+    MFA_FOR_RESOURCE_ROLES: bool = 0xb3, since RESOURCE_GUARDS, restore FromBackup, times none;
     /// By user id.
     REPAIR_STEP: RepairStep = 0x2d, since GUARDS, restore Never, times dropped;
     /// By user id. It outlives the user, whom a restore may bring back.
-    LASTING_REVOCATION: LastingRevocation = 0x2e, since GUARDS, restore Merge, times none;
+    LASTING_REVOCATION: LastingRevocation = 0x2e, since GUARDS, restore Merge, times none, check is_lasting_revocation;
     /// By user id: the last provider whose MFA has replaced a factor.
     PROVIDER_MFA: ProviderUid = 0x2f, since GUARDS, restore KeepCurrent, times none;
     /// By name.
@@ -322,6 +337,8 @@ tables! {
     EXPIRY: Timestamp = 0x73, since END_DATES, restore Merge, times shift;
     /// By the same key, until the date is applied.
     END_DATE: Timestamp = 0x74, since END_DATES, restore Merge, times shift;
+    /// By the same key: the date of a user who was gone before it was applied.
+    KEPT_END_DATE: Timestamp = 0xbb, since KEPT_END_DATES, restore Merge, times shift;
     /// By date (big endian), then the key of the date.
     END_DATE_DUE: () = 0x75, since END_DATES, restore Merge, times dropped;
     /// By principal, then the key in `END_DATE_DUE`.
@@ -401,11 +418,11 @@ tables! {
     /// By user id.
     FAILED_SIGN_INS: FailedSignIns = 0xa7, since SIGN_IN_DETAILS, restore OnlyCurrent, times dropped;
     /// By the path of the range. A restore merges it after the tables that it hides.
-    VOID: Void = 0xfa, since PURGES, restore FromBackup, times none;
+    VOID: Void = 0xfa, since PURGES, restore FromBackup, times none, check is_void;
     /// By the path of a row in a hidden range: the generation in which the row is visible.
     VOID_KEPT: u64 = 0xfb, since PURGES, restore FromBackup, times none;
     /// By the encoded purge.
-    PURGE: purge::Task = 0xae, since PURGES, restore KeepCurrent, times none;
+    PURGE: purge::Task = 0xae, since PURGES, restore KeepCurrent, times none, check is_purge;
     SUPPORT_ADDRESS: Email = 0xb4, since EMAIL_OPTIONS, restore FromBackup, times none;
     /// By user id.
     USER_LANGUAGE: Label = 0xa8, since HOSTED_FLOWS, restore FromBackup, times none;
@@ -584,6 +601,24 @@ fn is_sms_gateway(value: &[u8], level: u32) -> bool {
 /// The same applies to the proofs of their users.
 fn is_proof(value: &[u8], level: u32) -> bool {
     from_bytes::<SessionProof>(value).is_ok_and(|proof| proof.level() <= level)
+}
+
+/// And to the causes of revocations.
+fn is_lasting_revocation(value: &[u8], level: u32) -> bool {
+    from_bytes::<LastingRevocation>(value)
+        .is_ok_and(|last| level >= REVOKED_MIGRATIONS || last.cause != Cause::MigrationTurnedOff)
+}
+
+/// And to hidden ranges.
+fn is_void(value: &[u8], level: u32) -> bool {
+    from_bytes::<Void>(value).is_ok_and(|void| void.range.level() <= level)
+}
+
+/// And to purges.
+fn is_purge(value: &[u8], level: u32) -> bool {
+    from_bytes::<purge::Task>(value).is_ok_and(|task| {
+        level >= REVOKED_MIGRATIONS || !matches!(task.purge, purge::Purge::MigratedPasswords(_))
+    })
 }
 
 /// And to the contents of emails.

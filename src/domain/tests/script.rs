@@ -31,6 +31,7 @@ mod guard_verbs;
 mod guards;
 mod hosted_verbs;
 mod mail_verbs;
+mod people;
 mod purges;
 mod resource_verbs;
 mod restores;
@@ -96,6 +97,7 @@ scripts!(
     factors,
     families,
     first_factors,
+    former_owners,
     groups,
     guarded_links,
     guarded_mfa,

@@ -220,6 +220,7 @@ pub(super) const fn setback_of(denial: Denial) -> Setback {
         | Denial::NotLinked
         | Denial::ConfirmationNeeded
         | Denial::ProviderMfaNeeded
+        | Denial::EndDatePassed
         | Denial::OperatorNeedsFactor => Setback::Refused,
     }
 }

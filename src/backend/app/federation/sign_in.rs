@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use conclave_cluster::state::View;
 use tokio::time::{Instant, sleep};
 
 use super::attempt::{Attempt, AuthorizationResponse, ProviderResponse};
@@ -22,9 +23,11 @@ use crate::app::sign_in::Opening;
 use crate::app::terms::Terms;
 use crate::app::tokens::Tokens;
 use crate::app::{App, Failure, Request};
-use crate::domain::federation::{Assertion, Denial, Provider, ProviderProof, Step, Wanted, link, options};
+use crate::domain::federation::{
+    Assertion, Denial, Provider, ProviderProof, Step, Wanted, former_owner, link, options, provider,
+};
 use crate::domain::session::{self, Proof};
-use crate::domain::{AccountId, Lifetime, Principal, UserId};
+use crate::domain::{AccountId, Lifetime, Principal, Rejection, UserId};
 use crate::leader::Gate;
 use crate::replica::Consistency;
 
@@ -183,7 +186,7 @@ impl App {
     /// Opens the session of an attempt.
     ///
     /// # Errors
-    /// [`Failure::FactorNeeded`]; [`ProviderDenied`](crate::domain::Rejection::ProviderDenied) if the linking rules sign nobody in.
+    /// [`Failure::FactorNeeded`]; [`ProviderDenied`](Rejection::ProviderDenied) if the linking rules sign nobody in.
     pub async fn sign_in_with_provider(
         &self,
         account: AccountId,
@@ -193,6 +196,8 @@ impl App {
         request: &Request,
     ) -> Result<Tokens, Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
+        Box::pin(self.deny_ended_subject(&view, account, assertion, request)).await?;
+
         let request = &keyed(request, account, attempt, response);
         let new_user = UserId::new(self.draw_id(&request.step(1))?);
         // The log decides again. A denial that this node can see needs no entry.
@@ -204,6 +209,28 @@ impl App {
         let tokens = self.open_named(&view, account, opening, request).await;
         self.counts.tried(&tokens);
         tokens
+    }
+
+    /// Such a person may have no user whose page could show the reason, so it becomes the provider's last failure.
+    async fn deny_ended_subject(
+        &self,
+        view: &View,
+        account: AccountId,
+        assertion: &Assertion,
+        request: &Request,
+    ) -> Result<(), Failure> {
+        let uid = assertion.provider.uid;
+        let Some(ended) = former_owner::find_ended(view, account, uid, &assertion.subject, self.now(view))?
+        else {
+            return Ok(());
+        };
+
+        let found = provider::find_by_uid(view, account, uid)?;
+        if let Some(provider) = found {
+            let detail = format!("A user was denied: {ended}.");
+            self.record_provider_failure(account, &provider, &detail, request).await;
+        }
+        Err(Rejection::from(Denial::EndDatePassed).into())
     }
 
     /// The session that an earlier request with the same `state` and code has opened, while it lives.

@@ -231,7 +231,7 @@ impl<'s> SignIn<'s> {
             if lockout::is_locked_for(&view, account, id, &self.request.origin, self.app.now(&view))? {
                 return Ok(Verdict::Wrong(known));
             }
-        } else if let Some(skip @ (Skip::NotCreated | Skip::DomainNotAllowed)) =
+        } else if let Some(skip @ (Skip::NotCreated | Skip::DomainNotAllowed | Skip::Ended(_))) =
             self.writer.preview(&person.entry)?.skip
         {
             // No lockout here would ever protect this entry from guesses.

@@ -1,7 +1,8 @@
 //! Reads the changes in a detail, also in those of earlier releases, which had no quotes.
 
 use super::{
-    ARROW, BY_IMPORT, BY_INVITATION, CONTINUED, Change, Changes, Difference, NONE, SEPARATOR, is_plain_field,
+    ARROW, BY_IDENTITY, BY_IMPORT, BY_INVITATION, CONTINUED, Change, Changes, Difference, NONE, SEPARATOR,
+    is_plain_field,
 };
 use crate::directory::CAUSES;
 
@@ -50,7 +51,10 @@ impl Reader<'_> {
 
     fn take_cause(&mut self) -> Option<&'static str> {
         let (first, rest) = self.0.split_once("; ").unwrap_or((self.0, ""));
-        let cause = CAUSES.into_iter().chain([BY_INVITATION, BY_IMPORT]).find(|cause| *cause == first)?;
+        let cause = CAUSES
+            .into_iter()
+            .chain([BY_INVITATION, BY_IDENTITY, BY_IMPORT])
+            .find(|cause| *cause == first)?;
         self.0 = rest;
         Some(cause)
     }

@@ -8,6 +8,7 @@ use crate::authority::{Caller, administrators};
 use crate::directory::{self, Directory};
 use crate::effective::{self, Grantor};
 use crate::federation::Provider;
+use crate::federation::former_owner::EndedSubject;
 use crate::import::attempt;
 use crate::rows::overlay::{Changes, Overlay};
 use crate::{AccountId, Context, GroupId, Origin, Read, Rejection, Timestamp, UserId, guard, level};
@@ -73,6 +74,8 @@ pub enum Skip {
     NotHandedOver,
     #[error("another group has its name")]
     GroupNameTaken,
+    #[error("{0}")]
+    Ended(EndedSubject),
     #[error("{0}")]
     Rejected(Rejection),
 }

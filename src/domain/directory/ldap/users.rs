@@ -3,7 +3,7 @@
 //! | case | result |
 //! |---|---|
 //! | a user is linked to the entry's ID | that user, whatever the names are now |
-//! | the entry is disabled | nobody |
+//! | the entry is disabled, or the end date of its last user has passed | nobody |
 //! | an administrator has handed a user with its login or email address to the directory | linked; an administrator only by the login |
 //! | `verified-email`, a user has its address, and that is in `domains` | taken over, unless that is an administrator |
 //! | otherwise | a new user with `create`; skipped if another user has one of its names |
@@ -11,12 +11,12 @@
 use serde::{Deserialize, Serialize};
 
 use super::change::{Counts, Outcome, Skip, Source};
-use super::{Preset, directory_id, password_holder};
+use super::{Preset, directory_id, migration, password_holder};
 use crate::credential::{self, Cause};
 use crate::directory::succession::{self, gives_way, holders};
 use crate::directory::{ExternalName, UserState, index, leavers, provision_user, users};
 use crate::effective::is_privileged;
-use crate::federation::{LinkPolicy, identity};
+use crate::federation::{LinkPolicy, former_owner, identity};
 use crate::import::attempt;
 use crate::offboarding::end_access_first;
 use crate::rows::tables;
@@ -111,6 +111,13 @@ pub(super) fn store(
     if let Some(id) = find_user(rows, account, source.provider.uid, &entry.subject)? {
         return update(context, source, id, entry);
     }
+
+    let ended =
+        former_owner::find_ended(rows, account, source.provider.uid, entry.subject.as_str(), context.at)?;
+    if let Some(ended) = ended.filter(|_| !entry.is_disabled) {
+        return Ok(Skip::Ended(ended).into());
+    }
+
     let is_foreign = |email| !source.provider.domains.is_empty() && !source.directory.trusts(email);
     let (id, counts) = match existing_for(context, source, entry)? {
         Some(id) => (id, Counts { users_updated: 1, ..Counts::default() }),
@@ -318,6 +325,7 @@ fn follow_password(
         || crate::password_source::is_waiting(context.rows, account, id);
     let loses_own = has_own && password_holder(context.rows, account, id)?.is_some();
     if loses_own {
+        migration::revoke_if_pending(context, id)?;
         credential::revoke(context, id, Cause::PasswordMovedToDirectory)?;
     }
 

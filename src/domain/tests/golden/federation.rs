@@ -146,7 +146,7 @@ pub(super) const KINDS: &[ProviderKind] =
 pub(super) const OAUTH_KINDS: [OAuthKind; 5] =
     [OAuthKind::Oidc, OAuthKind::Google, OAuthKind::Entra, OAuthKind::GitHub, OAuthKind::Apple];
 pub(super) const WANTED: [Wanted; 3] = [Wanted::Nothing, Wanted::Mfa, Wanted::OwnFactor];
-pub(super) const DENIALS: [Denial; 9] = [
+pub(super) const DENIALS: [Denial; 10] = [
     Denial::ProviderDisabled,
     Denial::NoEmail,
     Denial::DomainNotAllowed,
@@ -156,6 +156,7 @@ pub(super) const DENIALS: [Denial; 9] = [
     Denial::OperatorNeedsFactor,
     Denial::Expired,
     Denial::ProviderMfaNeeded,
+    Denial::EndDatePassed,
 ];
 
 pub(super) fn commands() -> Vec<FederationCommand> {

@@ -93,6 +93,7 @@ pub(super) fn lines(text: &mut String) {
         LIVE_KEYS(b"owner") = purges::live_keys();
         EXPIRY(end_dates::KEY) = sample::at();
         END_DATE(end_dates::KEY) = sample::at();
+        KEPT_END_DATE(end_dates::KEY) = sample::at();
         END_DATE_DUE(b"key") = ();
         PRINCIPAL_END_DATE(b"key") = ();
         GROUP_MEMBER(b"key") = Membership { since: sample::at() };
@@ -202,6 +203,8 @@ pub(super) fn lines(text: &mut String) {
         PROVIDER_FAILURE(b"id") = federation::failure();
         IDENTITY(b"id") = federation::identity();
         IDENTITY_OWNER(b"id") = sample::user();
+        FORMER_OWNER(b"id") = sample::user();
+        TOMBSTONE(b"ids") = ();
         OWN_IDENTITY(b"ids") = ();
         MAPPED_MEMBER(b"ids") = federation::identity().id;
         CREDENTIAL_AUTHORS(b"id") = guards::authors();

@@ -77,6 +77,8 @@ fn check_step_size(before: &MemoryRows, after: &MemoryRows, of: AccountId, limit
         tables::USER_NAME.tag(),
         tables::USER_EMAIL.tag(),
         tables::DELETION.tag(),
+        tables::FORMER_OWNER.tag(),
+        tables::KEPT_END_DATE.tag(),
         tables::END_DATE_DUE.tag(),
         tables::PRINCIPAL_END_DATE.tag(),
     ];

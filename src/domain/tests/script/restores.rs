@@ -418,6 +418,51 @@ fn a_deleted_provider_is_named_and_comes_back_on_request() {
 }
 
 #[test]
+fn a_removed_identity_comes_back_neither_with_its_user_nor_with_its_provider() {
+    for deletion in ["delete-user ann", "delete-provider corp"] {
+        let mut runner = Runner::start(
+            "[root r1] create-provider corp -> Done
+            [root r1] create-user ann -> Done
+            [root r1] add-identity ann corp again -> Changed
+            [root r1] add-identity ann corp kept -> Changed
+            [root r1] add-identity ann corp thief -> Changed",
+        );
+        let saved = runner.save();
+        runner.play(&format!(
+            "[root r1] remove-identity ann corp thief -> Done
+            [root r1] remove-identity ann corp again -> Done
+            [root r1] add-identity ann corp again -> Changed
+            [root r1] {deletion} -> Done"
+        ));
+
+        runner.restore_with(&saved, &with_provider("corp")).unwrap();
+
+        runner.play("identities ann -> corp:again,corp:kept\nidentity-rows -> 2");
+    }
+}
+
+#[test]
+fn a_removed_factor_does_not_come_back_with_its_user() {
+    for (removal, factors, reported) in [
+        ("", "laptop", 0),
+        ("[root r1] remove-factor ann laptop -> Done", "none", 1),
+        ("[root r1] reset-factors ann -> Changed", "none", 1),
+    ] {
+        let mut runner = Runner::start(
+            "[root r1] create-user ann -> Done
+            open a1 ann -> SessionOpened
+            [ann a1] add-passkey ann laptop -> Done",
+        );
+        let saved = runner.save();
+        runner.play(removal);
+        runner.play("[root r1] delete-user ann -> Done");
+
+        assert_eq!(runner.restore(&saved).left_out.total, reported, "{removal}");
+        runner.play(&format!("factors ann -> {factors}"));
+    }
+}
+
+#[test]
 fn the_options_of_a_provider_go_and_come_back_with_it() {
     let mut runner = Runner::start(
         "[root r1] create-provider corp options=structured -> Done
