@@ -14,6 +14,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, system_only};
+use crate::credential::promotion;
+use crate::directory::ldap::migration;
 use crate::ldap::app_password;
 use crate::leader_work::{self, Work};
 use crate::mail::invitation;
@@ -23,8 +25,8 @@ use crate::rows::{Page, Table, encode, tables};
 use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::session::Selection;
 use crate::{
-    AccountId, Context, ImportId, ProvisioningId, Read, Rejection, Reply, RoleName, ServiceId, UserId,
-    import, level, provisioning, service,
+    AccountId, Context, ImportId, ProviderUid, ProvisioningId, Read, Rejection, Reply, RoleName, ServiceId,
+    UserId, import, level, provisioning, service,
 };
 pub(crate) use grants::{hide, hide_if_large};
 
@@ -51,6 +53,8 @@ pub(crate) enum Purge {
     ImportReport(ImportId),
     /// The links of provisioning settings that are deleted, or have a new URL.
     Links(ProvisioningId),
+    /// The passwords of the users of an LDAP provider that no longer migrates them.
+    MigratedPasswords(ProviderUid),
 }
 
 /// A purge that has begun.
@@ -89,6 +93,7 @@ impl Purge {
             Self::InvitedRole(role) => invitation::deleted_roles::purge_role(context, role, step),
             Self::ImportReport(id) => import::report::purge_lines(context, *id, step),
             Self::Links(id) => provisioning::purge_links(context, *id, step),
+            Self::MigratedPasswords(provider) => migration::purge_passwords(context, *provider, step),
         }
     }
 
@@ -151,7 +156,9 @@ impl Rule for PurgeCommand {
 
 /// Whether the account has obsolete rows.
 pub fn is_pending(rows: &dyn Read, account: AccountId) -> bool {
-    tables::VOID.count(rows, account, &[], 1) > 0 || has_tasks(rows, account)
+    tables::VOID.count(rows, account, &[], 1) > 0
+        || has_tasks(rows, account)
+        || promotion::is_sweeping(rows, account)
 }
 
 /// Whether any [`Purge`] is pending. Frequent readers ask this first, because it is quicker than to ask for several.
@@ -201,8 +208,9 @@ pub(crate) fn lower_limits(to: usize) {
 
 /// Returns whether there was anything to do.
 fn resume(context: &mut Context<'_>) -> Result<bool, Rejection> {
-    // Nobody waits for hidden rows, but logout tokens and new app passwords wait for tasks.
-    let is_changed = resume_task(context)? || grants::delete_page(context)?;
+    // Nobody waits for hidden rows, but sign-ins wait for a sweep, and logout tokens and new app passwords for tasks.
+    let is_changed =
+        promotion::resume_sweep(context)? || resume_task(context)? || grants::delete_page(context)?;
     note_work(context)?;
     Ok(is_changed)
 }

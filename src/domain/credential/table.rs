@@ -63,8 +63,10 @@ pub enum Cause {
     Repaired,
     /// An administrator has recovered the user after a takeover.
     Recovered,
-    /// A mapping or a directory gives rights that somebody who set the user's credentials could not give.
+    /// The user gets administrative rights that somebody who set the user's credentials could not give.
     Promoted,
+    /// An LDAP provider no longer migrates passwords.
+    MigrationTurnedOff,
 }
 
 /// Which credentials of a kind are revoked.
@@ -134,6 +136,7 @@ impl Cause {
             Self::Repaired                 => [Keep,     Keep,    Keep,   Keep, Keep, Keep,   Keep,   Own,       Keep],
             Self::Recovered                => [All,      All,     All,    All,  All,  All,    All,    All,       All],
             Self::Promoted                 => [All,      All,     All,    All,  All,  Recent, All,    Recent,    All],
+            Self::MigrationTurnedOff       => [Migrated, Keep,    Keep,   Keep, Keep, Keep,   Keep,   Keep,      Keep],
         }
     }
 
@@ -148,6 +151,7 @@ impl Cause {
             | Self::DirectoryTookOver
             | Self::Repaired
             | Self::Recovered
+            | Self::MigrationTurnedOff
             | Self::Promoted => true,
             Self::SignedOutEverywhere
             | Self::PasswordChanged
@@ -174,6 +178,7 @@ impl Cause {
             Self::PasswordChanged
             | Self::PasswordAssigned
             | Self::DirectoryPasswordChanged
+            | Self::MigrationTurnedOff
             | Self::PasswordMovedToDirectory => "the password was changed",
             Self::UnconfirmedAddressProven | Self::OwnerSignedIn | Self::DirectoryTookOver => {
                 "the email address was not confirmed"

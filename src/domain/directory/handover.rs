@@ -95,6 +95,7 @@ pub(super) fn set_user_manager(
     // Otherwise the next sync would take the user back by that identity.
     let left = super::of_user(context.rows, context.account, id)?.filter(|old| Some(old.id) != directory);
     if let Some(provider) = left.and_then(|old| old.ldap_provider()) {
+        super::ldap::migration::revoke_if_pending(context, id)?;
         federation::identity::unlink(context, id, provider)?;
     }
     let (rows, account) = (&*context.rows, context.account);

@@ -269,6 +269,19 @@ async fn a_reset_in_the_directory_replaces_a_migrated_password() {
 }
 
 #[tokio::test]
+async fn a_migrated_password_that_was_turned_off_does_not_return_without_its_provider() {
+    let corp = Corp::open_ldap(1).await;
+    corp.change(json!({"migrate_passwords": true})).await;
+    corp.server.add_user("ann");
+    corp.sign_in("ann").await.is(200);
+
+    corp.change(json!({"migrate_passwords": false})).await;
+    corp.call("DELETE", super::PROVIDER).await.is(204);
+
+    corp.sign_in("ann").await.is(401);
+}
+
+#[tokio::test]
 async fn of_several_logins_the_one_in_the_dn_is_the_username() {
     let corp = Corp::open_ldap(1).await;
     corp.change(json!({"attributes": {"login": "cn"}})).await;

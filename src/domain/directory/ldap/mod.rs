@@ -11,6 +11,7 @@
 mod change;
 mod command;
 mod groups;
+pub(crate) mod migration;
 mod settings;
 pub(crate) mod sign_in;
 pub mod sync;
@@ -89,6 +90,7 @@ pub(crate) fn provider_saved(context: &mut Context<'_>, provider: &Provider) -> 
         updated_at: provider.updated_at,
     };
     lifecycle::save(context, &directory)?;
+    migration::follow_setting(context, provider)?;
     leader_work::set(context.rows, context.account, Work::LdapSources, true)
 }
 
@@ -98,6 +100,8 @@ pub(crate) fn provider_deleted(context: &mut Context<'_>, provider: ProviderUid)
     if !super::exists(context.rows, context.account, directory_id(provider)) {
         return Ok(());
     }
+    migration::check_finished(context, provider)?;
+
     tables::DIRECTORY.delete(context.rows, context.account, key);
     tables::LDAP_SYNC.set(context.rows, context.account, key, None)?;
     index::sweep(context)?;

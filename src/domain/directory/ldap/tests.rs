@@ -7,12 +7,14 @@ use super::*;
 use crate::account::DefaultAccount;
 use crate::console::ConsoleCommand;
 use crate::directory::{DirectoryCommand, ExternalName};
+use crate::end_date::{self, EndDateCommand};
 use crate::federation::{
     Denial, FederationCommand, NewProvider, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind,
     ProviderRef,
 };
 use crate::key::{KeyAlgorithm, NewSigningKey};
 use crate::operator::{OperatorCommand, Rights};
+use crate::purge::{self, PurgeCommand};
 use crate::session::{First, Grant, NewFactor, NewKind, NewRefresh, NewSession, Proof};
 use crate::testing::MemoryRows;
 use crate::user::{self, User};
@@ -119,6 +121,22 @@ impl World {
         }))
         .unwrap();
         self.run(Action::AssignRole { principal: Principal::User(user), role }).unwrap();
+    }
+
+    fn set_migration(&mut self, is_on: bool) -> Result<Reply, Rejection> {
+        let ldap = LdapChanges { migrates_passwords: Some(is_on), ..LdapChanges::default() };
+        let changes =
+            ProviderChanges { protocol: Some(ProtocolChanges::Ldap(ldap)), ..ProviderChanges::default() };
+        self.run(Action::Federation(FederationCommand::update_provider(self.provider.clone(), changes, None)))
+    }
+
+    fn set_password(&mut self, user: UserId) {
+        self.run(Action::SetPassword { user, password: PasswordHash::new("hash".to_owned()), history: 0 })
+            .unwrap();
+    }
+
+    fn has_password(&self, id: UserId) -> bool {
+        user::find_password(&self.rows, ACCOUNT, id).unwrap().is_some()
     }
 
     fn make_operator(&mut self) {
@@ -298,4 +316,59 @@ fn the_last_administrator_stays_enabled() {
         .unwrap();
     world.store(world.now, BOB, UserEntry { is_disabled: true, ..entry("1", "ann") });
     assert!(world.user(ANN).is_active() && !world.user(BOB).is_active());
+}
+
+#[test]
+fn the_end_of_a_migration_revokes_all_passwords_but_those_of_operators() {
+    let mut world = World::new(true);
+    world.store(world.now, BOB, entry("2", "bob"));
+    world.set_password(ANN);
+    world.set_password(BOB);
+    world.make_operator();
+
+    world.set_migration(false).unwrap();
+
+    assert!(world.has_password(ANN) && !world.has_password(BOB));
+    assert!(crate::credential::last_lasting(&world.rows, ACCOUNT, BOB).unwrap().is_some());
+}
+
+#[test]
+fn nothing_revives_a_migrated_password_that_waits_for_its_purge() {
+    let mut world = World::new(true);
+    let last = UserId::new(Uuid::from_u128(4));
+    world.store(world.now, BOB, entry("0", "bob"));
+    world.store(world.now, last, entry("2", "cy"));
+    world.set_password(ANN);
+    world.set_password(last);
+    let delete = Action::Federation(FederationCommand::DeleteProvider { provider: world.provider.clone() });
+
+    purge::lower_limits(1);
+    world.set_migration(false).unwrap();
+    purge::lower_limits(usize::MAX);
+    assert_eq!(world.set_migration(true), Err(Rejection::RevocationPending));
+    assert_eq!(world.run(delete.clone()), Err(Rejection::RevocationPending));
+
+    world.set_managed(false);
+    assert!(!world.has_password(ANN) && world.has_password(last));
+
+    world.run(Action::Purge(PurgeCommand::Continue)).unwrap();
+    world.run(delete).unwrap();
+    assert!(!world.has_password(last));
+}
+
+#[test]
+fn an_entry_keeps_the_end_date_of_its_deleted_user() {
+    let mut world = World::new(false);
+    let end = world.now.plus(Lifetime::from_secs(60));
+    world.run(Action::EndDate(EndDateCommand::SetUser { user: ANN, expires_at: Some(end) })).unwrap();
+    world.run(Action::DeleteUser { user: ANN }).unwrap();
+
+    world.store(world.now, BOB, entry("1", "ann"));
+    assert_eq!(end_date::of_user(&world.rows, ACCOUNT, BOB), Ok(Some(end)));
+
+    world.run(Action::DeleteUser { user: BOB }).unwrap();
+    let provider = provider::find_by_uid(&world.rows, ACCOUNT, world.provider.uid).unwrap().unwrap();
+    let change = Change::User { new_id: UserId::new(Uuid::from_u128(4)), entry: entry("1", "ann") };
+    let outcome = Rehearsal::default().apply(&world.rows, (ACCOUNT, &provider), end, &change).unwrap();
+    assert!(matches!(outcome.skip, Some(Skip::Ended(_))) && outcome.counts.is_empty(), "{outcome:?}");
 }

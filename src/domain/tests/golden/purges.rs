@@ -26,6 +26,7 @@ pub(super) fn purges() -> Vec<Purge> {
         Purge::InvitedRole(role()),
         Purge::ImportReport(ImportId::new(ID)),
         Purge::Links(super::provisioning::id()),
+        Purge::MigratedPasswords(ProviderUid::new(ID)),
     ]
 }
 
@@ -51,6 +52,7 @@ pub(super) fn ranges() -> Vec<Range> {
         Range::RoleMembers(role()),
         Range::RoleBindings(role()),
         Range::Bindings(Grantee::Group(group())),
+        Range::TargetBindings(super::resources::record()),
     ]
 }
 

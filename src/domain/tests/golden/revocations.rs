@@ -87,6 +87,7 @@ const fn event(cause: Cause) -> &'static str {
         Cause::UnconfirmedAddressProven => "Also, if a reset link to an unconfirmed address sets it",
         Cause::DirectoryPasswordChanged => "New password in an LDAP directory",
         Cause::PasswordMovedToDirectory => "An LDAP directory takes over the password",
+        Cause::MigrationTurnedOff => "`migrate_passwords` of an LDAP provider is turned off",
         Cause::EmailChanged => "New email address",
         Cause::EmailAssigned => "New email address from a directory or an import",
         Cause::EmailRestored => "An undo link is used",

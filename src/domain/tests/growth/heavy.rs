@@ -6,7 +6,7 @@ use super::ballast::{
 };
 use super::trial::{Trial, command};
 use crate::directory::{self, DirectoryCommand, GroupChanges, Provision};
-use crate::federation::{FederationCommand, ProviderChanges, identity};
+use crate::federation::{FederationCommand, ProtocolChanges, ProviderChanges, identity};
 use crate::group::GroupCommand;
 use crate::import::ImportCommand;
 use crate::ldap::LdapChanges;
@@ -114,6 +114,9 @@ fn about_sources() -> Vec<Case> {
     let stage = &WORLD.stage;
     let provider = |id| find_provider(&stage.rows, stage, id).reference();
     let disable = ProviderChanges { is_enabled: Some(false), ..ProviderChanges::default() };
+    let ldap = directory::ldap::LdapChanges { migrates_passwords: Some(false), ..Default::default() };
+    let end_migration =
+        ProviderChanges { protocol: Some(ProtocolChanges::Ldap(ldap)), ..ProviderChanges::default() };
     let directory = directory::list(&stage.rows, stage.account).unwrap()[0].value.id;
     vec![
         by_administrator(Action::Federation(FederationCommand::update_provider(
@@ -125,6 +128,11 @@ fn about_sources() -> Vec<Case> {
         by_administrator(Action::Federation(FederationCommand::DeleteProvider { provider: provider("ad") })),
         by_administrator(Action::Directory(DirectoryCommand::Delete { directory })),
         by_administrator(remove_identity()),
+        by_administrator(Action::Federation(FederationCommand::update_provider(
+            provider("ad"),
+            end_migration,
+            None,
+        ))),
         by(&Actor::System, Action::Import(ImportCommand::Upkeep)),
     ]
 }
@@ -190,6 +198,7 @@ fn about_resources() -> Vec<Case> {
         resources::set("record/new", &[FOLDER]),
         resources::set("record/0", &["folder/other"]),
         resources::delete("record/0"),
+        resources::delete_with_bindings("record/0"),
     ];
     actions.map(by_administrator).into()
 }
