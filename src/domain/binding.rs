@@ -9,11 +9,12 @@ mod list;
 mod roles;
 mod target;
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::authority::Me;
+use crate::authority::{Me, permission};
 use crate::membership::MAX_ROLES;
 use crate::rows::void::{self, Range};
 use crate::rows::{joined, tables};
@@ -253,12 +254,12 @@ pub(crate) fn roles_on_any(
     grantee: &Grantee,
     targets: &[&Target],
 ) -> Result<Vec<(RoleName, Validity)>, Rejection> {
-    /// Most grantees have fewer bindings, so one scan replaces that for each target.
-    const FEW_BINDINGS: usize = 4;
+    // Most grantees have fewer bindings, so one scan replaces that for each target.
+    let few_bindings = targets.len().max(4);
 
     let mut roles = Vec::new();
-    let first = tables::BINDING.scan(rows, account, &grantee.key(), None, FEW_BINDINGS)?;
-    if first.len() < FEW_BINDINGS {
+    let first = tables::BINDING.scan(rows, account, &grantee.key(), None, few_bindings)?;
+    if first.len() < few_bindings {
         for (key, row) in first {
             let key = BindingKey::from_bytes(&key).ok_or(Rejection::Damaged)?;
             roles.extend(targets.contains(&&key.on).then_some((key.role, row.value)));
@@ -296,6 +297,28 @@ pub(crate) fn forget_grantee(context: &mut Context<'_>, grantee: Grantee) -> Res
 pub(crate) fn forget_role(context: &mut Context<'_>, role: &RoleName) -> Result<(), Rejection> {
     purge::hide_if_large(context, &Range::RoleBindings(role.clone()))?;
     remove_all(context, &Filter::of_role(role.clone()))
+}
+
+/// The same for a deleted resource.
+pub(crate) fn forget_target(context: &mut Context<'_>, on: &Target) -> Result<(), Rejection> {
+    purge::hide_if_large(context, &Range::TargetBindings(on.clone()))?;
+    remove_all(context, &Filter::of_target(on.clone()))
+}
+
+/// Rejects a caller who may not remove each role that is bound on the target. If a command cannot read all those bindings, the
+/// caller must be able to remove any role.
+pub(crate) fn may_forget_target(me: &Me<'_>, on: &Target) -> Result<(), Rejection> {
+    const MAX_CHECKED: usize = 500;
+
+    if Range::TargetBindings(on.clone()).count_stored(me.rows(), me.account(), MAX_CHECKED + 1) > MAX_CHECKED
+    {
+        me.need(permission::ASSIGN_ROLES)?;
+        return me.manage_all_if_strict();
+    }
+
+    let bindings = list::bound(me.rows(), me.account(), &Filter::of_target(on.clone()), None, MAX_CHECKED)?;
+    let roles: BTreeSet<_> = bindings.into_iter().map(|binding| binding.key.role).collect();
+    roles.iter().try_for_each(|role| me.unassign(role))
 }
 
 fn remove_all(context: &mut Context<'_>, filter: &Filter) -> Result<(), Rejection> {

@@ -20,11 +20,11 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
-use crate::binding::Target;
+use crate::binding::{self, Target};
 use crate::rows::{joined, tables};
 use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::user::attributes::Attributes;
-use crate::{AccountId, Context, Noun, Permission, Read, Rejection, Reply, Stored, Timestamp, level};
+use crate::{AccountId, Context, Noun, Permission, Read, Rejection, Reply, Stored, Timestamp, audit, level};
 pub use nesting::MAX_NESTINGS;
 
 /// The most parents of a resource.
@@ -47,12 +47,21 @@ pub enum ResourceCommand {
     Set { resource: Target, parents: BTreeSet<Target>, attributes: Attributes },
     /// Its bindings stay, as for a resource that was never registered.
     Delete { resource: Target },
+    /// Also deletes the bindings on it, so that a later resource with its ID has none of them.
+    DeleteWithBindings { resource: Target },
 }
 
 impl ResourceCommand {
+    /// Without the bindings, this is the command that every node knows during an upgrade.
+    pub fn delete(resource: Target, with_bindings: bool) -> Self {
+        if with_bindings { Self::DeleteWithBindings { resource } } else { Self::Delete { resource } }
+    }
+
     const fn resource(&self) -> &Target {
         match self {
-            Self::Set { resource, .. } | Self::Delete { resource } => resource,
+            Self::Set { resource, .. }
+            | Self::Delete { resource }
+            | Self::DeleteWithBindings { resource } => resource,
         }
     }
 
@@ -66,21 +75,29 @@ impl Rule for ResourceCommand {
     fn spec(&self) -> Spec {
         match self {
             Self::Set { .. } | Self::Delete { .. } => Spec::new(level::RESOURCES, Callers::SignedIn),
+            Self::DeleteWithBindings { .. } => Spec::new(level::RESOURCE_BINDINGS, Callers::SignedIn),
         }
     }
 
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         me.need(permission::WRITE_RESOURCES)?;
+        if let Self::DeleteWithBindings { resource } = self {
+            binding::may_forget_target(me, resource)?;
+        }
 
         let resource = self.resource();
         let kind = kind_of(resource, "id")?;
-        let is_move =
-            has_children(me.rows(), me.account(), resource) && self.adds_parent(me.rows(), me.account())?;
-        let kinds = if is_move {
+        let is_move = self.adds_parent(me.rows(), me.account())?;
+        let kinds = if is_move && has_children(me.rows(), me.account(), resource) {
             nesting::Nesting::of(me.rows(), me.account())?.below(kind)
         } else {
             BTreeSet::from([kind.to_owned()])
         };
+
+        // A manager gives roles only with `iam:roles:assign`, so managing is not enough to pass bindings on.
+        if is_move && level::of(me.rows())? >= level::RESOURCE_GUARDS {
+            return kinds.iter().try_for_each(|kind| me.need(&format!("{kind}:*")));
+        }
 
         let wildcards = kinds.iter().map(|kind| Permission::parse(&format!("{kind}:*")));
         me.grant(wildcards.collect::<Result<Vec<_>, _>>()?.iter())
@@ -99,6 +116,7 @@ impl Rule for ResourceCommand {
         match self {
             Self::Set { resource, parents, attributes } => set(context, resource, parents, attributes),
             Self::Delete { resource } => delete(context, resource),
+            Self::DeleteWithBindings { resource } => delete_with_bindings(context, resource),
         }
     }
 
@@ -110,7 +128,7 @@ impl Rule for ResourceCommand {
                 let parents: Vec<_> = parents.iter().map(Target::escaped).collect();
                 ("resource.set", format!("{target} in {}", parents.join(" ")))
             }
-            Self::Delete { .. } => ("resource.delete", target),
+            Self::Delete { .. } | Self::DeleteWithBindings { .. } => ("resource.delete", target),
         }
     }
 }
@@ -280,6 +298,14 @@ fn delete(context: &mut Context<'_>, resource: &Target) -> Result<Reply, Rejecti
     tables::REGISTERED_ATTRIBUTES.delete(rows, account, resource.as_str().as_bytes());
     found.value.parents.iter().try_for_each(|parent| unlink(context, parent, resource))?;
     Ok(Reply::Done)
+}
+
+fn delete_with_bindings(context: &mut Context<'_>, resource: &Target) -> Result<Reply, Rejection> {
+    let reply = delete(context, resource)?;
+
+    binding::forget_target(context, resource)?;
+    audit::append_beside(context, "resource.delete-bindings", resource.escaped(), "")?;
+    Ok(reply)
 }
 
 fn link(context: &mut Context<'_>, parent: &Target, child: &Target) -> Result<(), Rejection> {

@@ -136,3 +136,23 @@ async fn every_answer_counts_ancestors_and_lists_are_paged() {
     }
     ada.get("/check?who=ann&permission=write&resource=record").await.says("Denied.");
 }
+
+#[tokio::test]
+async fn a_deletion_can_remove_the_roles_on_the_resource() {
+    let world = World::new();
+    let account = world.account().await;
+    account.role(&world, "reader", &["record:read"]).await;
+    account.user(&world, "ann", &[]).await;
+    let actions = json!([
+        {"action": "set_resource", "type": "record", "id": "1"},
+        {"action": "create_binding", "principal": "users/ann", "role": "reader", "on": "record/1"},
+    ]);
+    account.send(&world, 0, "POST", "/transactions", json!({"actions": actions})).await.is(200);
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+
+    ada.get("/resources/delete?type=record&id=1").await.says("name=\"delete_bindings\"");
+    let fields = [("type", "record"), ("id", "1"), ("delete_bindings", "true")];
+    ada.post("/resources/delete", &fields).await.says("was deleted");
+
+    ada.get("/check?who=ann&permission=read&resource=record/1").await.says("Denied.");
+}

@@ -41,6 +41,9 @@ const EVENTS: &[Event] = &[
     Event::new("resource.delete", "Resource deleted", "file")
         .target("record/42")
         .done("{actor} deleted the resource {registered}"),
+    Event::new("resource.delete-bindings", "Role bindings of a resource deleted", "file")
+        .target("record/42")
+        .done("{actor} deleted all role bindings on the resource {registered}"),
     Event::new("resource.set", "Resource registered or changed", "file")
         .target("record/42 in project/7")
         .done("{actor} saved the resource {registered} in {parents} | {actor} saved the resource {registered} without a parent"),

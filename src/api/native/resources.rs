@@ -44,7 +44,8 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(DELETE "/v1/accounts/{account}/resources/{type}/{id}" => remove, type, id)
             .write("deleteResource", "Deletes a registered resource")
             .about(
-                "It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is \
+                "It also requires all permissions of its type, such as `record:*`. Its role bindings stay, unless \
+                 `delete_bindings` is set. The status is \
                  409 with `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`), \
                  use the action `delete_resource` of a transaction.",
             )
@@ -131,6 +132,27 @@ struct ResourceQuery {
     cursor: Option<String>,
 }
 
+/// Deletes a registered resource.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct DeleteResource {
+    /// The resource's type, such as `record`.
+    #[serde(rename = "type")]
+    kind: String,
+    /// The resource's ID.
+    id: String,
+    /// Also deletes all role bindings on the resource, which requires the right to remove their roles. Default: `false`.
+    delete_bindings: Option<bool>,
+}
+
+// Unknown parameters are ignored, as in the releases in which this route had none.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct DeletionQuery {
+    /// Also deletes all role bindings on the resource, which requires the right to remove their roles.
+    delete_bindings: Option<bool>,
+}
+
 /// What a list is limited to.
 struct ResourceFilter<'f> {
     kind: &'f str,
@@ -175,6 +197,13 @@ impl SetResource {
     pub(super) fn parse(self) -> Result<Action, Rejection> {
         let Self { kind, id, parents, attributes } = self;
         ResourceRequest { parents, attributes }.parse(parse_resource(&kind, &id)?)
+    }
+}
+
+impl DeleteResource {
+    pub(super) fn parse(&self) -> Result<Action, Rejection> {
+        let resource = parse_resource(&self.kind, &self.id)?;
+        Ok(Action::Resource(ResourceCommand::delete(resource, self.delete_bindings.unwrap_or_default())))
     }
 }
 
@@ -256,9 +285,15 @@ async fn replace(
     respond(&done.view, by.account(), &target, done.revision)
 }
 
-async fn remove(by: Writer<WriteResources>, kind: &str, id: &str) -> Result<NoContent, Problem> {
+async fn remove(
+    by: Writer<WriteResources>,
+    kind: &str,
+    id: &str,
+    query: Query<'_, DeletionQuery>,
+) -> Result<NoContent, Problem> {
     let target = parse_resource(kind, id)?;
-    let action = Action::Resource(ResourceCommand::Delete { resource: target.clone() });
+    let with_bindings = query.parse()?.delete_bindings.unwrap_or_default();
+    let action = Action::Resource(ResourceCommand::delete(target.clone(), with_bindings));
 
     let done = by.execute_on(Resource::Registered(target), action).await?;
     Ok(NoContent(done.revision))

@@ -9,7 +9,7 @@ use utoipa::{PartialSchema, ToSchema};
 
 use super::bindings::{self, NewBinding};
 use super::new_user::NewUser;
-use super::resources::{self, SetResource};
+use super::resources::{self, DeleteResource, SetResource};
 use super::roles::{NewRole, RolePatch, role_name};
 use super::users::UserPatch;
 use super::{Api, Operation, find_principal, find_user, references, route};
@@ -18,7 +18,6 @@ use crate::call::bad_id;
 use crate::domain::authority::permission;
 use crate::domain::binding::Grantee;
 use crate::domain::group::GroupCommand;
-use crate::domain::resource::ResourceCommand;
 use crate::domain::user::{UserCommand, UserStatus};
 use crate::domain::{Action, Expectation, MAX_TRANSACTION, Principal, Rejection, Resource, UserId};
 use crate::handler::{Json, Shown};
@@ -91,7 +90,7 @@ enum Step {
     AddGroupMember { group: String, member: String },
     RemoveGroupMember { group: String, member: String },
     SetResource(SetResource),
-    DeleteResource { r#type: String, id: String },
+    DeleteResource(DeleteResource),
 }
 
 impl PartialSchema for Step {
@@ -228,7 +227,7 @@ impl Step {
             | Self::DeleteBinding { .. } => &[permission::ASSIGN_ROLES],
             Self::AddGroupMember { .. } | Self::RemoveGroupMember { .. } => &[permission::WRITE_GROUPS],
             Self::EndSessions { .. } => &[permission::END_SESSIONS],
-            Self::SetResource(_) | Self::DeleteResource { .. } => &[permission::WRITE_RESOURCES],
+            Self::SetResource(_) | Self::DeleteResource(_) => &[permission::WRITE_RESOURCES],
         }
     }
 
@@ -286,9 +285,7 @@ impl Step {
             Self::AddGroupMember { group, member } => add_group_member(rows, caller, &group, &member)?,
             Self::RemoveGroupMember { group, member } => remove_group_member(rows, caller, &group, &member)?,
             Self::SetResource(new) => new.parse()?,
-            Self::DeleteResource { r#type, id } => Action::Resource(ResourceCommand::Delete {
-                resource: resources::parse_resource(&r#type, &id)?,
-            }),
+            Self::DeleteResource(deletion) => deletion.parse()?,
         }])
     }
 }

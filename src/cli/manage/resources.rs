@@ -48,11 +48,14 @@ pub(crate) enum ResourceCommand {
         #[command(flatten)]
         set: SetArgs,
     },
-    /// Delete a resource that has no children. Its role bindings stay.
+    /// Delete a resource that has no children.
     Delete {
         /// Resource, such as `record/42`.
         #[arg(value_name = "TYPE/ID")]
         resource: ResourceArg,
+        /// Also delete all role bindings on it. Otherwise they apply to the next resource with this ID.
+        #[arg(long)]
+        delete_bindings: bool,
         #[command(flatten)]
         confirmation: Confirmation,
     },
@@ -82,7 +85,9 @@ pub(super) async fn run(api: &mut Connection, command: ResourceCommand) -> Resul
             let body = Body::default().with("parents", Some(parents)).finish(&set)?;
             save(api, &resource.0, body).await
         }
-        ResourceCommand::Delete { resource, confirmation } => delete(api, &resource.0, confirmation).await,
+        ResourceCommand::Delete { resource, delete_bindings, confirmation } => {
+            delete(api, &resource.0, delete_bindings, confirmation).await
+        }
     }
 }
 
@@ -115,16 +120,21 @@ async fn save(api: &mut Connection, resource: &ResourceId, body: Value) -> Resul
 async fn delete(
     api: &mut Connection,
     resource: &ResourceId,
+    with_bindings: bool,
     confirmation: Confirmation,
 ) -> Result<(), Failure> {
-    api.confirm(confirmation, &format!("Delete the resource {resource}")).await?;
+    let bindings = if with_bindings { " and its role bindings" } else { "" };
+    api.confirm(confirmation, &format!("Delete the resource {resource}{bindings}")).await?;
 
-    let request = if resource.fits_path() {
+    let request = if with_bindings {
+        // An older node rejects the option in a transaction, but would ignore it in a query.
+        request_by_transaction("delete_resource", resource, json!({"delete_bindings": true}))
+    } else if resource.fits_path() {
         request_by_path(Method::DELETE, resource)
     } else {
         request_by_transaction("delete_resource", resource, json!({}))
     };
-    api.change(request, &format!("Deleted the resource {resource}")).await
+    api.change(request, &format!("Deleted the resource {resource}{bindings}")).await
 }
 
 fn request_by_path(method: Method, resource: &ResourceId) -> Request {

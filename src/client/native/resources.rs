@@ -69,6 +69,8 @@ pub struct ResourceChange {
     resource: ResourceId,
     #[serde(flatten)]
     settings: Option<ResourceSettings>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    delete_bindings: bool,
 }
 
 #[derive(Serialize)]
@@ -117,13 +119,19 @@ impl ResourceChange {
     /// As [`Resources::set`].
     #[must_use]
     pub fn set(resource: ResourceId, settings: ResourceSettings) -> Self {
-        Self { action: "set_resource", resource, settings: Some(settings) }
+        Self { action: "set_resource", resource, settings: Some(settings), delete_bindings: false }
     }
 
     /// As [`Resources::delete`].
     #[must_use]
     pub fn delete(resource: ResourceId) -> Self {
-        Self { action: "delete_resource", resource, settings: None }
+        Self { action: "delete_resource", resource, settings: None, delete_bindings: false }
+    }
+
+    /// As [`Resources::delete_with_bindings`].
+    #[must_use]
+    pub fn delete_with_bindings(resource: ResourceId) -> Self {
+        Self { delete_bindings: true, ..Self::delete(resource) }
     }
 }
 
@@ -172,6 +180,12 @@ impl Resources {
         } else {
             self.commit_one(ResourceChange::delete(resource.clone()))
         }
+    }
+
+    /// Deletes a resource that has no children, and all role bindings on it. It does not support [`Call::if_match`].
+    pub fn delete_with_bindings(&self, resource: &ResourceId) -> Call<Answer<()>, Write> {
+        // An older node rejects the option in a transaction, but would ignore it in a query.
+        self.commit_one(ResourceChange::delete_with_bindings(resource.clone()))
     }
 
     /// Applies 1 to 100 changes in their order: all, or none.

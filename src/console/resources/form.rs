@@ -21,7 +21,6 @@ use crate::http::problem::Problem;
 use crate::members::quoted;
 use crate::page::{Page, Saved};
 use crate::settings::rule_of;
-use crate::undo::Irreversible;
 
 #[derive(Template)]
 #[template(path = "resource_form.html", config = "pages/askama.toml")]
@@ -45,6 +44,23 @@ struct ResourceInput {
     parents: String,
     /// The revision that the form showed; 0 for a new resource.
     revision: u64,
+}
+
+#[derive(Template)]
+#[template(path = "resource_delete.html", config = "pages/askama.toml")]
+struct DeletionForm {
+    frame: Frame,
+    selected: Selected,
+    may_delete_bindings: bool,
+    back: String,
+    /// The equivalent shell command.
+    same: String,
+}
+
+#[derive(Deserialize)]
+struct DeletionInput {
+    /// A checkbox.
+    delete_bindings: Option<String>,
 }
 
 impl ResourceForm {
@@ -197,20 +213,21 @@ pub(super) async fn ask_to_delete(page: &Page<'_>) -> Answer {
         Frame::new(page, Section::Resources, format!("Delete the resource {}?", quoted(target.as_str())))?;
     let body = json!({"actions": [{"action": "delete_resource", "type": kind, "id": id}]});
     let body = body.to_string().replace('\'', "\\u0027");
-    page.show(&Irreversible {
+    let with_bindings = Action::Resource(ResourceCommand::DeleteWithBindings { resource: target.clone() });
+
+    page.show(&DeletionForm {
         same: format!("{} --json '{body}'", by_api(&frame, "POST", "transactions")),
         frame,
-        text: "It loses its parents and attributes, and so the roles that it inherits. Roles that are assigned on it stay.".to_owned(),
-        preview: None,
-        fields: vec![("type", kind.to_owned()), ("id", id.to_owned())],
-        button: "Delete resource",
+        selected: Selected { kind: kind.to_owned(), id: id.to_owned() },
+        may_delete_bindings: page.may(page.view, &with_bindings)?,
         back: url_of(page, "resource", &target),
     })
 }
 
 pub(super) async fn delete(page: &Page<'_>) -> Answer {
     let target = page.form::<Selected>()?.parse()?;
-    page.execute(Action::Resource(ResourceCommand::Delete { resource: target.clone() })).await?;
+    let with_bindings = page.form::<DeletionInput>()?.delete_bindings.is_some();
+    page.execute(Action::Resource(ResourceCommand::delete(target.clone(), with_bindings))).await?;
 
     let list = url_with(page, "resources", &[("type", target.kind().unwrap_or_default())]);
     page.done(&list, &format!("The resource {} was deleted.", quoted(target.as_str())), None)

@@ -24,6 +24,10 @@ impl Filter {
         Self { role: Some(role), ..Self::default() }
     }
 
+    pub fn of_target(on: Target) -> Self {
+        Self { on: Some(on), ..Self::default() }
+    }
+
     fn matches(&self, key: &BindingKey) -> bool {
         self.grantee.is_none_or(|grantee| grantee == key.grantee)
             && self.role.as_ref().is_none_or(|role| *role == key.role)

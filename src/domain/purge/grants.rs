@@ -1,4 +1,4 @@
-//! Hides the members or bindings of a group or role at once, and deletes them page by page.
+//! Hides the members or bindings of a group, role or resource at once, and deletes them page by page.
 
 use crate::binding::{self, BindingKey};
 use crate::effective::grantor::{self, Edge};
@@ -43,7 +43,7 @@ fn delete_grant(context: &mut Context<'_>, range: &Range, rest: &[u8]) -> Result
             membership::remove(context, &member, role)?;
             grantor::forget(context, &Edge::Binding(&BindingKey::of_member(member, role.clone())))
         }
-        Range::RoleBindings(_) => delete_binding(context, rest),
+        Range::RoleBindings(_) | Range::TargetBindings(_) => delete_binding(context, rest),
         Range::Bindings(grantee) => delete_binding(context, &[grantee.key().as_slice(), rest].concat()),
     }
 }

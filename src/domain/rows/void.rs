@@ -17,8 +17,8 @@ use std::ops::ControlFlow;
 use serde::{Deserialize, Serialize};
 
 use super::{RawRow, Read, Rows, encode, from_bytes, joined, prefix_of, tables};
-use crate::binding::Grantee;
-use crate::{AccountId, GroupId, Principal, Rejection, RoleName};
+use crate::binding::{Grantee, Target};
+use crate::{AccountId, GroupId, Principal, Rejection, RoleName, level};
 
 /// Adjacent rows of one table. New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +27,8 @@ pub(crate) enum Range {
     RoleMembers(RoleName),
     RoleBindings(RoleName),
     Bindings(Grantee),
+    /// Those on a single resource.
+    TargetBindings(Target),
 }
 
 /// A hidden range. Its key is the path that all rows of the range begin with; a path is a key without the account.
@@ -63,12 +65,23 @@ impl Range {
         rows.count(&key_of(account, &self.path()), limit)
     }
 
+    /// The feature level from which all nodes can decode it.
+    pub(super) const fn level(&self) -> u32 {
+        match self {
+            Self::GroupMembers(_) | Self::RoleMembers(_) | Self::RoleBindings(_) | Self::Bindings(_) => {
+                level::PURGES
+            }
+            Self::TargetBindings(_) => level::RESOURCE_BINDINGS,
+        }
+    }
+
     fn path(&self) -> Vec<u8> {
         let (tag, prefix) = match self {
             Self::GroupMembers(group) => (GROUP_MEMBER, group.uuid().as_bytes().to_vec()),
             Self::RoleMembers(role) => (ROLE_MEMBER, joined(role.as_str().as_bytes(), &[])),
             Self::RoleBindings(role) => (ROLE_BINDING, joined(role.as_str().as_bytes(), &[])),
             Self::Bindings(grantee) => (BINDING, grantee.key()),
+            Self::TargetBindings(on) => (TARGET_BINDING, joined(on.as_str().as_bytes(), &[])),
         };
         [&[tag], prefix.as_slice()].concat()
     }
@@ -270,8 +283,15 @@ fn paths_in_ranges(key: &[u8]) -> Vec<Vec<u8>> {
 }
 
 fn paths_of_binding(binding: &[u8]) -> Vec<Vec<u8>> {
-    let role = after_nul(binding.get(Principal::KEY_BYTES..).unwrap_or_default());
-    vec![[&[BINDING], binding].concat(), [&[ROLE_BINDING], role, &[0], binding].concat()]
+    let granted = binding.get(Principal::KEY_BYTES..).unwrap_or_default();
+    let target = granted.split(|byte| *byte == 0).next().unwrap_or_default();
+    let role = after_nul(granted);
+
+    vec![
+        [&[BINDING], binding].concat(),
+        [&[ROLE_BINDING], role, &[0], binding].concat(),
+        [&[TARGET_BINDING], target, &[0], binding].concat(),
+    ]
 }
 
 /// The part of a path that all rows of its range share.
@@ -280,7 +300,7 @@ fn range_of(path: &[u8]) -> Option<&[u8]> {
     let length = match *table {
         GROUP_MEMBER => GROUP_BYTES,
         BINDING => Principal::KEY_BYTES,
-        ROLE_MEMBER | ROLE_BINDING => rest.iter().position(|byte| *byte == 0)? + 1,
+        ROLE_MEMBER | ROLE_BINDING | TARGET_BINDING => rest.iter().position(|byte| *byte == 0)? + 1,
         _ => return None,
     };
     path.get(..=length)

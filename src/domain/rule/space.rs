@@ -159,7 +159,7 @@ impl CredentialCommand {
     fn frees_space(&self) -> bool {
         match self {
             Self::DeleteSource => true,
-            Self::SetSource(_) | Self::Migrate(_) | Self::RecordError { .. } => false,
+            Self::SetSource(_) | Self::Migrate(_) | Self::RecordError { .. } | Self::Confirm(_) => false,
         }
     }
 }
@@ -221,7 +221,7 @@ impl EndDateCommand {
 impl ResourceCommand {
     fn frees_space(&self) -> bool {
         match self {
-            Self::Delete { .. } => true,
+            Self::Delete { .. } | Self::DeleteWithBindings { .. } => true,
             Self::Set { .. } => false,
         }
     }

@@ -28,7 +28,10 @@ pub(super) async fn call_all(account: &Account) {
         resources.delete(file).await.unwrap();
         assert_eq!(resources.get(file).await.unwrap_err().code(), Some("not_found"), "{file}");
     }
-    resources.commit(&[ResourceChange::delete(folder)]).await.unwrap();
+    resources.commit(&[ResourceChange::delete(folder.clone())]).await.unwrap();
+
+    resources.set(&folder, &ResourceSettings::default()).await.unwrap();
+    resources.delete_with_bindings(&folder).await.unwrap();
     account.roles().delete("file-reader").await.unwrap();
 }
 

@@ -300,3 +300,24 @@ async fn a_restore_brings_back_the_parents_and_attributes_of_the_backup() {
     assert!(admin.ann_reads(0, "record/old").await);
     assert!(!admin.ann_reads(0, "record/new").await);
 }
+
+#[tokio::test]
+async fn a_successor_has_the_bindings_of_a_deleted_resource_unless_they_went_with_it() {
+    let world = World::new();
+    let account = world.account().await;
+    let admin = Admin(&world, &account);
+    admin.put("record/1", &["project/old"]).await.is(200);
+    admin.share("record/1").await;
+
+    for (query, is_shared) in [("", true), ("?delete_bindings=false", true), ("?delete_bindings=true", false)]
+    {
+        admin.ask("DELETE", &format!("/resources/record/1{query}")).await.is(204);
+        admin.put("record/1", &["project/new"]).await.is(200);
+        assert_eq!(admin.ann_reads(1, "record/1").await, is_shared, "{query}");
+    }
+
+    admin.bind("users/ann", "reader", "record/1").await;
+    let deletion = json!({"action": "delete_resource", "type": "record", "id": "1", "delete_bindings": true});
+    admin.commit(&[deletion]).await.is(200);
+    assert!(!admin.ann_reads(2, "record/1").await);
+}

@@ -7,7 +7,7 @@ use utoipa::openapi::{Object, Ref, RefOr, Schema};
 
 use crate::native::bindings::NewBinding;
 use crate::native::new_user::NewUser;
-use crate::native::resources::SetResource;
+use crate::native::resources::{DeleteResource, SetResource};
 use crate::native::roles::NewRole;
 
 /// A required member of an action.
@@ -55,8 +55,7 @@ fn about_grantees() -> [Object; 4] {
 }
 
 fn about_resources() -> [Object; 2] {
-    let resource = [text("type", "The resource's type, such as `record`."), text("id", "The resource's ID.")];
-    [with_body("set_resource", SetResource::schema()), with_fields("delete_resource", &resource)]
+    [with_body("set_resource", SetResource::schema()), with_body("delete_resource", DeleteResource::schema())]
 }
 
 pub(in crate::native) fn one_of(actions: impl Iterator<Item = Object>) -> RefOr<Schema> {

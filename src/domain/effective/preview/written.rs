@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::Sides;
 use super::provisioned::Provisioned;
-use crate::binding::{BindingKey, Grantee};
+use crate::binding::{self, BindingKey, Filter, Grantee};
 use crate::openid::access::{self, Access};
 use crate::openid::client::{self, ClientId};
 use crate::rows::overlay::Changes;
@@ -72,7 +72,7 @@ impl Written {
 
         for key in changed_keys(sides, changes, &tables::VOID) {
             let void = tables::VOID.get(sides.after, sides.account, &key)?.ok_or(Rejection::Damaged)?;
-            written.add_hidden(void.value.range);
+            written.add_hidden(sides, void.value.range)?;
         }
 
         for key in changed_keys(sides, changes, &tables::GROUP_CHILD) {
@@ -97,7 +97,7 @@ impl Written {
         Ok(written)
     }
 
-    fn add_hidden(&mut self, range: Range) {
+    fn add_hidden(&mut self, sides: Sides<'_>, range: Range) -> Result<(), Rejection> {
         match range {
             Range::GroupMembers(group) | Range::Bindings(Grantee::Group(group)) => {
                 self.groups.extend([group]);
@@ -106,7 +106,15 @@ impl Written {
             Range::RoleMembers(role) | Range::RoleBindings(role) => {
                 self.roles.entry(role).or_default();
             }
+            Range::TargetBindings(on) => {
+                for lost in
+                    binding::bound(sides.before, sides.account, &Filter::of_target(on), None, usize::MAX)?
+                {
+                    self.add_hidden(sides, Range::Bindings(lost.key.grantee))?;
+                }
+            }
         }
+        Ok(())
     }
 }
 

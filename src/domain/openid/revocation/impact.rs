@@ -104,7 +104,7 @@ impl Impact {
                 Range::GroupMembers(id) | Range::Bindings(Grantee::Group(id)) => gives_rights(diff, id)?,
                 Range::RoleMembers(role) | Range::RoleBindings(role) => named_roles(diff)?.contains(&role),
                 // No rule counts the roles of a principal on resources.
-                Range::Bindings(Grantee::Principal(_)) => false,
+                Range::Bindings(Grantee::Principal(_)) | Range::TargetBindings(_) => false,
             };
         }
         Ok(())

@@ -19,6 +19,7 @@ pub(super) fn commands() -> Vec<ResourceCommand> {
     vec![
         ResourceCommand::Set { resource: record(), parents: parents(), attributes: attributes() },
         ResourceCommand::Delete { resource: record() },
+        ResourceCommand::DeleteWithBindings { resource: record() },
     ]
 }
 

@@ -317,6 +317,7 @@ impl Shared {
         let record = Target::parse(&format!("record/{n}")).unwrap();
         for (grantee, on) in [
             (Grantee::Group(team.id), Target::all()),
+            (Grantee::Group(team.id), Target::parse("record/0").unwrap()),
             (Grantee::Group(self.group), record.clone()),
             (Grantee::Principal(Principal::User(self.employee)), record),
         ] {

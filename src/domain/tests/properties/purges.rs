@@ -9,6 +9,7 @@ use proptest::prelude::*;
 use super::directories::{self, FIRST};
 use super::effective::{self, new_world, set_rule};
 use super::pools::{GROUPS, account, any_group, any_role, group, permission, role, service, session, user};
+use super::resources;
 use super::restores::{backup, execute, restore};
 use super::world::World;
 use crate::binding::{self, BindingKey, Filter, Grantee, Target};
@@ -104,12 +105,14 @@ fn any_removal() -> BoxedStrategy<Action> {
     .boxed()
 }
 
-/// Deletes a group or a role and creates it again, with grants before and after, in one command.
+/// Deletes a group or a role and creates it again, or deletes a resource, with grants before and after, in one command.
 fn any_replacement() -> BoxedStrategy<Action> {
     let of_group = (0..GROUPS)
         .prop_map(|n| vec![Action::Group(GroupCommand::Delete { group: group(n) }), create_group(n)]);
     let of_role = (0..ROLES).prop_map(|n| vec![Action::DeleteRole { role: role(n) }, create_role(n)]);
-    (vec(any_grant(), 0..2), prop_oneof![of_group, of_role], vec(any_grant(), 0..4))
+    let of_resource =
+        Just(vec![resources::set("record/1", &[]), resources::delete_with_bindings("record/1")]);
+    (vec(any_grant(), 0..2), prop_oneof![of_group, of_role, of_resource], vec(any_grant(), 0..4))
         .prop_map(|(before, replacement, after)| Action::Transaction([before, replacement, after].concat()))
         .boxed()
 }
@@ -208,7 +211,11 @@ impl Side {
     fn describe(&self) -> Vec<String> {
         let rows = &self.world.rows;
         let of = account(0);
-        let mut filters = vec![Filter::default(), Filter { on: Some(Target::all()), ..Filter::default() }];
+        let mut filters = vec![
+            Filter::default(),
+            Filter::of_target(Target::all()),
+            Filter::of_target(Target::parse("record/1").unwrap()),
+        ];
         let mut lines = Vec::new();
 
         for id in (0..GROUPS).map(group) {
@@ -309,7 +316,7 @@ fn histories_write_into_hidden_ranges_and_hide_them_again() {
                 is_hidden_again |= row.value.generation > 0;
             }
         }
-        if has_marks && is_hidden_again && tables_with_voids.len() == 4 {
+        if has_marks && is_hidden_again && tables_with_voids.len() == 5 {
             return;
         }
     }

@@ -42,6 +42,10 @@ pub(in crate::tests) fn delete(resource: &str) -> Action {
     Action::Resource(ResourceCommand::Delete { resource: Target::parse(resource).unwrap() })
 }
 
+pub(in crate::tests) fn delete_with_bindings(resource: &str) -> Action {
+    Action::Resource(ResourceCommand::DeleteWithBindings { resource: Target::parse(resource).unwrap() })
+}
+
 pub(super) fn action() -> BoxedStrategy<Action> {
     let any_resource = || select(RESOURCES.to_vec());
     let attributes = select(vec!["{}", r#"{"status":"archived"}"#]);

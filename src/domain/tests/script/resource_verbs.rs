@@ -17,7 +17,9 @@ pub(super) fn action(words: &Words<'_>) -> Option<Action> {
             let attributes = Attributes::new(words.option("attributes").unwrap_or("{}").to_owned()).unwrap();
             ResourceCommand::Set { resource: parse_target(words.at(1)), parents, attributes }
         }
-        "delete-resource" => ResourceCommand::Delete { resource: parse_target(words.at(1)) },
+        "delete-resource" => {
+            ResourceCommand::delete(parse_target(words.at(1)), words.option("bindings").is_some())
+        }
         _ => return None,
     }))
 }

@@ -217,6 +217,8 @@ impl Company {
             share.delete(),
             resources::set("record/1", &["folder/1"]),
             resources::delete("record/1"),
+            resources::set("record/2", &[]),
+            resources::delete_with_bindings("record/2"),
             Action::Saml(SamlCommand::AddFirstKey { owner: owner.clone(), key: key(first) }),
             Action::Saml(SamlCommand::AddKey { owner: owner.clone(), key: key(second) }),
             Action::Saml(SamlCommand::ActivateKey { owner: owner.clone(), key: SamlKeyId::new(second) }),
