@@ -78,6 +78,10 @@ struct CredentialView {
     single_use: bool,
     /// When it was created (RFC 3339).
     created_at: Rfc3339,
+    /// Only if it accepts the tokens of other customers of its issuer: what it lacks. Replace such a credential.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    warning: Option<String>,
 }
 
 /// A token to test.
@@ -123,7 +127,19 @@ impl CredentialView {
             CredentialBody::new(&credential.trust);
         let id = UuidText::new(credential.id);
         let created_at = Rfc3339::from(credential.created_at);
-        Self { id, label: label.into(), issuer, claims, audience, jwks_uri, jwks, single_use, created_at }
+        let warning = credential.trust.find_tenancy_fault();
+        Self {
+            id,
+            label: label.into(),
+            issuer,
+            claims,
+            audience,
+            jwks_uri,
+            jwks,
+            single_use,
+            created_at,
+            warning,
+        }
     }
 }
 

@@ -129,6 +129,14 @@ pub(super) async fn run(api: &mut Connection, command: FederatedCredentialComman
         FederatedCredentialCommand::List(app) => {
             let id = app.id(api).await?;
             let page = api.send(get(&["clients", &id, COLLECTION])).await?;
+            for credential in items(&page).iter().filter(|credential| credential.get("warning").is_some()) {
+                let warning = format!(
+                    "warning: replace {}: {}",
+                    text(credential, "label"),
+                    text(credential, "warning")
+                );
+                crate::terminal::note(&warning);
+            }
             print_rows(COLUMNS, items(&page), api.prints_json)
         }
         FederatedCredentialCommand::Add { app, credential } => {

@@ -63,6 +63,9 @@ pub struct FederatedCredential {
     /// When it was created.
     #[serde(deserialize_with = "wire::time")]
     pub created_at: SystemTime,
+    /// What it lacks, if it accepts the tokens of other customers of its issuer.
+    #[serde(default)]
+    pub warning: Option<String>,
 }
 
 /// What the credentials of an application make of a token.

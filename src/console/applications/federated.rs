@@ -56,6 +56,8 @@ struct CredentialRow {
     /// Where the keys come from, and whether a token works only once.
     terms: String,
     created: Moment,
+    /// What it lacks, if it accepts the tokens of strangers.
+    warning: Option<String>,
 }
 
 impl FederatedPanel {
@@ -87,6 +89,7 @@ impl CredentialRow {
             IssuerKeys::At(url) => format!("Keys from {}", url.as_str()),
             IssuerKeys::Inline(_) => "Pasted keys".to_owned(),
         };
+        let warning = trust.find_tenancy_fault().map(|fault| fault.replace('`', ""));
         let audience = trust.audience.map(|audience| ("aud".to_owned(), vec![audience.to_string()]));
         Self {
             id,
@@ -95,6 +98,7 @@ impl CredentialRow {
             claims: trust.claims.into_iter().chain(audience).collect(),
             terms: if trust.is_single_use { format!("{keys} · Single use") } else { keys },
             created: Moment::new(created_at, now),
+            warning,
         }
     }
 }

@@ -5,12 +5,15 @@
 //! A session names the revision of its credential's row, and is valid as long as that row exists. So a deletion ends any number of
 //! sessions with one write, and a later credential with the same ID inherits none of them.
 
+mod issuer;
+mod tenancy;
 mod trust;
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+pub use issuer::WorkloadIssuer;
 pub use trust::{IssuerKeys, MAX_CLAIMS, MAX_VALUES, Trust, is_numeric_id, is_of_cluster, matches_value};
 
 use super::client::{self, ClientId, ClientType};
@@ -18,7 +21,7 @@ use super::session::{self, Program};
 use crate::credential::clients::{self, Cause};
 use crate::rows::tables;
 use crate::session::Method;
-use crate::{AccountId, Context, Label, Read, Rejection, Reply, Stored, Timestamp};
+use crate::{AccountId, Context, Label, Read, Rejection, Reply, Stored, Timestamp, level};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct FederatedCredentialId(pub uuid::Uuid);
@@ -120,6 +123,11 @@ pub(super) fn add(
         ));
     }
     new.trust.check()?;
+    if context.level >= level::SHARED_ISSUERS
+        && let Some(rule) = new.trust.find_tenancy_fault()
+    {
+        return Err(Rejection::invalid("claims", &rule));
+    }
     if super::base(context.rows)?.is_some_and(|base| is_of_cluster(&new.trust.issuer, &base)) {
         return Err(Rejection::invalid("issuer", "the issuer must not be this cluster"));
     }

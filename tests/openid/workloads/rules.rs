@@ -1,5 +1,7 @@
 //! Which tokens a credential accepts, and which credentials can be saved.
 
+use aws_lc_rs::rand::SystemRandom;
+use aws_lc_rs::signature::{ECDSA_P521_SHA512_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{EncodingKey, Header};
@@ -113,6 +115,8 @@ async fn a_credential_that_trusts_strangers_is_not_saved() {
         build(GITHUB_COM, json!({"project_id": "20"})),
         build(GITLAB_COM, json!({"project_path": "fernway/iam"})),
         build(GITLAB_COM, json!({"ref_protected": "true", "namespace_id": "*"})),
+        build("https://agent.buildkite.com", json!({"pipeline_slug": "iam", "build_branch": "main"})),
+        build("https://accounts.google.com", json!({"email_verified": "true"})),
         build(&own.url, json!({})),
         build(&own.url, json!({"sub": "system:serviceaccount:*"})),
         build(&own.url, json!({"iss": own.url, "aud": tenant.audience})),
@@ -134,8 +138,36 @@ async fn a_credential_that_trusts_strangers_is_not_saved() {
         (GITHUB_COM, "repository_owner_id"),
         (GITLAB_COM, "project_id"),
         (GITLAB_COM, "namespace_id"),
+        ("https://agent.buildkite.com", "organization_id"),
     ] {
         let credential = with(build(issuer, json!({claim: "72", "ref": "*"})), &json!({"label": claim}));
         tenant.add_credential("deploy", credential).await.is(201);
+    }
+}
+
+#[tokio::test]
+async fn a_cluster_whose_issuer_is_no_url_signs_in_with_es512() {
+    const ISSUER: &str = "kubernetes.default.svc";
+    const SUBJECT: &str = "system:serviceaccount:iam:deploy";
+
+    let tenant = Tenant::new().await;
+    let [own, other] = [(); 2].map(|()| EcdsaKeyPair::generate(&ECDSA_P521_SHA512_FIXED_SIGNING).unwrap());
+    let (x, y) = own.public_key().as_ref()[1..].split_at(66);
+    let key = json!({"kty": "EC", "crv": "P-521", "alg": "ES512", "kid": "a", "x": URL_SAFE_NO_PAD.encode(x), "y": URL_SAFE_NO_PAD.encode(y)});
+    let credential =
+        json!({"label": "Pod", "issuer": ISSUER, "claims": {"sub": SUBJECT}, "jwks": {"keys": [key]}});
+    tenant.create_client("deploy", &[credential]).await;
+
+    let claims = json!({"iss": ISSUER, "sub": SUBJECT, "aud": [tenant.audience], "exp": now_s() + HOUR_S});
+    for (pair, header, status) in [
+        (&own, json!({"alg": "ES512", "kid": "a"}), 200),
+        (&other, json!({"alg": "ES512", "kid": "a"}), 401),
+        (&own, json!({"alg": "ES512", "kid": "b"}), 401),
+        (&own, json!({"alg": "ES512", "crit": ["x"]}), 401),
+        (&own, json!({"alg": "ES384"}), 401),
+    ] {
+        let signed = [&header, &claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+        let signature = URL_SAFE_NO_PAD.encode(pair.sign(&SystemRandom::new(), signed.as_bytes()).unwrap());
+        tenant.sign_in(0, "deploy", &format!("{signed}.{signature}")).await.is(status);
     }
 }

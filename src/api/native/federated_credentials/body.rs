@@ -7,8 +7,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use crate::app::openid::workload::parse_issuer_keys;
-use crate::domain::federation::ProviderUrl;
-use crate::domain::openid::federated::{IssuerKeys, Trust};
+use crate::domain::openid::federated::{IssuerKeys, Trust, WorkloadIssuer};
 use crate::domain::{Label, Rejection};
 use crate::fields::Title;
 use crate::http::json::or_default;
@@ -20,10 +19,11 @@ use crate::http::json::or_default;
 pub(crate) struct CredentialBody {
     /// A name for people, unique in the client: 1 to 200 characters.
     pub label: Title,
-    /// The exact `iss` of the tokens: an `https` URL that is not this cluster's.
+    /// The exact `iss` of the tokens: an `https` URL that is not this cluster's, or with `jwks` or `jwks_uri` another string.
     pub issuer: String,
     /// 1 to 10 claims, all of which must match. A name that begins with `/` is a JSON pointer. One claim that identifies the
-    /// workload must be without a wildcard; for GitHub and GitLab.com, the ID of the repository or of its owner.
+    /// workload must be without a wildcard; for GitHub and GitLab.com, the ID of the repository or of its owner. Other issuers
+    /// that many customers share, such as Buildkite and Google, require a claim that names the tenant.
     pub claims: BTreeMap<String, ClaimValues>,
     /// What `aud` must contain: at most 200 characters. Default: the account's issuer.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -77,7 +77,7 @@ impl CredentialBody {
     pub(crate) fn parse(self) -> Result<Trust, Rejection> {
         let trust = Trust {
             label: parse_label(self.label.trim(), "label")?,
-            issuer: ProviderUrl::parse("issuer", &self.issuer)?,
+            issuer: WorkloadIssuer::parse(&self.issuer)?,
             claims: self.claims.into_iter().map(|(name, values)| (name, values.into_list())).collect(),
             audience: self.audience.map(|audience| parse_label(&audience, "audience")).transpose()?,
             keys: parse_issuer_keys(self.jwks.as_ref(), self.jwks_uri.as_deref())?,

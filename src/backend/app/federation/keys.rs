@@ -4,15 +4,40 @@ use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode};
 use serde_json::Value;
 
 use super::Fault;
+use super::es512::P521Key;
 use crate::app::openid::jose;
+use crate::app::outbound::{Reservation, ResponseMemory};
+use crate::domain::AccountId;
 
-pub(super) struct KeySet(Vec<Key>);
+pub(super) struct KeySet {
+    keys: Vec<Key>,
+    _memory: Option<Reservation>,
+}
 
 struct Key {
     id: Option<String>,
     /// Entra ID names the issuer, or the pattern of issuers, for which a key signs.
     issuer: Option<String>,
-    public: DecodingKey,
+    public: PublicKey,
+    /// About the memory that it takes.
+    bytes: usize,
+}
+
+enum PublicKey {
+    Common(DecodingKey),
+    P521(P521Key),
+}
+
+/// How the header of a token says that it is signed.
+struct Signing {
+    scheme: Scheme,
+    key_id: Option<String>,
+}
+
+#[derive(Clone, Copy)]
+enum Scheme {
+    Common(Algorithm),
+    Es512,
 }
 
 /// The claims of a token whose signature is valid.
@@ -45,11 +70,24 @@ impl KeySet {
         if keys.is_empty() {
             return Err(Fault::new("The key set contains no RSA, EC or Ed25519 signing key."));
         }
-        Ok(Self(keys))
+        Ok(Self { keys, _memory: None })
+    }
+
+    /// The same for a cache, which counts against the account.
+    pub(super) fn parse_cached(
+        document: &Value,
+        memory: &ResponseMemory,
+        account: AccountId,
+    ) -> Result<Self, Fault> {
+        let keys = Self::parse(document)?.keys;
+        let reserved = memory.reserve_cached(account, keys.iter().map(|key| key.bytes).sum());
+        let reserved =
+            reserved.map_err(|why| Fault::new(format!("The key set could not be cached: {why}.")))?;
+        Ok(Self { keys, _memory: Some(reserved) })
     }
 
     pub(super) fn count(&self) -> usize {
-        self.0.len()
+        self.keys.len()
     }
 
     pub(super) fn has_signed(&self, token: &str) -> bool {
@@ -59,16 +97,12 @@ impl KeySet {
     /// Verifies the signature only. `Ok(None)` if no key of this set has signed the token.
     pub(super) fn verify(&self, token: &str) -> Result<Option<Signed>, Fault> {
         crate::auth::keys::install_provider();
-        let header = jose::header(token).filter(|header| ALGORITHMS.contains(&header.alg));
-        let header =
-            header.ok_or_else(|| Fault::new("The ID token is not a JWT with an asymmetric signature."))?;
-        let mut rules = Validation::new(header.alg);
-        rules.required_spec_claims.clear();
-        rules.validate_exp = false;
-        rules.validate_aud = false;
-        let is_named = |key: &&Key| header.kid.is_none() || key.id.is_none() || key.id == header.kid;
-        Ok(self.0.iter().filter(is_named).find_map(|key| {
-            let claims = decode::<Value>(token, &key.public, &rules).ok()?.claims;
+        let Signing { scheme, key_id } = Signing::of(token)
+            .ok_or_else(|| Fault::new("The ID token is not a JWT with an asymmetric signature."))?;
+
+        let is_named = |key: &&Key| key_id.is_none() || key.id.is_none() || key.id == key_id;
+        Ok(self.keys.iter().filter(is_named).find_map(|key| {
+            let claims = key.public.verify(token, scheme)?;
             Some(Signed { claims, key_issuer: key.issuer.clone() })
         }))
     }
@@ -76,11 +110,43 @@ impl KeySet {
 
 /// Whether the header of a JWT names an algorithm that a key set verifies.
 pub(in crate::app) fn has_asymmetric_signature(token: &str) -> bool {
-    jose::header(token).is_some_and(|header| ALGORITHMS.contains(&header.alg))
+    Signing::of(token).is_some()
 }
 
 pub(in crate::app) fn has_signing_key(jwks: &Value) -> bool {
     KeySet::parse(jwks).is_ok()
+}
+
+impl Signing {
+    /// `None` for an algorithm that no key set verifies.
+    fn of(token: &str) -> Option<Self> {
+        if let Some(header) = jose::header(token) {
+            let scheme = ALGORITHMS.contains(&header.alg).then_some(Scheme::Common(header.alg))?;
+            return Some(Self { scheme, key_id: header.kid });
+        }
+
+        let members = jose::header_members(token)?;
+        let text = |name: &str| members.get(name).and_then(Value::as_str);
+        (text("alg") == Some("ES512"))
+            .then(|| Self { scheme: Scheme::Es512, key_id: text("kid").map(str::to_owned) })
+    }
+}
+
+impl PublicKey {
+    /// The claims, if this key has signed the token.
+    fn verify(&self, token: &str, scheme: Scheme) -> Option<Value> {
+        match (self, scheme) {
+            (Self::Common(key), Scheme::Common(algorithm)) => {
+                let mut rules = Validation::new(algorithm);
+                rules.required_spec_claims.clear();
+                rules.validate_exp = false;
+                rules.validate_aud = false;
+                Some(decode::<Value>(token, key, &rules).ok()?.claims)
+            }
+            (Self::P521(key), Scheme::Es512) => key.verify(token),
+            (Self::Common(_), Scheme::Es512) | (Self::P521(_), Scheme::Common(_)) => None,
+        }
+    }
 }
 
 impl Key {
@@ -94,15 +160,18 @@ impl Key {
             return None;
         }
         let public = match text("kty")? {
-            "RSA" => DecodingKey::from_rsa_components(text("n")?, text("e")?),
-            "EC" => DecodingKey::from_ec_components(text("x")?, text("y")?),
-            "OKP" => DecodingKey::from_ed_components(text("x")?),
+            "RSA" => PublicKey::Common(DecodingKey::from_rsa_components(text("n")?, text("e")?).ok()?),
+            "EC" if text("crv") == Some("P-521") => PublicKey::P521(P521Key::parse(text("x")?, text("y")?)?),
+            "EC" => PublicKey::Common(DecodingKey::from_ec_components(text("x")?, text("y")?).ok()?),
+            "OKP" => PublicKey::Common(DecodingKey::from_ed_components(text("x")?).ok()?),
             _ => return None,
         };
+        let kept = ["kid", "issuer", "n", "e", "x", "y"].map(|name| text(name).map_or(0, str::len));
         Some(Self {
             id: text("kid").map(str::to_owned),
             issuer: text("issuer").map(str::to_owned),
-            public: public.ok()?,
+            public,
+            bytes: size_of::<Self>() + kept.iter().sum::<usize>(),
         })
     }
 }

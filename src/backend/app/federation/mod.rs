@@ -10,6 +10,7 @@ mod attempt;
 mod cache;
 mod claims;
 mod discovery;
+mod es512;
 mod exchange;
 mod gaps;
 mod github;

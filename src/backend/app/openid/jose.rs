@@ -11,13 +11,19 @@ const PRIVATE_MEMBERS: [&str; 8] = ["d", "p", "q", "dp", "dq", "qi", "oth", "k"]
 /// The header of a JWT. `None` if it has `crit`, because we support no extension (RFC 7515, section 4.1.11), or a private key
 /// (RFC 9449, section 4.3).
 pub(in crate::app) fn header(token: &str) -> Option<Header> {
+    header_members(token)?;
+    jsonwebtoken::decode_header(token).ok()
+}
+
+/// The same as JSON, also with an algorithm that `jsonwebtoken` does not know.
+pub(in crate::app) fn header_members(token: &str) -> Option<Map<String, Value>> {
     let json = URL_SAFE_NO_PAD.decode(token.split('.').next()?).ok()?;
     let members: Map<String, Value> = serde_json::from_slice(&json).ok()?;
     let is_private = |key: &Value| PRIVATE_MEMBERS.iter().any(|member| key.get(member).is_some());
     if members.get("crit").is_some_and(|crit| !crit.is_null()) || members.get("jwk").is_some_and(is_private) {
         return None;
     }
-    jsonwebtoken::decode_header(token).ok()
+    Some(members)
 }
 
 /// Reads a JSON document of another party. Some servers put a BOM before it.

@@ -7,8 +7,7 @@ use serde_json::Value;
 use crate::app::openid::workload::parse_issuer_keys;
 use crate::controls::Input::{Block, Code, Json, Lines, Text};
 use crate::controls::{FLAG, Field, ON, Rejected, Values, entries, field_error};
-use crate::domain::federation::ProviderUrl;
-use crate::domain::openid::federated::{Trust, is_numeric_id};
+use crate::domain::openid::federated::{Trust, WorkloadIssuer, is_numeric_id};
 use crate::domain::{Label, Rejection};
 use crate::members::quoted;
 
@@ -213,7 +212,7 @@ impl Platform {
         let keys_field = if jwks.is_some() { JWKS } else { JWKS_URI };
         Ok(Trust {
             label: Label::parse(text(LABEL).unwrap_or_default()).map_err(|error| invalid(LABEL, error))?,
-            issuer: ProviderUrl::parse(ISSUER.name, issuer).map_err(|error| invalid(ISSUER, error))?,
+            issuer: WorkloadIssuer::parse(issuer).map_err(|error| invalid(ISSUER, error))?,
             claims: self.parse_claims(typed)?,
             audience: text(AUDIENCE)
                 .map(Label::parse)

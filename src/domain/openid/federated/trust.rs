@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::WorkloadIssuer;
 use crate::federation::ProviderUrl;
 use crate::openid::Base;
 use crate::{Label, Rejection, address};
@@ -14,7 +15,7 @@ pub struct Trust {
     /// Unique in the client.
     pub label: Label,
     /// Compared exactly with `iss`.
-    pub issuer: ProviderUrl,
+    pub issuer: WorkloadIssuer,
     /// Each claim must match one of its values. A name that begins with `/` is a JSON pointer.
     pub claims: BTreeMap<String, Vec<String>>,
     /// What `aud` must contain; `None` for the account's issuer.
@@ -74,8 +75,13 @@ impl Trust {
         self.check_ids()
     }
 
-    /// Rejects an issuer that no token has.
+    /// Rejects an issuer that no token has, or whose keys cannot be found.
     fn check_issuer(&self) -> Result<(), Rejection> {
+        if !self.issuer.is_url() && self.keys == IssuerKeys::Discovery {
+            let rule = "an issuer that is not an https URL requires `jwks` or `jwks_uri`";
+            return Err(Rejection::invalid("issuer", rule));
+        }
+
         let entered = self.issuer.as_str();
         let expected = correct_issuer(entered);
         if expected == entered {
@@ -190,12 +196,12 @@ pub fn matches_value(value: &str, claim: &str) -> bool {
 
 /// Whether the issuer is at the cluster's own URL. A token of the cluster could otherwise renew itself for ever, or outlive its
 /// revocation.
-pub fn is_of_cluster(issuer: &ProviderUrl, base: &Base) -> bool {
+pub fn is_of_cluster(issuer: &WorkloadIssuer, base: &Base) -> bool {
     split_origin(issuer.as_str()) == split_origin(base.address.as_str())
 }
 
 /// The host and port of a URL, in one spelling.
-fn split_origin(url: &str) -> (String, u16) {
+pub(super) fn split_origin(url: &str) -> (String, u16) {
     let (scheme, rest) = url.split_once("://").unwrap_or_default();
     let authority = rest.split(['/', '?']).next().unwrap_or_default();
     let default_port = if scheme == "http" { 80 } else { 443 };
@@ -212,8 +218,8 @@ mod tests {
 
     use super::*;
 
-    fn url(text: &str) -> ProviderUrl {
-        ProviderUrl::parse("issuer", text).unwrap()
+    fn url(text: &str) -> WorkloadIssuer {
+        WorkloadIssuer::parse(text).unwrap()
     }
 
     fn trust(issuer: &str, claims: &Value) -> Trust {
@@ -296,6 +302,45 @@ mod tests {
             trust("https://gitlab.example.com", &json!({"project_path": ["acme/shop"]})).check(),
             Ok(())
         );
+    }
+
+    #[test]
+    fn other_shared_issuers_require_a_claim_of_the_tenant() {
+        const BUILDKITE: &str = "https://agent.buildkite.com";
+        for (issuer, claims, is_limited) in [
+            (BUILDKITE, json!({"pipeline_slug": ["shop"], "build_branch": ["main"]}), false),
+            (BUILDKITE, json!({"/organization_slug": ["acme"]}), true),
+            (BUILDKITE, json!({"organization_slug": ["acme", "a*"]}), false),
+            (BUILDKITE, json!({"sub": ["organization:acme:*"]}), true),
+            (BUILDKITE, json!({"sub": ["organization:acme*"]}), false),
+            (BUILDKITE, json!({"step_key": ["organization:acme:*"]}), false),
+            ("https://Accounts.Google.com.:443/", json!({"email_verified": ["true"]}), false),
+            ("accounts.google.com", json!({"email_verified": ["true"], "aud": ["ours"]}), false),
+            ("accounts.google.com", json!({"hd": [""]}), false),
+            ("accounts.google.com", json!({"sub": ["1077"]}), true),
+            ("accounts.google.com", json!({"/google/compute_engine/project_id": ["shop"]}), true),
+            ("https://oidc.vercel.com", json!({"project": ["shop"]}), false),
+            ("https://oidc.vercel.com/acme", json!({"project": ["shop"]}), true),
+            ("https://ci.example", json!({"project": ["shop"]}), true),
+        ] {
+            assert_eq!(
+                trust(issuer, &claims).find_tenancy_fault().is_none(),
+                is_limited,
+                "{issuer} {claims}"
+            );
+        }
+    }
+
+    #[test]
+    fn an_issuer_that_is_no_url_requires_its_keys() {
+        for issuer in ["kubernetes.default.svc", "kubernetes/serviceaccount", "spiffe://example.org"] {
+            let discovered = trust(issuer, &json!({"sub": ["a"]}));
+            assert!(discovered.check().is_err(), "{issuer}");
+            assert_eq!(Trust { keys: IssuerKeys::Inline("{}".to_owned()), ..discovered }.check(), Ok(()));
+        }
+        for invalid in ["", "a b", "http://ci.example", &"a".repeat(256)] {
+            assert!(WorkloadIssuer::parse(invalid).is_err(), "{invalid}");
+        }
     }
 
     #[test]

@@ -7,7 +7,7 @@ use crate::federation::ProviderUrl;
 use crate::openid::OpenIdCommand;
 use crate::openid::federated::{
     CredentialRef, FederatedCredential, FederatedCredentialId, IssuerKeys, NewFederatedCredential, Trust,
-    Workload,
+    Workload, WorkloadIssuer,
 };
 use crate::openid::session::Program;
 
@@ -22,7 +22,7 @@ fn url() -> ProviderUrl {
 fn trust() -> Trust {
     Trust {
         label: label(),
-        issuer: url(),
+        issuer: WorkloadIssuer::parse(url().as_str()).unwrap(),
         claims: [("sub".to_owned(), vec!["build".to_owned(), "deploy".to_owned()])].into(),
         audience: Some(label()),
         keys: IssuerKeys::At(url()),

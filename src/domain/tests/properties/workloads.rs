@@ -11,11 +11,11 @@ use super::pools::{account, api_key, secret, service};
 use super::restores::{backup, execute, restore};
 use super::world::World;
 use crate::credential::clients::{Cause, Kind, Share};
-use crate::federation::ProviderUrl;
 use crate::openid::OpenIdCommand;
 use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
 use crate::openid::federated::{
     self, CredentialRef, FederatedCredentialId, IssuerKeys, NewFederatedCredential, Trust, Workload,
+    WorkloadIssuer,
 };
 use crate::openid::secret::{self as secrets, ClientSecretId, NewClientSecret};
 use crate::openid::session::Program;
@@ -81,7 +81,7 @@ fn credential_id(n: u8) -> FederatedCredentialId {
 pub(super) fn new_credential(n: u8) -> NewFederatedCredential {
     let trust = Trust {
         label: label(&format!("Pipeline {n}")),
-        issuer: ProviderUrl::parse("issuer", "https://ci.example").unwrap(),
+        issuer: WorkloadIssuer::parse("https://ci.example").unwrap(),
         claims: BTreeMap::from([("sub".to_owned(), vec!["deploy".to_owned()])]),
         audience: None,
         keys: IssuerKeys::Discovery,

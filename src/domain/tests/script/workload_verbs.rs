@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use super::runner::listed;
 use super::words::{Labels, Words, api_key, session_id};
-use crate::federation::ProviderUrl;
 use crate::openid::OpenIdCommand;
 use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
 use crate::openid::federated::{
     self, CredentialRef, FederatedCredentialId, IssuerKeys, NewFederatedCredential, Trust, Workload,
+    WorkloadIssuer,
 };
 use crate::openid::session::Program;
 use crate::{AccountId, Action, Label, Lifetime, Read};
@@ -66,7 +66,7 @@ fn parse_trust(words: &Words<'_>) -> Trust {
 
     Trust {
         label: label(words.option("label").unwrap_or(words.at(2))),
-        issuer: ProviderUrl::parse("issuer", words.option("issuer").unwrap_or("https://ci.example")).unwrap(),
+        issuer: WorkloadIssuer::parse(words.option("issuer").unwrap_or("https://ci.example")).unwrap(),
         claims,
         audience: words.label("audience"),
         keys: IssuerKeys::Discovery,

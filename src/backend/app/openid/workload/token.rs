@@ -179,8 +179,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::domain::federation::ProviderUrl;
-    use crate::domain::openid::federated::IssuerKeys;
+    use crate::domain::openid::federated::{IssuerKeys, WorkloadIssuer};
 
     const GITHUB: &str = "https://token.actions.githubusercontent.com";
     const CLUSTER: &str = "https://id.example.com";
@@ -196,7 +195,7 @@ mod tests {
     fn trust(claims: &Value) -> Trust {
         Trust {
             label: Label::parse("Deploy").unwrap(),
-            issuer: ProviderUrl::parse("issuer", GITHUB).unwrap(),
+            issuer: WorkloadIssuer::parse(GITHUB).unwrap(),
             claims: serde_json::from_str(&claims.to_string()).unwrap(),
             audience: None,
             keys: IssuerKeys::Discovery,
@@ -244,7 +243,7 @@ mod tests {
         assert_eq!(find_broken(&custom, &json!({})), Some(Rule::Audience));
 
         for issuer in [CLUSTER, "https://api.example.com/iam:123456789012"] {
-            let own = Trust { issuer: ProviderUrl::parse("issuer", issuer).unwrap(), ..trust.clone() };
+            let own = Trust { issuer: WorkloadIssuer::parse(issuer).unwrap(), ..trust.clone() };
             assert_eq!(find_broken(&own, &json!({"iss": issuer})), Some(Rule::Issuer), "{issuer}");
         }
     }

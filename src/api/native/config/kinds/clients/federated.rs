@@ -49,6 +49,7 @@ pub(super) fn replace(
         if successor.is_some_and(|trust| normalize(trust) == normalize(&stored.trust)) {
             missing.retain(|trust| trust.label != stored.trust.label);
             replacement.keeps_any = true;
+            replacement.warnings.extend(warn_of_strangers(&stored.trust));
         } else {
             replacement.warnings.push(warn_of_deletion(&stored.trust, successor.is_some(), is_own));
             let deletion =
@@ -74,6 +75,11 @@ fn normalize(trust: &Trust) -> Trust {
         values.dedup();
     }
     trust
+}
+
+fn warn_of_strangers(trust: &Trust) -> Option<String> {
+    let fault = trust.find_tenancy_fault()?;
+    Some(format!("replace the federated credential `{}`: {fault}", trust.label))
 }
 
 /// An apply must not end its caller's session. So a pipeline proves that a new credential works before it can delete the old one.
