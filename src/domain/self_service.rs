@@ -9,7 +9,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{self, Caller, Me, permission};
-use crate::openid::options;
+use crate::openid::{legacy_id, options};
 use crate::rows::tables;
 use crate::user::{self, Login, User, UserChanges};
 use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, UserName, address, level, mail};
@@ -95,6 +95,33 @@ pub(crate) fn check_new(context: &Context<'_>, name: Option<&UserName>) -> Resul
     let is_like_address = name.is_some_and(|name| name.as_str().contains('@'));
     if is_chosen && is_like_address && options::trusts_names(context.rows, context.account) {
         return Err(Rejection::invalid("name", "a username must not contain `@` in this account"));
+    }
+    name.filter(|_| is_chosen).map_or(Ok(()), |name| check_not_subject(context, name, None))
+}
+
+/// Checks the new username of a user, if that user has chosen it.
+pub(crate) fn check_rename(context: &Context<'_>, user: &User) -> Result<(), Rejection> {
+    let is_chosen = matches!(context.caller, Caller::SignedIn { principal, .. } if *principal == Principal::User(user.id));
+    user.name
+        .as_ref()
+        .filter(|_| is_chosen)
+        .map_or(Ok(()), |name| check_not_subject(context, name, Some(user.id)))
+}
+
+/// Rejects a username that is another principal's `sub`. Whoever accepts both would confuse the two.
+fn check_not_subject(context: &Context<'_>, name: &UserName, user: Option<UserId>) -> Result<(), Rejection> {
+    if context.level < level::RESERVED_SUBJECTS {
+        return Ok(());
+    }
+
+    for spelling in [name.to_string(), name.folded()] {
+        let owner = legacy_id::user_of(context.rows, context.account, &spelling)?;
+        let client = tables::OPENID_CLIENT.get(context.rows, context.account, spelling.as_bytes())?;
+        if owner.is_some_and(|owner| Some(owner) != user)
+            || client.is_some_and(|row| row.value.acts_as.is_some())
+        {
+            return Err(Rejection::NameTaken);
+        }
     }
     Ok(())
 }

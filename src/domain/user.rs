@@ -312,6 +312,9 @@ pub(super) fn change(
     if user.name.as_ref().map(UserName::folded) != before.name.as_ref().map(UserName::folded) {
         check_new_name(context, user.name.as_ref())?;
     }
+    if user.name != before.name {
+        self_service::check_rename(context, &user)?;
+    }
     user.updated_at = context.at;
     claim(context, &user, Some(before))?;
     save(context.rows, context.account, &user)?;

@@ -5,7 +5,8 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::caller::Evaluator;
-use super::question::{Evaluation, Names, find_subject, parse_access};
+use super::question::{Evaluation, Names, parse_access};
+use super::subject::find_subject;
 use crate::app::permit::Check;
 use crate::call::Call;
 use crate::checked::Checked;

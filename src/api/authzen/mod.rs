@@ -10,6 +10,7 @@ pub(super) mod metadata;
 mod page;
 pub(super) mod question;
 mod search;
+mod subject;
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;

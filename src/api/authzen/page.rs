@@ -24,8 +24,7 @@ const DIGEST_BYTES: usize = 16;
 pub(super) struct PageRequest {
     /// `next_token` of the previous page. The request must be the same, except for `page`.
     token: Option<String>,
-    /// The most results: 0 to 1000, by default 100.
-    #[schema(maximum = 1_000)]
+    /// The most results, by default 100. A page never has more than 1000.
     limit: Option<usize>,
 }
 
@@ -50,11 +49,7 @@ impl Pager {
 
     pub(super) fn read(&self, page: Option<PageRequest>) -> Result<Paging, Problem> {
         let PageRequest { token, limit } = page.unwrap_or_default();
-        let limit = limit.unwrap_or(DEFAULT_LIMIT);
-        if limit > MAX_LIMIT {
-            let rule = format!("`page.limit` must be an integer between 0 and {MAX_LIMIT}.");
-            return Err(Problem::bad_request("invalid_limit", rule));
-        }
+        let limit = limit.unwrap_or(DEFAULT_LIMIT).min(MAX_LIMIT);
 
         let Some(token) = token.filter(|token| !token.is_empty()) else {
             return Ok(Paging::new(String::new(), limit));
@@ -115,6 +110,15 @@ mod tests {
             assert_eq!(pager.decode(head), None, "cut at {index}");
             assert_eq!(pager.decode(&format!("{head}{other}{}", &tail[1..])), None, "changed at {index}");
         }
+    }
+
+    #[test]
+    fn a_larger_limit_gets_the_largest_page() {
+        let page = PageRequest { token: None, limit: Some(5_000) };
+        assert_eq!(
+            pager("100000000001", "a", "{}").read(Some(page)).ok().map(|paging| paging.limit),
+            Some(MAX_LIMIT)
+        );
     }
 
     #[test]

@@ -6,11 +6,10 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use super::subject::find_subject;
 use crate::domain::binding::Target;
 use crate::domain::decision::search::SubjectKind;
-use crate::domain::named::{self, NotNamed};
-use crate::domain::openid::{email, legacy_id};
-use crate::domain::{AccountId, Permission, Principal, Rejection, UserId, user};
+use crate::domain::{AccountId, Permission, Principal, Rejection};
 
 /// Whether a subject may perform an action on a resource.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -31,10 +30,10 @@ pub(crate) struct Evaluation {
 #[derive(Debug, Deserialize, ToSchema)]
 #[schema(as = AuthzenSubject)]
 pub(crate) struct Subject {
-    /// `user`, its alias `identity`, or `service_account`.
+    /// `user`, `service_account`, or `identity` for the `sub` of any token.
     #[serde(rename = "type")]
     kind: String,
-    /// Its ID, legacy ID, name or email address. `me` is not the caller.
+    /// Its ID, legacy ID, client ID, name or email address. `me` is not the caller.
     id: String,
     /// Its attributes. They do not affect the decision, and are not logged.
     #[expect(dead_code, reason = "bindings have no conditions")]
@@ -152,51 +151,4 @@ pub(super) fn parse_subject_type(text: &str) -> Option<SubjectKind> {
         "service_account" => Some(SubjectKind::ServiceAccount),
         _ => None,
     }
-}
-
-pub(super) fn find_subject(
-    rows: &View,
-    account: AccountId,
-    (kind, id): (&str, &str),
-) -> Result<Option<Principal>, Rejection> {
-    match parse_subject_type(kind) {
-        Some(SubjectKind::User) => Ok(find_user(rows, account, id)?.map(Principal::User)),
-        Some(SubjectKind::ServiceAccount) => match named::service(rows, account, None, id) {
-            Ok(service) => Ok(Some(Principal::Service(service))),
-            Err(NotNamed::Missing | NotNamed::Ambiguous(_)) => Ok(None),
-            Err(NotNamed::Rejected(rejection)) => Err(rejection),
-        },
-        None => Ok(None),
-    }
-}
-
-/// Users may choose their logins. So one that equals another user's legacy ID identifies neither: if the legacy ID won, an
-/// application that sends logins would give its owner the other's rights.
-fn find_user(rows: &View, account: AccountId, text: &str) -> Result<Option<UserId>, Rejection> {
-    let by_legacy_id = legacy_id::user_of(rows, account, text)?;
-    let id = match named::user(rows, account, None, text) {
-        Ok(id) => id,
-        Err(NotNamed::Missing) => return Ok(by_legacy_id),
-        Err(NotNamed::Ambiguous(_)) => return Ok(None),
-        Err(NotNamed::Rejected(rejection)) => return Err(rejection),
-    };
-
-    Ok(match by_legacy_id {
-        // `named::user` takes every UUID for an ID, also one of another provider.
-        Some(other) if other == id || user::find(rows, account, id)?.is_none() => Some(other),
-        Some(_) => None,
-        None if is_claimed_address(rows, account, id, text)? => None,
-        None => Some(id),
-    })
-}
-
-/// Whether `text` is an email address that the user entered and nobody has confirmed. It may be another person's.
-fn is_claimed_address(rows: &View, account: AccountId, id: UserId, text: &str) -> Result<bool, Rejection> {
-    if !text.contains('@') {
-        return Ok(false);
-    }
-    let Some(row) = user::find(rows, account, id)? else { return Ok(false) };
-
-    let is_name = row.value.name.as_ref().is_some_and(|name| name.as_str().eq_ignore_ascii_case(text));
-    Ok(!is_name && !row.value.is_root && email::is_claimed(rows, account, &row.value)?)
 }

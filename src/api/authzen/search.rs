@@ -11,9 +11,8 @@ use warp::http::StatusCode;
 
 use super::caller::Searcher;
 use super::page::{Page, PageRequest, Pager};
-use super::question::{
-    Action, Ignored, Resource, Subject, find_subject, is_single_word, parse_access, parse_subject_type,
-};
+use super::question::{Action, Ignored, Resource, Subject, is_single_word, parse_access, parse_subject_type};
+use super::subject::find_subject;
 use crate::call::Call;
 use crate::checked::Checked;
 use crate::domain::binding::Target;
@@ -26,7 +25,7 @@ use crate::{Answer, Api, reply};
 /// Who may perform an action on a resource.
 #[derive(Debug, Deserialize, ToSchema)]
 pub(super) struct SubjectSearch {
-    /// The type of the subjects: `user`, its alias `identity`, or `service_account`.
+    /// The type of the subjects: `user` or `service_account`. `identity` finds users.
     subject: SearchedType,
     /// What the subjects may do.
     action: Action,
@@ -97,6 +96,17 @@ struct Entity {
     kind: String,
     /// The ID of a resource. For a subject, its name if that identifies it, and otherwise its ID.
     id: String,
+    /// Only for a subject.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    properties: Option<SubjectProperties>,
+}
+
+#[derive(Serialize, ToSchema)]
+#[schema(as = SearchResultProperties)]
+struct SubjectProperties {
+    /// The ID of the user or service account. Unlike its name, it never changes.
+    id: String,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -134,7 +144,8 @@ pub(super) async fn list_subjects(api: &Api, call: &Call, by: &Searcher) -> Answ
     let mut results = Vec::with_capacity(found.results.len());
     for principal in found.results {
         let id = name_subject(permit.rows(), permit.account(), &kind, principal)?;
-        results.push(Entity { kind: kind.clone(), id });
+        let properties = Some(SubjectProperties { id: principal.id() });
+        results.push(Entity { kind: kind.clone(), id, properties });
     }
     let page = pager.write(results.len(), found.next.as_deref());
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Entities { page, results }))
@@ -159,7 +170,8 @@ pub(super) async fn list_resources(api: &Api, call: &Call, by: &Searcher) -> Ans
     };
 
     let ids = found.results.iter().filter_map(Target::id);
-    let results: Vec<Entity> = ids.map(|id| Entity { kind: kind.clone(), id: id.to_owned() }).collect();
+    let results: Vec<Entity> =
+        ids.map(|id| Entity { kind: kind.clone(), id: id.to_owned(), properties: None }).collect();
     let page = pager.write(results.len(), found.next.as_deref());
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Entities { page, results }))
 }

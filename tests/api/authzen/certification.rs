@@ -188,8 +188,15 @@ async fn searches_ignore_the_searched_id_and_find_nothing_about_unknown_things()
 
     let users = pdp.ask("search/subject", &request("identity", "write", "record/record-1")).await.is(200);
     let users = users.json["results"].as_array().unwrap();
-    let root = format!("identity/{}", pdp.account.root);
-    assert!(users.len() == 2 && users.contains(&entity("identity/alice")) && users.contains(&entity(&root)));
+    let alice = pdp.account.ask(&pdp.world, 0, "GET", "/users/alice").await.is(200).text("id");
+    let root = pdp.account.root.as_str();
+    assert_eq!(users.len(), 2);
+    for (name, id) in [("alice", alice.as_str()), (root, root)] {
+        assert!(
+            users.contains(&json!({"type": "identity", "id": name, "properties": {"id": id}})),
+            "{users:?}"
+        );
+    }
     let records = pdp.ask("search/resource", &request("user/bob", "read", "record")).await.is(200);
     assert_eq!(records.json["results"], json!([entity("record/record-1")]));
 

@@ -40,7 +40,7 @@ async fn every_result_comes_once_and_a_revocation_holds_between_pages() {
     let binding = pdp.bind("users/cy", "reader", "folder/7").await;
 
     let records = request("user/cy", "read", "record");
-    for (limit, sizes) in [(None, vec![100, 20]), (Some(60), vec![60, 60]), (Some(1_000), vec![120])] {
+    for (limit, sizes) in [(None, vec![100, 20]), (Some(60), vec![60, 60]), (Some(5_000), vec![120])] {
         let pages = list_pages(&pdp, "resource", &records, limit).await;
         assert_eq!(pages.iter().map(Vec::len).collect::<Vec<_>>(), sizes);
         assert_eq!(pages.concat(), ids);
@@ -82,7 +82,7 @@ async fn a_token_of_another_search_and_a_bad_limit_get_400() {
     ] {
         assert!(message(&asked.ask(endpoint, &body).await.is(400)).contains("`page.token`"), "{body}");
     }
-    for limit in [json!(1_001), json!(-1), json!(1.5), json!("1")] {
+    for limit in [json!(-1), json!(1.5), json!("1")] {
         let response = pdp.ask("search/subject", &with(&body, "page", json!({"limit": limit}))).await;
         assert!(message(&response.is(400)).contains("`page.limit`"), "{limit}");
     }
