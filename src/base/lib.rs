@@ -4,6 +4,7 @@
 
 pub mod clock;
 pub mod date;
+pub mod json;
 pub mod secret;
 
 /// Whether this is the development build. Ask here: it has no debug assertions in the other crates of the workspace.

@@ -28,6 +28,23 @@ pub fn message_length(bytes: &[u8], max_bytes: usize) -> Result<Option<usize>, D
     Ok((length <= bytes.len()).then_some(length))
 }
 
+/// About the memory that a response takes once it is decoded. Empty values make that 32 times its length.
+pub fn estimate_decoded_bytes(response: &[u8]) -> usize {
+    response.len() + ELEMENT_BYTES * count_elements(response, MAX_RESPONSE_DEPTH)
+}
+
+fn count_elements(bytes: &[u8], depth: usize) -> usize {
+    let mut elements = Reader(bytes);
+    let mut count = 0;
+    while let Ok((tag, content)) = elements.any() {
+        count += 1;
+        if tag & CONSTRUCTED != 0 && depth > 0 {
+            count += count_elements(content, depth - 1);
+        }
+    }
+    count
+}
+
 /// The lengths of an element's header and of its content, or `None` if the header is incomplete.
 fn header(bytes: &[u8]) -> Result<Option<(usize, usize)>, DecodeError> {
     let [_, first, rest @ ..] = bytes else { return Ok(None) };
@@ -167,6 +184,13 @@ impl Writer<'_> {
         }
     }
 }
+
+/// A `Vec` in a list that has just doubled, and the smallest allocation.
+const ELEMENT_BYTES: usize = 64;
+/// A value is inside a message, an entry, its attributes, one of them, and its set.
+const MAX_RESPONSE_DEPTH: usize = 5;
+/// The bit of a tag whose content consists of elements.
+const CONSTRUCTED: u8 = 0x20;
 
 pub(crate) const BOOLEAN: u8 = 0x01;
 pub(crate) const INTEGER: u8 = 0x02;

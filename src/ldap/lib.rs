@@ -17,7 +17,7 @@ pub mod fuzzing;
 mod matching;
 mod message;
 
-pub use ber::{DecodeError, message_length};
+pub use ber::{DecodeError, estimate_decoded_bytes, message_length};
 pub use control::{Control, Page};
 pub use dn::{Dn, DnError, Rdn, push_escaped};
 pub use filter::{Assertion, Filter, FilterError, MAX_FILTER_DEPTH, MAX_FILTER_PARTS, Substrings, Test};

@@ -8,14 +8,17 @@
 //! another. So a status code alone proves little: results are compared with the search, and resources with the request.
 
 mod dialect;
+mod document;
 mod error;
 mod exchange;
 mod field;
 mod groups;
+mod member_set;
 mod members;
 #[cfg(any(test, feature = "testing"))]
 pub mod mock;
 mod search;
+mod stream;
 #[cfg(test)]
 mod tests;
 mod user;
@@ -26,10 +29,12 @@ use std::time::Duration;
 use serde_json::Value;
 
 pub use dialect::Dialect;
+pub use document::{Document, Reserve};
 pub use error::{Error, MAX_DETAIL_BYTES};
 pub use exchange::MAX_ID_BYTES;
 pub use field::{Field, UnknownAttribute, attribute_name};
 pub use groups::RemoteGroup;
+pub use member_set::MemberSet;
 pub use members::MAX_MEMBER_CHANGES;
 pub use user::{MissingValue, RemoteUser, User};
 
@@ -53,6 +58,9 @@ impl<T: Transport> Client<T> {
 pub trait Transport: Send {
     fn send(&mut self, request: Request) -> impl Future<Output = Result<Response, NoResponse>> + Send;
 
+    /// Runs [`Document::parse`] on the body of the last response. The transport knows the memory and the thread for that.
+    fn parse(&mut self, body: Vec<u8>) -> impl Future<Output = Result<Document, Error>> + Send;
+
     /// Removes the credential from a text of the application. The client calls this before it shortens the text.
     fn redact(&self, text: &str) -> String;
 }
@@ -63,8 +71,23 @@ pub struct Request {
     /// The path below the base URL and the query, percent-encoded: `/Users/7`.
     pub path: String,
     pub body: Option<Value>,
+    /// The attribute `members` of the body, if it comes from a response.
+    members_json: Option<String>,
     /// How much to read of the response.
     pub max_bytes: usize,
+}
+
+impl Request {
+    /// The whole body as JSON.
+    pub fn encode_body(&self) -> Option<String> {
+        let mut json = self.body.as_ref()?.to_string();
+        if let Some(members) = &self.members_json {
+            // The body is an object, and has at least `schemas`.
+            json.pop();
+            json = [json.as_str(), r#","members":"#, members.as_str(), "}"].concat();
+        }
+        Some(json)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

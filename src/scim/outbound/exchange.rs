@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::error::to_line;
 use super::field::{assign, to_text};
-use super::{Client, Error, Method, NoResponse, Request, Response, Transport};
+use super::{Client, Document, Error, Method, NoResponse, Request, Response, Transport};
 use crate::{Object, ResourceType, resource, schema, value};
 
 /// The longest ID of a remote user or group.
@@ -15,7 +15,7 @@ pub const MAX_ID_BYTES: usize = 255;
 
 /// The response of an application that is available.
 pub(super) enum Outcome {
-    Object(Object),
+    Object(Document),
     /// Status 204.
     NoContent,
     /// Another 2xx status without a body, which any web server might send.
@@ -28,7 +28,7 @@ pub(super) enum Outcome {
 /// The result of a PATCH or PUT.
 pub(super) enum Written {
     /// The resource afterwards.
-    Shown(Object),
+    Shown(Document),
     NotShown,
     Rejected(Rejection),
 }
@@ -65,7 +65,7 @@ impl Rejection {
 
 impl<T: Transport> Client<T> {
     /// Reads one resource.
-    pub(super) async fn read(&mut self, of: ResourceType, id: &str) -> Result<Object, Error> {
+    pub(super) async fn read(&mut self, of: ResourceType, id: &str) -> Result<Document, Error> {
         match self.exchange(get(of, resource_path(of, id)?)).await? {
             Outcome::Object(resource) => check_id(resource, id),
             Outcome::NoContent | Outcome::Empty => Err(not_scim()),
@@ -78,7 +78,9 @@ impl<T: Transport> Client<T> {
     pub(super) async fn post(&mut self, of: ResourceType, resource: Object) -> Result<Option<Object>, Error> {
         let request = with_body(Method::Post, of.endpoint().to_owned(), with_schemas(of, resource));
         match self.exchange(request).await? {
-            Outcome::Object(created) if value::member(&created, "id").is_some() => Ok(Some(created)),
+            Outcome::Object(created) if value::member(&created.object, "id").is_some() => {
+                Ok(Some(created.object))
+            }
             Outcome::Object(_) | Outcome::NoContent | Outcome::Empty | Outcome::TooLong => Ok(None),
             Outcome::Rejected(rejection) => Err(rejection.into_endpoint_error(of)),
         }
@@ -99,12 +101,9 @@ impl<T: Transport> Client<T> {
         &mut self,
         of: ResourceType,
         id: &str,
-        mut resource: Object,
+        document: Document,
     ) -> Result<Written, Error> {
-        for read_only in ["meta", "groups", "password"] {
-            assign(&mut resource, &[read_only], None);
-        }
-        let request = with_body(Method::Put, resource_path(of, id)?, with_schemas(of, resource));
+        let request = put_request(of, resource_path(of, id)?, document);
         self.write(of, id, request).await
     }
 
@@ -126,7 +125,7 @@ impl<T: Transport> Client<T> {
 
         match response.status {
             204 => Ok(Outcome::NoContent),
-            200..=299 => read_success(&response),
+            200..=299 => self.read_success(response).await,
             300..=399 => Err(Error::unavailable(&format!(
                 "HTTP {}: redirects are not followed. Check the URL.",
                 response.status
@@ -137,7 +136,7 @@ impl<T: Transport> Client<T> {
 
     async fn write(&mut self, of: ResourceType, id: &str, request: Request) -> Result<Written, Error> {
         match self.exchange(request).await? {
-            Outcome::Object(resource) if value::member(&resource, "id").is_some() => {
+            Outcome::Object(resource) if value::member(&resource.object, "id").is_some() => {
                 check_id(resource, id).map(Written::Shown)
             }
             Outcome::NoContent => Ok(Written::NotShown),
@@ -147,6 +146,14 @@ impl<T: Transport> Client<T> {
                 self.read(of, id).await.map(Written::Shown)
             }
             Outcome::Rejected(rejection) => Ok(Written::Rejected(rejection)),
+        }
+    }
+
+    async fn read_success(&mut self, response: Response) -> Result<Outcome, Error> {
+        match response.body.trim_ascii().first().copied() {
+            None => Ok(Outcome::Empty),
+            Some(b'{') if response.is_too_long => Ok(Outcome::TooLong),
+            Some(_) => self.transport.parse(response.body).await.map(Outcome::Object),
         }
     }
 
@@ -174,7 +181,7 @@ pub(super) fn get(of: ResourceType, path: String) -> Request {
         ResourceType::User => MAX_RESPONSE_BYTES,
         ResourceType::Group => MAX_GROUP_BYTES,
     };
-    Request { method: Method::Get, path, body: None, max_bytes }
+    Request { method: Method::Get, path, body: None, members_json: None, max_bytes }
 }
 
 pub(super) fn read_id(resource: &Object) -> Result<String, Error> {
@@ -195,7 +202,15 @@ pub(super) fn too_long() -> Error {
 }
 
 fn with_body(method: Method, path: String, body: Value) -> Request {
-    Request { method, path, body: Some(body), max_bytes: MAX_RESPONSE_BYTES }
+    Request { method, path, body: Some(body), members_json: None, max_bytes: MAX_RESPONSE_BYTES }
+}
+
+fn put_request(of: ResourceType, path: String, document: Document) -> Request {
+    let Document { mut object, members_json, .. } = document;
+    for read_only in ["meta", "groups", "password"] {
+        assign(&mut object, &[read_only], None);
+    }
+    Request { members_json, ..with_body(Method::Put, path, with_schemas(of, object)) }
 }
 
 /// Lists the schemas that a resource uses, and keeps those of the application's own extensions.
@@ -228,19 +243,11 @@ fn invalid_id() -> Error {
     Error::rejected("The application has sent a resource without a valid ID.")
 }
 
-fn check_id(resource: Object, expected: &str) -> Result<Object, Error> {
-    if read_id(&resource)?.eq_ignore_ascii_case(expected) {
+fn check_id(resource: Document, expected: &str) -> Result<Document, Error> {
+    if read_id(&resource.object)?.eq_ignore_ascii_case(expected) {
         Ok(resource)
     } else {
         Err(Error::rejected("The application has responded with another user or group."))
-    }
-}
-
-fn read_success(response: &Response) -> Result<Outcome, Error> {
-    match response.body.trim_ascii().first() {
-        None => Ok(Outcome::Empty),
-        Some(b'{') if response.is_too_long => Ok(Outcome::TooLong),
-        Some(_) => resource::parse_object(&response.body).map(Outcome::Object).map_err(|_| not_scim()),
     }
 }
 

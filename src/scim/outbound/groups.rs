@@ -41,7 +41,7 @@ impl<T: Transport> Client<T> {
     }
 
     pub async fn get_group(&mut self, id: &str) -> Result<RemoteGroup, Error> {
-        RemoteGroup::parse(&self.read(GROUPS, id).await?)
+        RemoteGroup::parse(&self.read(GROUPS, id).await?.object)
     }
 
     /// Creates an empty group. After [`Error::Conflict`] or a lost response, search again.
@@ -81,10 +81,12 @@ impl<T: Transport> Client<T> {
 
         // A PUT would remove the members that the application does not show.
         let mut resource = self.read(GROUPS, id).await?;
-        if self.dialect == Dialect::Aws || !value::member(&resource, "members").is_some_and(Value::is_array) {
+        if self.dialect == Dialect::Aws
+            || !resource.members_json.as_ref().is_some_and(|json| json.starts_with('['))
+        {
             return Err(patch_error);
         }
-        assign(&mut resource, &["displayName"], Some(name.into()));
+        assign(&mut resource.object, &["displayName"], Some(name.into()));
 
         match self.put(GROUPS, id, resource).await? {
             Written::Shown(_) | Written::NotShown => Ok(()),
@@ -106,7 +108,7 @@ impl<T: Transport> Client<T> {
                 matches.push(RemoteGroup::parse(group)?);
             }
 
-            if is_last {
+            if is_last || matches.len() > 1 {
                 return Ok(matches.pop().filter(|_| matches.is_empty()));
             }
         }
@@ -115,7 +117,7 @@ impl<T: Transport> Client<T> {
 }
 
 fn read_name(group: &Object) -> Option<String> {
-    value::member(group, "displayName").and_then(to_text)
+    value::member(group, "displayName").and_then(to_text).filter(|name| name.len() <= MAX_NAME_BYTES)
 }
 
 fn is_named(group: &Object, name: &str) -> bool {
@@ -123,3 +125,5 @@ fn is_named(group: &Object, name: &str) -> bool {
 }
 
 const MAX_SCANNED_PAGES: usize = 50;
+/// A longer name is none that was sent, and is not kept.
+const MAX_NAME_BYTES: usize = 16 * 1024;

@@ -5,16 +5,13 @@
 //! `value`. By the standard alone, that removes all members. So the list is the last resort: it is not sent if the
 //! application may only have complained that somebody is no member.
 
-use std::collections::BTreeSet;
-
 use serde_json::{Value, json};
 
 use super::exchange::{Rejection, Written, encode, read_id};
-use super::field::to_text;
 use super::groups::GROUPS;
 use super::search::filter_query;
-use super::{Client, Dialect, Error, Transport};
-use crate::{Object, ResourceType, value};
+use super::{Client, Dialect, Document, Error, MemberSet, Transport};
+use crate::ResourceType;
 
 /// The most members that one request adds or removes. Longer lists are split.
 pub const MAX_MEMBER_CHANGES: usize = 100;
@@ -27,13 +24,13 @@ enum Removal {
 
 impl<T: Transport> Client<T> {
     /// The IDs of all members, also of those whom the application has added.
-    pub async fn list_members(&mut self, group: &str) -> Result<BTreeSet<String>, Error> {
-        let resource = self.read(GROUPS, group).await?;
+    pub async fn list_members(&mut self, group: &str) -> Result<MemberSet, Error> {
+        let mut members = self.read(GROUPS, group).await?.into_members()?;
         if self.dialect == Dialect::Aws {
-            self.list_users_in(group).await
-        } else {
-            Ok(read_members(&resource))
+            members.clear();
+            self.list_users_in(group, &mut members).await?;
         }
+        Ok(members)
     }
 
     /// Adds users, who may be members already. One user whom the application no longer has may fail the whole request.
@@ -52,18 +49,18 @@ impl<T: Transport> Client<T> {
         Ok(())
     }
 
-    async fn list_users_in(&mut self, group: &str) -> Result<BTreeSet<String>, Error> {
+    async fn list_users_in(&mut self, group: &str, members: &mut MemberSet) -> Result<(), Error> {
         let filter = filter_query("groups.value", group);
-        let mut members = BTreeSet::new();
         let mut cursor = String::new();
         for _ in 0..MAX_MEMBER_PAGES {
             let page = self.list(ResourceType::User, &format!("{filter}&cursor={}", encode(&cursor))).await?;
             for user in &page.resources {
-                members.insert(read_id(user)?);
+                members.insert(&read_id(user)?);
             }
+            members.reserve_with(0)?;
 
             match page.next_cursor {
-                None if page.total.is_none_or(|total| total <= members.len()) => return Ok(members),
+                None if page.total.is_none_or(|total| total <= members.len()) => return Ok(()),
                 Some(next) if next != cursor => cursor = next,
                 None | Some(_) => break,
             }
@@ -82,7 +79,7 @@ impl<T: Transport> Client<T> {
 
         // Some applications reject a user who is a member already.
         let members = self.list_members(group).await?;
-        let missing: Vec<String> = users.iter().filter(|user| !members.contains(*user)).cloned().collect();
+        let missing: Vec<String> = users.iter().filter(|user| !members.contains(user)).cloned().collect();
         if missing.is_empty() {
             return Ok(());
         }
@@ -139,7 +136,7 @@ impl<T: Transport> Client<T> {
             };
         }
 
-        let remaining: Vec<String> = users.iter().filter(|user| members.contains(*user)).cloned().collect();
+        let remaining: Vec<String> = users.iter().filter(|user| members.contains(user)).cloned().collect();
         if remaining.is_empty() {
             return Ok(());
         }
@@ -187,14 +184,8 @@ fn check_removal(written: Written, users: &[String]) -> Result<(), Error> {
     }
 }
 
-fn has_any(group: &Object, users: &[String]) -> bool {
-    let members = read_members(group);
-    users.iter().any(|user| members.contains(user))
-}
-
-fn read_members(group: &Object) -> BTreeSet<String> {
-    let members = value::member(group, "members").map(value::items).unwrap_or_default();
-    members.iter().filter_map(|member| to_text(value::member(member.as_object()?, "value")?)).collect()
+fn has_any(group: &Document, users: &[String]) -> bool {
+    users.iter().any(|user| group.members.contains(user))
 }
 
 /// A page of AWS has up to 100 users.

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use serde_json::{Value, json};
 
-use super::{Dialect, Method, NoResponse, Request, Response, Transport};
+use super::{Dialect, Document, Error, Method, NoResponse, Request, Response, Transport};
 use crate::Object;
 use server::Server;
 
@@ -109,7 +109,13 @@ impl Application {
             return Some(Response::new(405, ""));
         };
         let body = serde_json::from_slice(body).ok();
-        self.handle(&Request { method, path: path.to_owned(), body, max_bytes: usize::MAX })
+        self.handle(&Request {
+            method,
+            path: path.to_owned(),
+            body,
+            members_json: None,
+            max_bytes: usize::MAX,
+        })
     }
 
     /// The requests since the last call, also those that met a fault.
@@ -227,7 +233,13 @@ impl Application {
 
 impl Transport for Application {
     fn send(&mut self, request: Request) -> impl Future<Output = Result<Response, NoResponse>> + Send {
+        let body = request.encode_body().and_then(|json| serde_json::from_str(&json).ok());
+        let request = Request { body, members_json: None, ..request };
         std::future::ready(self.handle(&request).ok_or_else(|| NoResponse("connection reset".to_owned())))
+    }
+
+    fn parse(&mut self, body: Vec<u8>) -> impl Future<Output = Result<Document, Error>> + Send {
+        std::future::ready(Document::parse(body, Box::new(|_| Ok(()))))
     }
 
     fn redact(&self, text: &str) -> String {

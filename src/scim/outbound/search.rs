@@ -35,7 +35,7 @@ impl<T: Transport> Client<T> {
 
     pub(super) async fn list(&mut self, of: ResourceType, query: &str) -> Result<Page, Error> {
         match self.exchange(get(of, format!("{}?{query}", of.endpoint()))).await? {
-            Outcome::Object(body) => Page::parse(body).ok_or_else(not_scim),
+            Outcome::Object(body) => Page::parse(body.object).ok_or_else(not_scim),
             Outcome::NoContent | Outcome::Empty => Err(not_scim()),
             Outcome::TooLong => Err(too_long()),
             Outcome::Rejected(rejection) => Err(rejection.into_endpoint_error(of)),

@@ -34,7 +34,7 @@ impl<T: Transport> Client<T> {
     }
 
     pub async fn get_user(&mut self, id: &str) -> Result<RemoteUser, Error> {
-        RemoteUser::parse(self.read(USERS, id).await?)
+        RemoteUser::parse(self.read(USERS, id).await?.object)
     }
 
     /// Creates an active user. After [`Error::Conflict`] or a lost response, search again.
@@ -65,7 +65,7 @@ impl<T: Transport> Client<T> {
     async fn change_user(&mut self, id: &str, change: Change<'_>) -> Result<(), Error> {
         let patched = self.patch(USERS, id, change.operations()).await?;
         let patch_error = match self.show_deactivation(id, change, patched).await? {
-            Written::Shown(user) if change.is_missing_in(&user) => {
+            Written::Shown(user) if change.is_missing_in(&user.object) => {
                 Error::rejected("The application has accepted the change, but has not made it.")
             }
             Written::Shown(_) | Written::NotShown => return Ok(()),
@@ -74,12 +74,12 @@ impl<T: Transport> Client<T> {
         };
 
         let mut resource = self.read(USERS, id).await?;
-        change.merge_into(&mut resource);
+        change.merge_into(&mut resource.object);
 
         let replaced = self.put(USERS, id, resource).await?;
         match self.show_deactivation(id, change, replaced).await? {
             // Values that differ after a PUT are ones that the application rewrites.
-            Written::Shown(user) => change.check_active(&user),
+            Written::Shown(user) => change.check_active(&user.object),
             Written::NotShown => Ok(()),
             // The user exists, so the application has no PUT, and the first error says more.
             Written::Rejected(rejection) if matches!(rejection.status, 404 | 405 | 501) => Err(patch_error),

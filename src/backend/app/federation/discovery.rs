@@ -58,7 +58,10 @@ impl Upstream<'_> {
         }
         let fetch = async {
             let document = self.get("The key set", &metadata.jwks_uri, None).await?;
-            Ok((KeySet::parse(&document.json)?, document.max_age))
+            Ok((
+                KeySet::parse_cached(&document.json, &self.app.outbound.memory, self.account)?,
+                document.max_age,
+            ))
         };
         self.remote.keys.get(freshness, fetch).await
     }

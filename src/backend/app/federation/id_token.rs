@@ -31,6 +31,8 @@ impl Upstream<'_> {
         token: &str,
         nonce: &str,
     ) -> Result<Value, Fault> {
+        self.reserve_for_token(token)?;
+
         let mut signed = self.keys(metadata, Freshness::Usual).await?.verify(token)?;
         if signed.is_none() {
             // The provider may have rotated its keys.

@@ -113,7 +113,7 @@ impl App {
         };
 
         let document = self.fetch_from_issuer(source, "The key set", &url).await?;
-        Ok((KeySet::parse(&document.json)?, document.max_age))
+        Ok((KeySet::parse_cached(&document.json, &self.outbound.memory, source.account)?, document.max_age))
     }
 
     /// `what` names the document at the beginning of an error.

@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
 use hyper::{Method, Uri};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -22,7 +24,7 @@ use super::issuer::Issuers;
 use super::keys::KeySet;
 use crate::app::App;
 use crate::app::openid::jose;
-use crate::app::outbound::{Fetched, NamedBy, NotFetched, OutboundRequest};
+use crate::app::outbound::{Fetched, NamedBy, NotFetched, OutboundRequest, Reservation};
 use crate::app::slots::Slots;
 use crate::domain::federation::{OAuth, Provider};
 use crate::domain::{AccountId, ProviderUid};
@@ -54,6 +56,8 @@ pub(super) struct Upstream<'u> {
     pub(super) oauth: &'u OAuth,
     pub(super) remote: Arc<Remote>,
     pub(super) deadline: Instant,
+    /// Tokens and claims are kept until the request ends.
+    parsed: Mutex<Vec<Reservation>>,
 }
 
 /// A successful response.
@@ -103,7 +107,7 @@ impl<'u> Upstream<'u> {
     ) -> Self {
         let reserve = RESERVE.min(deadline.saturating_duration_since(Instant::now()) / 4);
         let remote = app.federation.of((account, provider.uid));
-        Self { app, account, provider, oauth, remote, deadline: deadline - reserve }
+        Self { app, account, provider, oauth, remote, deadline: deadline - reserve, parsed: Mutex::default() }
     }
 
     /// Runs all requests of one step in a slot, until the deadline.
@@ -148,6 +152,21 @@ impl<'u> Upstream<'u> {
         Ok(self.fetch(what, OutboundRequest::get(self.account, url)).await?.status)
     }
 
+    /// Counts the header and the claims of a JWT, which Base64 hides in a response.
+    pub(super) fn reserve_for_token(&self, token: &str) -> Result<(), Fault> {
+        for part in token.split('.').take(2) {
+            let mut memory = self.app.outbound.memory.open(self.account);
+            let resized = memory.resize_for_json(&URL_SAFE_NO_PAD.decode(part).unwrap_or_default());
+            resized.map_err(|why| Fault::new(format!("The ID token could not be read: {why}.")))?;
+            self.keep(memory);
+        }
+        Ok(())
+    }
+
+    fn keep(&self, memory: Reservation) {
+        self.parsed.lock().unwrap_or_else(PoisonError::into_inner).push(memory);
+    }
+
     async fn fetch(&self, what: &str, request: OutboundRequest<'_>) -> Result<Fetched, Fault> {
         let named_by = self.named_by(request.url);
         let fetched =
@@ -190,6 +209,7 @@ impl<'u> Upstream<'u> {
         }
 
         let json = json.ok_or_else(|| Fault::new(format!("{what} did not respond with JSON.")))?;
+        self.keep(fetched.memory);
         Ok(Document { json, max_age: fetched.max_age })
     }
 

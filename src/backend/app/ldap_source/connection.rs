@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
 use conclave_ldap::{
-    Compare, Entry, LdapResult, Message, Page, Request, Response, ResultCode, Search, message_length,
+    Compare, Entry, LdapResult, Message, Page, Request, Response, ResultCode, Search, estimate_decoded_bytes,
+    message_length,
 };
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, timeout_at};
@@ -14,7 +15,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 use zeroize::Zeroizing;
 
 use super::{Fault, Step};
-use crate::app::outbound::Outbound;
+use crate::app::outbound::{Outbound, Reservation};
 use crate::domain::AccountId;
 use crate::domain::directory::ldap::LdapUrl;
 
@@ -23,6 +24,10 @@ pub(super) struct Connection {
     received: BytesMut,
     last_id: u32,
     pub(super) limits: Limits,
+    /// For `received`, and for the last message.
+    message_memory: Reservation,
+    /// For what callers keep of all entries so far.
+    kept_memory: Reservation,
 }
 
 /// What a server may cost.
@@ -45,6 +50,13 @@ pub(super) const MAX_DN_BYTES: usize = 4_096;
 const PAGE_SIZE: u32 = 500;
 /// The longest wait for one message, however far the deadline is.
 const MAX_SILENCE: Duration = Duration::from_mins(1);
+/// The longest wait for memory that other responses hold.
+const MAX_MEMORY_WAIT: Duration = Duration::from_secs(30);
+const READ_BYTES: usize = 16 * 1024;
+/// A person or a group without its texts, in the lists and indexes of a sync.
+const KEPT_ENTRY_BYTES: usize = 384;
+/// The position or the hash of a member.
+const KEPT_VALUE_BYTES: usize = 16;
 const TOO_SLOW: &str = "no response in time";
 
 impl Connection {
@@ -60,7 +72,14 @@ impl Connection {
             Err(_) => return Err(Step::Address.fault(TOO_SLOW)),
         };
         let is_local = tcp.peer_addr().is_ok_and(|peer| peer.ip().to_canonical().is_loopback());
-        let mut plain = Self { stream: Box::new(tcp), received: BytesMut::new(), last_id: 0, limits };
+        let mut plain = Self {
+            stream: Box::new(tcp),
+            received: BytesMut::new(),
+            last_id: 0,
+            limits,
+            message_memory: outbound.memory.open(account),
+            kept_memory: outbound.memory.open(account),
+        };
         if !url.is_ldaps {
             // With certificates, the administrator expects TLS here too: the port may be a tunnel.
             if is_local && authorities.is_empty() {
@@ -68,12 +87,13 @@ impl Connection {
             }
             plain.start_tls().await.map_err(|error| Step::Tls.fault(error))?;
         }
+        let stream = plain.stream;
         let handshake = async {
             let name = ServerName::try_from(url.host.clone()).map_err(io::Error::other)?;
-            outbound.ldap_tls(authorities)?.connect(name, plain.stream).await
+            outbound.ldap_tls(authorities)?.connect(name, stream).await
         };
         let tls = within(limits.deadline, handshake).await.map_err(|error| handshake_fault(&error))?;
-        Ok(Self { stream: Box::new(tls), received: BytesMut::new(), last_id: plain.last_id, limits })
+        Ok(Self { stream: Box::new(tls), ..plain })
     }
 
     /// A simple bind. The caller must reject empty passwords, for which servers report success.
@@ -100,6 +120,8 @@ impl Connection {
     }
 
     /// Passes all results to `visit`. A search that the server cuts short is a fault, unless it has a size limit of its own.
+    ///
+    /// `visit` may keep no more of an entry than [`estimate_kept_bytes`] counts.
     pub(super) async fn search(
         &mut self,
         search: Search,
@@ -116,7 +138,11 @@ impl Connection {
                     Response::Entry(entry) if entry.dn.len() > MAX_DN_BYTES => {
                         return Err(Step::Search.fault("a DN has more than 4096 bytes"));
                     }
-                    Response::Entry(entry) => visit(entry)?,
+                    Response::Entry(entry) => {
+                        let bytes = self.kept_memory.bytes() + estimate_kept_bytes(&entry);
+                        reserve(&mut self.kept_memory, bytes, self.limits.deadline).await.map_err(failed)?;
+                        visit(entry)?;
+                    }
                     Response::Reference(_) => {}
                     Response::SearchDone(result) => break (result, controls),
                     Response::Bind(_)
@@ -145,11 +171,12 @@ impl Connection {
         }
     }
 
-    /// Says goodbye, so that the server logs no error.
-    pub(super) async fn close(mut self) {
+    /// Says goodbye, so that the server logs no error. A caller who keeps entries keeps the result too.
+    pub(super) async fn close(mut self) -> Reservation {
         if self.send(Request::Unbind, None).await.is_ok() {
             let _ = within(self.limits.deadline, self.stream.shutdown()).await;
         }
+        self.kept_memory
     }
 
     async fn start_tls(&mut self) -> io::Result<()> {
@@ -187,13 +214,24 @@ impl Connection {
             if let Some(length) = message_length(&self.received, max_bytes).map_err(io::Error::other)? {
                 break length;
             }
-            self.received.reserve(16 * 1024);
+            // The buffer grows by doubling.
+            reserve(&mut self.message_memory, 2 * self.received.len(), deadline).await?;
+            self.received.reserve(READ_BYTES);
             if within(deadline, self.stream.read_buf(&mut self.received)).await? == 0 {
                 return Err(io::Error::other("the server closed the connection"));
             }
         };
-        let message = Message::<Response>::decode(self.received.get(..length).unwrap_or_default());
+
+        let encoded = self.received.get(..length).unwrap_or_default();
+        reserve(&mut self.message_memory, self.received.len() + estimate_decoded_bytes(encoded), deadline)
+            .await?;
+        let message = Message::<Response>::decode(encoded);
+
         self.received.advance(length);
+        if length > READ_BYTES {
+            // Frees the buffer that this message has enlarged.
+            self.received = BytesMut::from(&*self.received);
+        }
         self.limits.bytes -= length;
         match message.map_err(io::Error::other)? {
             message if message.id == self.last_id => Ok(message),
@@ -211,6 +249,20 @@ pub(super) fn describe(result: &LdapResult) -> String {
         "" => format!("the server responded with {}", result.code),
         message => format!("the server responded with {}: {message}", result.code),
     }
+}
+
+/// The DN twice, one value of each attribute, and a reference for each value.
+fn estimate_kept_bytes(entry: &Entry) -> usize {
+    let attributes = entry.attributes.iter().map(|attribute| {
+        let longest = attribute.values.iter().map(Vec::len).max().unwrap_or_default();
+        longest + KEPT_VALUE_BYTES * attribute.values.len()
+    });
+    KEPT_ENTRY_BYTES + 2 * entry.dn.len() + attributes.sum::<usize>()
+}
+
+async fn reserve(memory: &mut Reservation, bytes: usize, deadline: Instant) -> io::Result<()> {
+    let patience = MAX_MEMORY_WAIT.min(deadline.saturating_duration_since(Instant::now()));
+    memory.resize_within(bytes, patience).await.map_err(io::Error::other)
 }
 
 async fn within<T>(deadline: Instant, work: impl Future<Output = io::Result<T>>) -> io::Result<T> {
@@ -231,4 +283,45 @@ fn handshake_fault(error: &io::Error) -> Fault {
 
 fn unexpected() -> io::Error {
     io::Error::other("the server's response does not fit the request")
+}
+
+#[cfg(test)]
+mod tests {
+    use conclave_ldap::{Attribute, Filter, Scope};
+
+    use super::*;
+    use crate::app::outbound::ResponseMemory;
+
+    /// Searches with 1 MiB of memory, at a server that sends `count` entries with these values.
+    async fn search(count: usize, values: Vec<Vec<u8>>) -> Result<(), Fault> {
+        let attributes = vec![Attribute { name: "member".to_owned(), values }];
+        let entry = Message::new(1, Response::Entry(Entry { dn: "cn=a".to_owned(), attributes }));
+        let mut sent = Vec::new();
+        for _ in 0..count {
+            entry.encode(&mut sent);
+        }
+        Message::new(1, Response::SearchDone(LdapResult::SUCCESS)).encode(&mut sent);
+
+        let memory = ResponseMemory::new(1 << 20);
+        let mut connection = Connection {
+            stream: Box::new(tokio::io::join(io::Cursor::new(sent), tokio::io::sink())),
+            received: BytesMut::new(),
+            last_id: 0,
+            limits: Limits { deadline: Instant::now() + MAX_SILENCE, bytes: usize::MAX },
+            message_memory: memory.open(AccountId::DEFAULT),
+            kept_memory: memory.open(AccountId::DEFAULT),
+        };
+        let search = Search::new("", Scope::Subtree, Filter::present("cn"), &[]);
+        connection.search(search, &mut |_| Ok(())).await
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn decoded_messages_and_kept_entries_count_against_the_account() {
+        assert_eq!(search(20, vec![vec![b'a'; 60]; 100]).await, Ok(()));
+
+        for (count, values) in [(1, vec![Vec::new(); 20_000]), (200, vec![vec![b'a'; 4_000]])] {
+            let fault = search(count, values).await.unwrap_err();
+            assert!(fault.detail.contains("max_outbound_bytes"), "{fault}");
+        }
+    }
 }

@@ -118,7 +118,7 @@ impl Server<'_> {
             user_search(ldap, Some(not(Filter::present(name))))?
         };
         let mut hiding: BTreeSet<&str> = subjects.iter().map(|subject| subject.as_str()).collect();
-        for (subject, _) in self.find_by_ids(&search, subjects).await? {
+        for subject in self.find_by_ids(&search, subjects, &|subject, _| Some(subject)).await? {
             hiding.remove(subject.as_str());
         }
         Ok(hiding)

@@ -149,13 +149,15 @@ impl Server<'_> {
         if ldap.groups_base.is_empty() {
             return Ok(Vec::new());
         }
-        let all = self.find_by_ids(&group_search(ldap, None, &[])?, subjects).await?;
-        let filled = self.find_by_ids(&group_search(ldap, Some(with_members(ldap)), &[])?, subjects).await?;
 
-        let mut groups: Vec<Group> =
-            all.iter().filter_map(|(_, entry)| Group::read(ldap, entry).ok()).collect();
+        let search = group_search(ldap, None, &[])?;
+        let mut groups =
+            self.find_by_ids(&search, subjects, &|_, entry| Group::read(ldap, &entry).ok()).await?;
+
+        let search = group_search(ldap, Some(with_members(ldap)), &[])?;
+        let filled = self.find_by_ids(&search, subjects, &|subject, _| Some(subject)).await?;
         for group in &mut groups {
-            group.lists_members = filled.iter().any(|(subject, _)| *subject == group.entry.subject);
+            group.lists_members = filled.contains(&group.entry.subject);
         }
         Ok(groups)
     }

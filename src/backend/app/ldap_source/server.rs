@@ -10,6 +10,7 @@ use super::connection::{Connection, Limits, describe};
 use super::entries::{Person, Unusable, subject_of, with_subject};
 use super::{Error, Fault, Step};
 use crate::app::App;
+use crate::app::outbound::Reservation;
 use crate::auth::password::Password;
 use crate::domain::directory::ExternalName;
 use crate::domain::directory::ldap::{Ldap, LdapUrl};
@@ -130,8 +131,8 @@ impl<'s> Server<'s> {
         subjects: &[&ExternalName],
     ) -> Result<Vec<Person>, Fault> {
         let (ldap, now) = (self.ldap, self.now());
-        let found = self.find_by_ids(&user_search(ldap, None)?, subjects).await?;
-        Ok(found.into_iter().filter_map(|(_, entry)| Person::read(ldap, entry, now).ok()).collect())
+        self.find_by_ids(&user_search(ldap, None)?, subjects, &|_, entry| Person::read(ldap, entry, now).ok())
+            .await
     }
 
     /// The IDs of the people who have another DN or login by now. Groups that were read meanwhile may name them by the new one.
@@ -148,12 +149,13 @@ impl<'s> Server<'s> {
         Ok(current.into_iter().map(|person| person.entry.subject).collect())
     }
 
-    /// The results of a search that have one of these IDs, each with its ID.
-    pub(super) async fn find_by_ids(
+    /// What `read` makes of the results of a search that have one of these IDs.
+    pub(super) async fn find_by_ids<T: Send>(
         &mut self,
         search: &Search,
         subjects: &[&ExternalName],
-    ) -> Result<Vec<(ExternalName, Entry)>, Fault> {
+        read: &(dyn Fn(ExternalName, Entry) -> Option<T> + Sync),
+    ) -> Result<Vec<T>, Fault> {
         let (ldap, mut found) = (self.ldap, Vec::new());
         for chunk in subjects.chunks(ASKED_AT_ONCE) {
             let ids = Filter::Or(chunk.iter().map(|subject| with_subject(ldap, subject)).collect());
@@ -162,7 +164,7 @@ impl<'s> Server<'s> {
             let mut keep = |entry: Entry| {
                 if let Some(subject) = subject_of(ldap, &entry).filter(|subject| unseen.contains(&subject)) {
                     unseen.retain(|other| **other != subject);
-                    found.push((subject, entry));
+                    found.extend(read(subject, entry));
                 }
                 Ok(())
             };
@@ -222,8 +224,9 @@ impl<'s> Server<'s> {
         }
     }
 
-    pub(super) async fn close(self) {
-        self.connection.close().await;
+    /// Returns the memory for the entries that were read.
+    pub(super) async fn close(self) -> Reservation {
+        self.connection.close().await
     }
 
     /// Another connection to the same server, without a bind.

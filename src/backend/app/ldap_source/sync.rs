@@ -102,7 +102,7 @@ impl App {
             run.disable_leavers(&listing, &users).await?;
             return Ok(Report { counts: run.writer.counts, ..failed(fault.to_string()) });
         }
-        reading?;
+        let _memory = reading?;
 
         let mut kept = run.disable_missing(&listing, &users).await?;
         kept.extend(&listing.moved);

@@ -1,9 +1,12 @@
-//! A connection that hands out at most one line per read.
+//! A connection that hands out at most one line per read, and limits each response.
 //!
 //! lettre keeps its read buffer when it starts TLS. Plain text that an attacker has put behind the response to STARTTLS would
 //! then be read as responses inside TLS (RFC 3207, section 4.2). With this connection, such text never reaches that buffer, and
 //! makes the handshake fail.
+//!
+//! lettre checks the length of a line only at its end, so a line without one would fill the memory.
 
+use std::fmt::Debug;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -11,14 +14,45 @@ use std::task::{Context, Poll, ready};
 
 use lettre::transport::smtp::client::AsyncTokioStream;
 use tokio::io::{AsyncBufRead, AsyncRead, AsyncWrite, BufReader, ReadBuf};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, ToSocketAddrs};
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::pki_types::ServerName;
+
+use crate::app::outbound::load_system_tls;
 
 #[derive(Debug)]
-pub(super) struct LineByLine(BufReader<TcpStream>);
+pub(super) struct LineByLine {
+    stream: BufReader<Box<dyn Stream>>,
+    peer: SocketAddr,
+    /// What was read since the last write.
+    response_bytes: usize,
+}
+
+trait Stream: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin {}
+
+impl<S: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin> Stream for S {}
+
+/// More than lettre accepts of a response, and than rustls of a handshake.
+const MAX_RESPONSE_BYTES: usize = 256 * 1024;
 
 impl LineByLine {
-    pub(super) async fn connect(server: (&str, u16)) -> io::Result<Self> {
-        Ok(Self(BufReader::new(TcpStream::connect(server).await?)))
+    pub(super) async fn connect(server: impl ToSocketAddrs) -> io::Result<Self> {
+        let tcp = TcpStream::connect(server).await?;
+        Ok(Self::new(tcp.peer_addr()?, Box::new(tcp)))
+    }
+
+    /// With TLS from the first byte on. lettre does that only on a connection of its own.
+    pub(super) async fn connect_with_tls(host: &str, port: u16) -> io::Result<Self> {
+        let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
+        let tcp = TcpStream::connect((host, port)).await?;
+        let peer = tcp.peer_addr()?;
+
+        let tls = TlsConnector::from(load_system_tls()?).connect(name, tcp).await?;
+        Ok(Self::new(peer, Box::new(tls)))
+    }
+
+    fn new(peer: SocketAddr, stream: Box<dyn Stream>) -> Self {
+        Self { stream: BufReader::new(stream), peer, response_bytes: 0 }
     }
 }
 
@@ -28,32 +62,38 @@ impl AsyncRead for LineByLine {
         cx: &mut Context<'_>,
         to: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let received = ready!(Pin::new(&mut self.0).poll_fill_buf(cx))?;
+        if self.response_bytes > MAX_RESPONSE_BYTES {
+            return Poll::Ready(Err(io::Error::other("the response is too long")));
+        }
+
+        let received = ready!(Pin::new(&mut self.stream).poll_fill_buf(cx))?;
         let line = received.split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default();
         let part = line.get(..to.remaining()).unwrap_or(line);
         to.put_slice(part);
         let length = part.len();
-        Pin::new(&mut self.0).consume(length);
+        Pin::new(&mut self.stream).consume(length);
+        self.response_bytes += length;
         Poll::Ready(Ok(()))
     }
 }
 
 impl AsyncWrite for LineByLine {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(cx, bytes)
+        self.response_bytes = 0;
+        Pin::new(&mut self.stream).poll_write(cx, bytes)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(cx)
+        Pin::new(&mut self.stream).poll_flush(cx)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(cx)
+        Pin::new(&mut self.stream).poll_shutdown(cx)
     }
 }
 
 impl AsyncTokioStream for LineByLine {
     fn peer_addr(&self) -> io::Result<SocketAddr> {
-        self.0.get_ref().peer_addr()
+        Ok(self.peer)
     }
 }

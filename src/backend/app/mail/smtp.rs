@@ -302,20 +302,19 @@ impl SmtpClient {
         let SmtpAddress { security, host, port } = &self.server;
         // Trusts the certificate authorities of the system, or those in `SSL_CERT_FILE`.
         let tls = || TlsParameters::new(host.clone()).map_err(|error| server_reply(&error));
-        let at_once = if *security == Security::Tls { Some(tls()?) } else { None };
-        let (server, within) = ((host.as_str(), *port), Some(OPENING_TIMEOUT));
-        let opened = if *security == Security::StartTls {
-            let stream = LineByLine::connect(server)
-                .await
-                .map_err(|error| error.to_string() + self.server.advice())?;
-            AsyncSmtpConnection::connect_with_transport(Box::new(stream), &self.hello).await
-        } else if *security == Security::Private {
-            let found = tokio::net::lookup_host(server).await.map_err(|error| error.to_string())?;
-            let addresses = only_private(found.collect())?;
-            AsyncSmtpConnection::connect_tokio1(addresses.as_slice(), within, &self.hello, None, None).await
-        } else {
-            AsyncSmtpConnection::connect_tokio1(server, within, &self.hello, at_once, None).await
+        let server = (host.as_str(), *port);
+        let connected = match security {
+            Security::Tls => LineByLine::connect_with_tls(host, *port).await,
+            Security::StartTls | Security::Loopback => LineByLine::connect(server).await,
+            Security::Private => {
+                let found = tokio::net::lookup_host(server).await.map_err(|error| error.to_string())?;
+                let addresses = only_private(found.collect())?;
+                LineByLine::connect(addresses.as_slice()).await
+            }
         };
+        let stream = connected.map_err(|error| error.to_string() + self.server.advice())?;
+
+        let opened = AsyncSmtpConnection::connect_with_transport(Box::new(stream), &self.hello).await;
         let mut connection = opened.map_err(|error| server_reply(&error) + self.server.advice())?;
         if *security == Security::StartTls {
             if !connection.can_starttls() {
@@ -605,6 +604,20 @@ mod tests {
         let fault = client.fault(Duration::from_secs(20)).await.unwrap();
         assert!(fault.contains("corrupt message"), "{fault}");
         server.await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_line_without_an_end_is_not_read_whole() {
+        use tokio::io::AsyncWriteExt;
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let client = client(&format!("smtp+plain://{}", listener.local_addr().unwrap()));
+        tokio::spawn(async move {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            let _ = stream.write_all("2".repeat(1 << 20).as_bytes()).await;
+        });
+
+        let fault = client.fault(Duration::from_secs(20)).await.unwrap();
+        assert!(fault.ends_with("the response is too long"), "{fault}");
     }
 
     #[tokio::test]

@@ -23,7 +23,7 @@ use super::clients::KnownClient;
 use super::refresh_token::session_of_refresh;
 use super::registration::self_made;
 use super::request::OAuthError;
-use crate::app::outbound::NamedBy;
+use crate::app::outbound::{Fetched, NamedBy, Reservation};
 use crate::app::{App, Failure};
 use crate::auth::jwks::keep_public;
 use crate::domain::openid::client::{self, Client, ClientId, ClientKeys, ClientType};
@@ -36,7 +36,7 @@ use crate::domain::{AccountId, Label, Rejection};
 /// Documents or key sets by account and address, for as long as they may be cached, and when each was last requested.
 #[derive(Default)]
 pub(super) struct Documents {
-    known: RwLock<BTreeMap<DocumentKey, (String, Instant)>>,
+    known: RwLock<BTreeMap<DocumentKey, (CachedText, Instant)>>,
     asked: Mutex<BTreeMap<DocumentKey, Fetch>>,
     /// Notifies waiting tasks when a request to an address has ended.
     answered: Notify,
@@ -44,6 +44,11 @@ pub(super) struct Documents {
 
 /// By account, so that no account uses up the share of another.
 type DocumentKey = (AccountId, String);
+
+struct CachedText {
+    text: String,
+    _memory: Reservation,
+}
 
 struct Fetch {
     at: Instant,
@@ -121,7 +126,10 @@ impl Documents {
 
     fn kept(&self, place: &DocumentKey, longer: Duration) -> Option<String> {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
-        known.get(place).filter(|(_, until)| Instant::now() < *until + longer).map(|(text, _)| text.clone())
+        known
+            .get(place)
+            .filter(|(_, until)| Instant::now() < *until + longer)
+            .map(|(cached, _)| cached.text.clone())
     }
 
     /// Whether an address may be requested now. If so, this counts as a request.
@@ -163,7 +171,7 @@ impl Documents {
         self.lately(place)
     }
 
-    fn keep(&self, place: DocumentKey, text: String, max_age: Option<Duration>) {
+    fn keep(&self, place: DocumentKey, text: CachedText, max_age: Option<Duration>) {
         let until = Instant::now() + max_age.unwrap_or(SHORTEST).clamp(SHORTEST, LONGEST);
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
         if is_full(&known, &place) {
@@ -278,14 +286,21 @@ impl App {
             Ok(answer) => return Err(format!("it responded with {}", answer.status)),
             Err(failure) => return Err(failure.to_string()),
         };
-        let text = String::from_utf8_lossy(&answer.body).into_owned();
-        let document = serde_json::from_str::<Document>(&text);
+        let cached = self.reserve_text(*account, &answer)?;
+        let document = serde_json::from_str::<Document>(&cached.text);
         let document = document.map_err(|error| format!("it is not a client metadata document: {error}"))?;
         if let Some(fault) = document.fault(id) {
             return Err(fault.to_owned());
         }
-        self.openid.documents.keep(place.clone(), text, answer.max_age);
+        self.openid.documents.keep(place.clone(), cached, answer.max_age);
         Ok(())
+    }
+
+    fn reserve_text(&self, account: AccountId, response: &Fetched) -> Result<CachedText, String> {
+        let text = String::from_utf8_lossy(&response.body).into_owned();
+        let memory =
+            self.outbound.memory.reserve_cached(account, text.capacity()).map_err(|why| why.to_string())?;
+        Ok(CachedText { text, _memory: memory })
     }
 
     /// The client that a document describes. Its redirect URIs and keys are known if this node has read the document.
@@ -336,10 +351,10 @@ impl App {
             return sets.awaited(&place).await;
         }
         let why = match self.outbound.get(account, url, NamedBy::Administrator, MAX_KEY_BYTES).await {
-            Ok(answer) if answer.status == 200 => {
-                sets.keep(place.clone(), String::from_utf8_lossy(&answer.body).into_owned(), answer.max_age);
-                None
-            }
+            Ok(answer) if answer.status == 200 => self
+                .reserve_text(account, &answer)
+                .map(|text| sets.keep(place.clone(), text, answer.max_age))
+                .err(),
             Ok(answer) => Some(format!("it responded with {}", answer.status)),
             Err(error) => Some(error.to_string()),
         };
@@ -419,10 +434,12 @@ mod tests {
         let documents = Documents::default();
         let of = |account, number: usize| (account, format!("https://app{number}.example/client"));
         let (busy, quiet) = (AccountId::DEFAULT, AccountId::CLUSTER);
-        documents.keep(of(quiet, 0), "quiet".to_owned(), None);
+        let memory = crate::app::outbound::ResponseMemory::default();
+        let cached = |text: &str| CachedText { text: text.to_owned(), _memory: memory.open(busy) };
+        documents.keep(of(quiet, 0), cached("quiet"), None);
         for number in 0..=MOST / 2 {
             assert_eq!(documents.may_ask(&of(busy, number)), number < MOST / 2);
-            documents.keep(of(busy, number), "busy".to_owned(), None);
+            documents.keep(of(busy, number), cached("busy"), None);
         }
         assert_eq!(documents.get(&of(quiet, 0)).as_deref(), Some("quiet"));
         assert!(documents.may_ask(&of(quiet, 1)));

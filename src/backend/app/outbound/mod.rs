@@ -11,7 +11,9 @@
 //! are no redirects, for the same reason. [`proxy`] explains what an HTTP proxy changes.
 
 mod address;
+mod body;
 mod ldap;
+mod memory;
 mod post;
 mod proxy;
 mod request;
@@ -23,7 +25,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::Full;
 use hyper::client::conn::http1;
 use hyper::header::{
     ACCEPT, CACHE_CONTROL, CONNECTION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, RETRY_AFTER, USER_AGENT,
@@ -43,11 +45,15 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use crate::config::{Destination, OutboundProxy};
 use crate::domain::AccountId;
 use address::is_public;
-pub(super) use post::{Extent, Line, LineRequest, Message};
+pub(super) use body::Extent;
+pub(super) use memory::{NoMemory, Reservation, ResponseMemory};
+pub(super) use post::{Line, LineRequest, Message};
 pub(super) use request::OutboundRequest;
 
 /// Resolves the addresses of a host.
 type Resolve = fn(String, u16) -> BoxFuture<'static, io::Result<Vec<SocketAddr>>>;
+
+type HttpConnection = http1::Connection<TokioIo<Box<dyn Stream>>, Full<Bytes>>;
 
 /// Sends requests to the destinations that the operator allows.
 pub(super) struct Outbound {
@@ -55,6 +61,7 @@ pub(super) struct Outbound {
     proxy: Option<OutboundProxy>,
     resolve: Resolve,
     tls: OnceLock<Arc<ClientConfig>>,
+    pub(super) memory: ResponseMemory,
 }
 
 /// Who has entered the URL.
@@ -66,7 +73,7 @@ pub(super) enum NamedBy {
 }
 
 /// A response.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(super) struct Fetched {
     pub(super) status: u16,
     pub(super) body: Bytes,
@@ -74,6 +81,8 @@ pub(super) struct Fetched {
     pub(super) max_age: Option<Duration>,
     /// The time to wait before the next request, if the response has one.
     pub(super) retry_after: Option<Duration>,
+    /// Keep it for as long as the body, or what was parsed from it.
+    pub(super) memory: Reservation,
 }
 
 /// Why there is no response.
@@ -123,6 +132,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// A proxy's time ends this much before that of the request, so that the error names the proxy.
 const PROXY_MARGIN: Duration = Duration::from_millis(100);
 const MAX_FORM_RESPONSE: usize = 64 * 1024;
+/// The buffer of a connection, and so the longest head of a response.
+const MAX_BUFFER_BYTES: usize = 64 * 1024;
 
 impl Outbound {
     /// Allows these destinations of the operator in addition to public ones.
@@ -130,7 +141,11 @@ impl Outbound {
         let resolve: Resolve = |host, port| {
             Box::pin(async move { Ok(tokio::net::lookup_host((host.as_str(), port)).await?.collect()) })
         };
-        Self { allowed, proxy: None, resolve, tls: OnceLock::new() }
+        Self { allowed, proxy: None, resolve, tls: OnceLock::new(), memory: ResponseMemory::default() }
+    }
+
+    pub(super) fn with_memory(self, max_bytes: usize) -> Self {
+        Self { memory: ResponseMemory::new(max_bytes), ..self }
     }
 
     /// Sends HTTP requests through this proxy. LDAP connections stay direct.
@@ -180,9 +195,38 @@ impl Outbound {
         headers.insert(CONNECTION, HeaderValue::from_static("close"));
         let asking = async {
             let stream = self.connect(target, by, WITHIN).await?;
-            Ok(exchange(stream, request, most).await?)
+            Ok(self.exchange(target, stream, request, most, WITHIN).await?)
         };
         timeout(WITHIN, asking).await.map_err(|_| NotFetched::TooSlow(WITHIN))?
+    }
+
+    /// Sends the only request of a connection. The response counts as if it were parsed as JSON, so that its reader need not ask.
+    async fn exchange(
+        &self,
+        target: &Target,
+        stream: Box<dyn Stream>,
+        request: Request<Full<Bytes>>,
+        max_bytes: usize,
+        within: Duration,
+    ) -> io::Result<Fetched> {
+        let (mut sender, connection) = handshake(stream).await?;
+        let asking = async {
+            let response = sender.send_request(request).await.map_err(io::Error::other)?;
+            io::Result::Ok(self.read_response(target, response, max_bytes, within).await)
+        };
+        // The connection sends and receives the data. Its own result is not needed.
+        let (answer, _) = tokio::join!(asking, connection);
+
+        let (mut fetched, extent) = answer?;
+        match extent {
+            Extent::Whole => {
+                fetched.memory.resize_for_json(&fetched.body).map_err(io::Error::other)?;
+                Ok(fetched)
+            }
+            Extent::TooLong => Err(io::Error::other("length limit exceeded")),
+            Extent::Cut => Err(io::Error::other("the connection was closed before the end of the body")),
+            Extent::NoMemory(why) => Err(io::Error::other(why)),
+        }
     }
 
     /// `within` is the timeout of the whole request, which the caller enforces.
@@ -242,24 +286,31 @@ impl Outbound {
         self.allowed.iter().any(|entry| entry.allows(target.account(), target.host(), address))
     }
 
-    /// Trusts the certificate authorities of the system, or those in `SSL_CERT_FILE`.
     fn tls(&self) -> io::Result<Arc<ClientConfig>> {
         if let Some(config) = self.tls.get() {
             return Ok(Arc::clone(config));
         }
-        let mut roots = RootCertStore::empty();
-        let (known, _) = roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        if known == 0 {
-            let how = "this system trusts no certificate authorities: install ca-certificates, or set SSL_CERT_FILE";
-            return Err(io::Error::other(how));
-        }
-        let config = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
-            .with_safe_default_protocol_versions()
-            .map_err(io::Error::other)?
-            .with_root_certificates(roots)
-            .with_no_client_auth();
-        Ok(Arc::clone(self.tls.get_or_init(|| Arc::new(config))))
+        let config = load_system_tls()?;
+        Ok(Arc::clone(self.tls.get_or_init(|| config)))
     }
+}
+
+/// Trusts the certificate authorities of the system, or those in `SSL_CERT_FILE`.
+pub(super) fn load_system_tls() -> io::Result<Arc<ClientConfig>> {
+    let mut roots = RootCertStore::empty();
+    let (known, _) = roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    if known == 0 {
+        let how =
+            "this system trusts no certificate authorities: install ca-certificates, or set SSL_CERT_FILE";
+        return Err(io::Error::other(how));
+    }
+
+    let config = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+        .with_safe_default_protocol_versions()
+        .map_err(io::Error::other)?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    Ok(Arc::new(config))
 }
 
 /// Whether [`Outbound::post_operator_form`] accepts the form of this URL.
@@ -329,7 +380,7 @@ impl Target {
 }
 
 impl Fetched {
-    fn new(parts: &Parts, body: Bytes) -> Self {
+    fn new(parts: &Parts, body: Bytes, memory: Reservation) -> Self {
         let text = |name: HeaderName| {
             parts.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
         };
@@ -341,6 +392,7 @@ impl Fetched {
             body,
             max_age: max_age.map(Duration::from_secs),
             retry_after: retry_after.map(Duration::from_secs),
+            memory,
         }
     }
 }
@@ -358,21 +410,10 @@ async fn reach(host: &str, addresses: &[SocketAddr]) -> io::Result<TcpStream> {
     TcpStream::connect(*last).await
 }
 
-async fn exchange(
-    stream: Box<dyn Stream>,
-    request: Request<Full<Bytes>>,
-    most: usize,
-) -> io::Result<Fetched> {
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
-    let asking = async {
-        let response = sender.send_request(request).await.map_err(io::Error::other)?;
-        let (parts, body) = response.into_parts();
-        let body = Limited::new(body, most).collect().await.map_err(io::Error::other)?.to_bytes();
-        Ok(Fetched::new(&parts, body))
-    };
-    // The connection sends and receives the data. Its own result is not needed.
-    let (answer, _) = tokio::join!(asking, connection);
-    answer
+async fn handshake(stream: Box<dyn Stream>) -> io::Result<(http1::SendRequest<Full<Bytes>>, HttpConnection)> {
+    let mut builder = http1::Builder::new();
+    builder.max_buf_size(MAX_BUFFER_BYTES);
+    builder.handshake(TokioIo::new(stream)).await.map_err(io::Error::other)
 }
 
 impl std::fmt::Debug for Outbound {

@@ -8,17 +8,16 @@
 use std::io;
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
-use http_body_util::{BodyExt, Full};
+use bytes::Bytes;
+use http_body_util::Full;
 use hyper::body::Incoming;
-use hyper::client::conn::http1::{self, SendRequest};
+use hyper::client::conn::http1::SendRequest;
 use hyper::header::{CONTENT_TYPE, HeaderName, HeaderValue};
 use hyper::http::uri::Authority;
 use hyper::{HeaderMap, Method, Response};
-use hyper_util::rt::TokioIo;
 use tokio::time::timeout;
 
-use super::{Fetched, NamedBy, NotFetched, Outbound, Target};
+use super::{Extent, Fetched, NamedBy, NotFetched, Outbound, Target, handshake};
 use crate::domain::AccountId;
 
 /// JSON for a receiver that an administrator has entered.
@@ -44,15 +43,6 @@ pub(in crate::app) struct LineRequest {
     pub(in crate::app) max_bytes: usize,
     /// Whether it is sent again if a kept connection fails: the receiver may have closed that at the same moment.
     pub(in crate::app) is_idempotent: bool,
-}
-
-/// How much of a body was read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::app) enum Extent {
-    Whole,
-    TooLong,
-    /// The connection has failed before its end.
-    Cut,
 }
 
 /// The connection to a receiver, if there is one.
@@ -102,12 +92,11 @@ impl Outbound {
         let target = Target::parse(&outgoing.url)?.of(outgoing.account);
         let sending = async {
             let (sender, response) = self.begin_exchange(line, &target, &outgoing, within).await?;
-            let (parts, body) = response.into_parts();
-            let (body, extent) = beginning(body, outgoing.max_bytes).await;
+            let (fetched, extent) = self.read_response(&target, response, outgoing.max_bytes, within).await;
             if extent == Extent::Whole {
                 line.0 = Some((target.authority.clone(), sender));
             }
-            Ok((Fetched::new(&parts, body), extent))
+            Ok((fetched, extent))
         };
         timeout(within, sending).await.map_err(|_| NotFetched::TooSlow(within))?
     }
@@ -134,28 +123,12 @@ impl Outbound {
         }
 
         let stream = self.connect(target, NamedBy::Administrator, within).await?;
-        let (mut sender, connection) =
-            http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
+        let (mut sender, connection) = handshake(stream).await?;
         // The task sends and receives the data, and ends with the sender.
         drop(tokio::spawn(connection));
         let response = sender.send_request(request).await.map_err(io::Error::other)?;
         Ok((sender, response))
     }
-}
-
-/// Reads a body until it ends or exceeds `max_bytes`.
-async fn beginning(mut body: Incoming, max_bytes: usize) -> (Bytes, Extent) {
-    let mut read = BytesMut::new();
-    while let Some(frame) = body.frame().await {
-        let Ok(frame) = frame else { return (read.freeze(), Extent::Cut) };
-        if let Some(data) = frame.data_ref() {
-            read.extend_from_slice(data);
-        }
-        if read.len() > max_bytes {
-            return (read.freeze(), Extent::TooLong);
-        }
-    }
-    (read.freeze(), Extent::Whole)
 }
 
 #[cfg(test)]

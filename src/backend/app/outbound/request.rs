@@ -8,7 +8,7 @@ use hyper::Method;
 use hyper::header::{CONNECTION, HeaderName, HeaderValue};
 use tokio::time::timeout;
 
-use super::{Fetched, NamedBy, NotFetched, Outbound, Target, exchange};
+use super::{Fetched, NamedBy, NotFetched, Outbound, Target};
 use crate::domain::AccountId;
 
 /// A request on behalf of an account. Its headers and body may contain secrets, so it has no `Debug`.
@@ -59,7 +59,7 @@ impl Outbound {
         request.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
         let sending = async {
             let stream = self.connect(&target, named_by, within).await?;
-            Ok(exchange(stream, request, max_bytes).await?)
+            Ok(self.exchange(&target, stream, request, max_bytes, within).await?)
         };
         timeout(within, sending).await.map_err(|_| NotFetched::TooSlow(within))?
     }

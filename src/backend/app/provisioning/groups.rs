@@ -3,10 +3,9 @@
 //! A link stays unconfirmed until the members there have been compared too: a group that was matched or created anew has other
 //! members than the links of the users say.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use conclave_scim::outbound::Error;
+use conclave_scim::outbound::{Error, MemberSet};
 
 use super::plan::set_error;
 use super::schedule::{Fingerprint, Priority, Retry};
@@ -186,7 +185,7 @@ impl<H: Host> Worker<H> {
     }
 
     /// Stores each membership of a linked user that differs there as unconfirmed. Other members are the application's own.
-    async fn mark_drifted_members(&self, group: GroupId, members: BTreeSet<String>) -> Result<(), Halt> {
+    async fn mark_drifted_members(&self, group: GroupId, members: MemberSet) -> Result<(), Halt> {
         let has_drifted = Filter::new(move |link: &UserLink| {
             let is_member = link.remote_id.as_ref().is_some_and(|remote_id| members.contains(remote_id));
             let known = link.groups.iter().find(|member| member.group == group);

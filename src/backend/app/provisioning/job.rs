@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use conclave_cluster::state::View;
-use conclave_scim::outbound::{Client, NoResponse, Request, Response, Transport};
+use conclave_scim::outbound::{Client, Document, Error, NoResponse, Request, Response, Transport};
 use futures_util::future::BoxFuture;
 use tokio::sync::Notify;
 use tokio::time::Duration;
@@ -126,6 +126,10 @@ impl Kind for Reconciler {
         runs.into_iter().map(enqueue).collect()
     }
 
+    fn account_of(run: &LeaderRun) -> AccountId {
+        run.0.account()
+    }
+
     async fn advance(app: &Arc<App>, run: &mut LeaderRun) -> bool {
         let goes_on = run.0.advance().await;
         app.reconciler.0.wake.notify_one();
@@ -178,6 +182,10 @@ impl Transport for LeaderTransport {
         let result = self.http.send(request).await;
         app.reconciler.count(&result);
         result
+    }
+
+    async fn parse(&mut self, body: Vec<u8>) -> Result<Document, Error> {
+        self.http.parse(body).await
     }
 
     fn redact(&self, text: &str) -> String {

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use conclave_cluster::state::{LogPosition, State as Rows, View};
 use conclave_cluster::{Applied, LogTime, Proposal, RequestId};
 use conclave_scim::outbound::mock::Application;
-use conclave_scim::outbound::{Client, Method, NoResponse, Request, Response, Transport};
+use conclave_scim::outbound::{Client, Document, Error, Method, NoResponse, Request, Response, Transport};
 use futures_util::future::BoxFuture;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
@@ -317,6 +317,10 @@ impl Transport for Wire {
         }
         sleep(TIMEOUT).await;
         Err(NoResponse("timed out".to_owned()))
+    }
+
+    async fn parse(&mut self, body: Vec<u8>) -> Result<Document, Error> {
+        self.application.parse(body).await
     }
 
     fn redact(&self, text: &str) -> String {

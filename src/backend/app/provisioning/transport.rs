@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use conclave_scim::MEDIA_TYPE;
-use conclave_scim::outbound::{Client, Method, NoResponse, Request, Response, Transport};
+use conclave_scim::outbound::{Client, Document, Error, Method, NoResponse, Request, Response, Transport};
 use hyper::HeaderMap;
 use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use tokio::time::Instant;
 
 use super::resource::dialect_of;
-use crate::app::outbound::{Extent, Line, LineRequest, Outbound};
+use crate::app::outbound::{Extent, Line, LineRequest, NoMemory, Outbound, Reservation};
+use crate::app::scans::start_unqueued;
 use crate::app::{App, Failure};
 use crate::domain::AccountId;
 use crate::domain::openid::client::ClientId;
@@ -27,6 +28,8 @@ pub(super) struct HttpTransport {
     token: Secret<String>,
     line: Line,
     used_at: Instant,
+    /// That of the last response, until it is parsed.
+    memory: Option<Reservation>,
 }
 
 impl App {
@@ -54,10 +57,10 @@ impl App {
 
 impl HttpTransport {
     fn new(outbound: Arc<Outbound>, account: AccountId, url: ProvisioningUrl, token: Secret<String>) -> Self {
-        Self { outbound, account, url, token, line: Line::default(), used_at: Instant::now() }
+        Self { outbound, account, url, token, line: Line::default(), used_at: Instant::now(), memory: None }
     }
 
-    fn prepare(&self, request: Request) -> Result<LineRequest, NoResponse> {
+    fn prepare(&self, request: &Request) -> Result<LineRequest, NoResponse> {
         let bearer = Secret::new(format!("Bearer {}", self.token.expose()));
         let mut authorization = HeaderValue::from_str(bearer.expose())
             .map_err(|_| NoResponse("the token cannot be sent in an HTTP header".to_owned()))?;
@@ -80,49 +83,78 @@ impl HttpTransport {
             },
             url: format!("{}{}", self.url, request.path),
             headers,
-            body: request.body.map(|body| Bytes::from(body.to_string())).unwrap_or_default(),
+            body: request.encode_body().map(Bytes::from).unwrap_or_default(),
             max_bytes: request.max_bytes,
             // Each PATCH of the client states a result, so a second one changes nothing.
             is_idempotent: request.method != Method::Post,
         })
     }
-
-    /// The client quotes only errors, but stores IDs from any response. A short token may stand in data by chance.
-    fn remove_whole_token(&self, body: &[u8]) -> Vec<u8> {
-        let token = self.token.expose();
-        match str::from_utf8(body) {
-            Ok(text) if token.len() >= MIN_UNIQUE_BYTES => {
-                text.replace(token.as_str(), REDACTED).into_bytes()
-            }
-            Ok(_) | Err(_) => body.to_vec(),
-        }
-    }
 }
 
 impl Transport for HttpTransport {
     async fn send(&mut self, request: Request) -> Result<Response, NoResponse> {
-        let request = self.prepare(request)?;
-        if !request.is_idempotent && self.used_at.elapsed() > MAX_IDLE_BEFORE_POST {
+        self.memory = None;
+        let outgoing = self.prepare(&request)?;
+        drop(request);
+
+        // A PUT sends back what the application has sent.
+        let mut echoed = self.outbound.memory.open(self.account);
+        if outgoing.method == hyper::Method::PUT {
+            echoed.resize(outgoing.body.len()).map_err(|why| NoResponse(why.to_string()))?;
+        }
+        if !outgoing.is_idempotent && self.used_at.elapsed() > MAX_IDLE_BEFORE_POST {
             self.line = Line::default();
         }
 
-        let sent = self.outbound.send_on(&mut self.line, request, TIMEOUT).await;
+        let sent = self.outbound.send_on(&mut self.line, outgoing, TIMEOUT).await;
         self.used_at = Instant::now();
         let (fetched, extent) = sent.map_err(|error| NoResponse(error.to_string()))?;
-        if extent == Extent::Cut {
-            return Err(NoResponse("the connection was closed before the end of the body".to_owned()));
+        match extent {
+            Extent::Whole | Extent::TooLong => self.memory = Some(fetched.memory),
+            Extent::Cut => {
+                return Err(NoResponse("the connection was closed before the end of the body".to_owned()));
+            }
+            Extent::NoMemory(why) => return Err(NoResponse(why.to_string())),
         }
 
         Ok(Response {
             status: fetched.status,
             retry_after: fetched.retry_after,
-            body: self.remove_whole_token(&fetched.body),
+            body: fetched.body.into(),
             is_too_long: extent == Extent::TooLong,
         })
     }
 
+    async fn parse(&mut self, body: Vec<u8>) -> Result<Document, Error> {
+        let mut memory = self.memory.take().unwrap_or_else(|| self.outbound.memory.open(self.account));
+        let reserve = move |bytes: usize| memory.resize(bytes).map_err(lack_of_memory);
+        let is_short = body.len() <= MAX_INLINE_BYTES;
+        let token = self.token.clone();
+
+        let parse = move || Document::parse(remove_whole_token(body, token.expose()), Box::new(reserve));
+        if is_short {
+            return parse();
+        }
+
+        // Their reservations limit these threads.
+        let detail = "The response could not be parsed.".to_owned();
+        start_unqueued(parse).await.map_err(|_| Error::Unavailable { detail, retry_after: None })?
+    }
+
     fn redact(&self, text: &str) -> String {
         redact(text, self.token.expose())
+    }
+}
+
+fn lack_of_memory(why: NoMemory) -> Error {
+    Error::Unavailable { detail: format!("The response was not parsed: {why}."), retry_after: None }
+}
+
+/// The client quotes only errors, but stores IDs from any response. A short token may stand in data by chance.
+fn remove_whole_token(body: Vec<u8>, token: &str) -> Vec<u8> {
+    match str::from_utf8(&body) {
+        Ok(text) if token.len() >= MIN_UNIQUE_BYTES => text.replace(token, REDACTED).into_bytes(),
+        Ok(_) | Err(_) => body,
     }
 }
 
@@ -153,6 +185,8 @@ fn redact(text: &str, token: &str) -> String {
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// A POST is not sent twice, so it avoids a connection that the server may be about to close.
 const MAX_IDLE_BEFORE_POST: Duration = Duration::from_millis(500);
+/// A longer response takes more than a millisecond to parse, and gets a thread of its own.
+const MAX_INLINE_BYTES: usize = 64 * 1024;
 
 const REDACTED: &str = "[token]";
 /// Shorter pieces of a token are also pieces of ordinary words.
@@ -161,7 +195,7 @@ const MIN_UNIQUE_BYTES: usize = 16;
 
 #[cfg(test)]
 mod tests {
-    use conclave_scim::outbound::{Dialect, Error};
+    use conclave_scim::outbound::Dialect;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::{TcpListener, TcpStream};
 

@@ -317,7 +317,9 @@ mod tests {
     }
 
     fn answer(status: u16) -> Answer {
-        Answer::of(Ok(Fetched { status, body: "so".into(), max_age: None, retry_after: None })).unwrap()
+        let memory = crate::app::outbound::ResponseMemory::default().open(crate::domain::AccountId::DEFAULT);
+        Answer::of(Ok(Fetched { status, body: "so".into(), max_age: None, retry_after: None, memory }))
+            .unwrap()
     }
 
     /// The pause after a response, in seconds, without the random part.

@@ -79,7 +79,8 @@ fn large_groups_change_in_batches() {
         run(client.add_members(&group, &users)).unwrap();
         run(client.remove_members(&group, &users[..120])).unwrap();
         assert_eq!(application.take_requests().len(), 3 + 2);
-        assert_eq!(run(client.list_members(&group)), Ok(users[120..].iter().cloned().collect()));
+        let members = run(client.list_members(&group)).unwrap();
+        assert!(members.len() == 130 && users[120..].iter().all(|user| members.contains(user)));
     }
 }
 

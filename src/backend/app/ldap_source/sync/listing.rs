@@ -14,6 +14,7 @@ use crate::app::ldap_source::connection::Limits;
 use crate::app::ldap_source::entries::{Person, Unusable};
 use crate::app::ldap_source::groups::{Flattened, Group};
 use crate::app::ldap_source::server::Server;
+use crate::app::outbound::Reservation;
 use crate::app::scans::Scans;
 use crate::app::{App, Failure};
 use crate::domain::directory::ldap::sync::Mode;
@@ -48,14 +49,14 @@ const MAX_BYTES: usize = 1 << 30;
 const MAX_READING_TIME: Duration = Duration::from_mins(30);
 
 impl Listing {
-    /// After an error, the listing has what was read until then.
+    /// After an error, the listing has what was read until then. Keep the result for as long as the listing.
     pub(super) async fn read(
         &mut self,
         app: &App,
         provider: &Provider,
         mode: Mode,
         baseline: &Baseline<'_>,
-    ) -> Result<(), Error> {
+    ) -> Result<Reservation, Error> {
         let limits = Limits { deadline: Instant::now() + MAX_READING_TIME, bytes: MAX_BYTES };
         let mut server = Server::connect(app, (baseline.account, provider), limits).await?;
         let source = (baseline.account, baseline.provider);
@@ -71,8 +72,7 @@ impl Listing {
 
         self.needs_confirmation = check.needs_confirmation;
         self.warnings = check.warnings.into_iter().chain(blind_spots).collect();
-        server.close().await;
-        Ok(())
+        Ok(server.close().await)
     }
 
     /// The active users who have no usable entry.
