@@ -7,16 +7,20 @@
 //! # Why kinds share no queue
 //! Each kind has its own search and its own queues, so slow receivers of one kind never delay another.
 
+mod queue;
+
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use conclave_cluster::Role;
 use conclave_cluster::state::View;
-use tokio::sync::{Notify, Semaphore};
+use tokio::sync::Notify;
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{Duration, Instant, sleep};
 
 use super::{App, Failure};
+use crate::domain::AccountId;
+pub(super) use queue::{AT_ONCE, Queue};
 
 /// One kind of requests, with what the leader knows about their receivers. Clones share that.
 pub(super) trait Kind: Clone + Send + Sync + 'static {
@@ -34,13 +38,12 @@ pub(super) trait Kind: Clone + Send + Sync + 'static {
     /// Begins a run for each receiver that has work, and names the queue in which it waits. May block.
     fn begin_due_runs(&self, app: &Arc<App>, rows: &View, lease: Lease) -> Vec<(Self::Run, Queue)>;
 
+    /// The account whose share of the queue a run uses.
+    fn account_of(run: &Self::Run) -> AccountId;
+
     /// Takes one short step. Returns whether another one may follow at once.
     fn advance(app: &Arc<App>, run: &mut Self::Run) -> impl Future<Output = bool> + Send;
 }
-
-/// Limits the runs at the same time. It is fair: the run that has waited longest is next. Clones share it.
-#[derive(Clone, Debug)]
-pub(super) struct Queue(Arc<Semaphore>);
 
 /// A run's right to send, which ends with the leader's term.
 #[derive(Clone, Copy, Debug)]
@@ -57,8 +60,6 @@ pub(super) struct Hold {
     until: Mutex<Option<(u64, Instant)>>,
 }
 
-/// The maximum number of runs of one queue at the same time.
-pub(super) const AT_ONCE: usize = 256;
 /// The maximum pause between two searches if no entries are applied: the delay of a receiver may be over.
 pub(super) const IDLE: Duration = Duration::from_secs(1);
 /// The minimum pause between two searches.
@@ -172,28 +173,16 @@ impl App {
     }
 
     /// Advances a run until it has no more work, or other runs wait for its place.
-    async fn take_turn<K: Kind>(self: Arc<Self>, mut run: K::Run, Queue(places): Queue) {
-        let Ok(_place) = places.acquire().await else { return };
+    async fn take_turn<K: Kind>(self: Arc<Self>, mut run: K::Run, queue: Queue) {
+        let account = K::account_of(&run);
+        let place = queue.wait(account).await;
         let begun = Instant::now();
         // Boxed, because thousands of these futures may wait for a place.
         while Box::pin(K::advance(&self, &mut run)).await {
-            if begun.elapsed() > TURN && places.available_permits() == 0 {
+            if place.is_wanted(begun.elapsed() > TURN) {
                 return;
             }
         }
-    }
-}
-
-impl Queue {
-    /// Whether any run has its turn.
-    pub(super) fn is_busy(&self) -> bool {
-        self.0.available_permits() < AT_ONCE
-    }
-}
-
-impl Default for Queue {
-    fn default() -> Self {
-        Self(Arc::new(Semaphore::new(AT_ONCE)))
     }
 }
 

@@ -92,6 +92,10 @@ impl<H: Host> Run<H> {
         self.worker.lane
     }
 
+    pub(super) fn account(&self) -> AccountId {
+        self.worker.target.account
+    }
+
     /// Does one round. Returns whether another one may follow at once.
     pub(super) async fn advance(&mut self) -> bool {
         // A round in which nothing is to be sent awaits nothing else.

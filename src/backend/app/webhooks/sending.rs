@@ -68,6 +68,10 @@ impl Kind for Sending {
         self.due(rows).into_iter().map(begin).collect()
     }
 
+    fn account_of(run: &Run) -> AccountId {
+        run.receiver.key.0
+    }
+
     async fn advance(app: &Arc<App>, run: &mut Run) -> bool {
         app.send_next(run).await.unwrap_or_else(|failure| {
             let (account, webhook) = run.receiver.key;
