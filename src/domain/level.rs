@@ -153,6 +153,10 @@ pub const RESERVED_SUBJECTS: u32 = 8;
 pub const CREDENTIAL_REVIEWS: u32 = 8;
 /// MFA for roles on resources, and moves of resources for which managing is not enough.
 pub const RESOURCE_GUARDS: u32 = 8;
+/// Whoever changes the end date of a membership is its grantor.
+pub const END_DATE_GRANTORS: u32 = 8;
+/// Offboardings remember the accounts of an earlier provisioning, and the tokens of sessions that a restore deletes.
+pub const LASTING_USES: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

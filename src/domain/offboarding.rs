@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`uses`] | one row for each application that a user has used, with the application's last responses |
 //! | [`logouts`], `links` | copy the results of back-channel logout and of outbound SCIM into those rows |
+//! | [`remote_accounts`] | remembers the accounts that an earlier client or provisioning has left active |
 //! | [`assumed`] | stands in for the uses from before the upgrade |
 //! | [`items`] | derives the state of each application from the rows |
 //! | [`record`] | stores what cannot be derived: when access ended, and who confirmed what |
@@ -25,6 +26,7 @@ pub mod items;
 mod links;
 pub mod logouts;
 pub mod record;
+pub mod remote_accounts;
 pub mod tokens;
 pub mod upkeep;
 pub mod uses;

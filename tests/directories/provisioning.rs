@@ -1,5 +1,7 @@
 //! Users reach an application by SCIM, and are deactivated there however they lose access.
 
+mod access_views;
+mod large_groups;
 mod listener;
 
 use std::collections::BTreeSet;

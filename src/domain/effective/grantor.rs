@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::authority::Caller;
 use crate::binding::BindingKey;
+use crate::end_date::Expiring;
 use crate::federation::ProviderId;
 use crate::group::{self, nested};
 use crate::guard::Diff;
@@ -20,7 +21,8 @@ use crate::openid::access::{self, Access, Match};
 use crate::openid::client::{self, ClientId};
 use crate::rows::tables;
 use crate::{
-    AccountId, Context, GroupId, Principal, Read, Rejection, ServiceId, Timestamp, directory, membership,
+    AccountId, Context, GroupId, Principal, Read, Rejection, ServiceId, Timestamp, directory, level,
+    membership,
 };
 
 /// Who granted something, and by which means.
@@ -120,7 +122,7 @@ impl Edge<'_> {
         }
     }
 
-    /// When it was granted, and by whom. Grants from before [`level::GRANTORS`](crate::level::GRANTORS) have no grantor, and the
+    /// When it was granted, and by whom. Grants from before [`level::GRANTORS`] have no grantor, and the
     /// entries of rules from then have no time either.
     pub(super) fn find_origin(
         &self,
@@ -175,12 +177,29 @@ impl Edges {
             edges.note(tagged(tables::BINDING.tag(), &change.key), change.is_removed());
         }
 
+        edges.note_end_dates(diff)?;
         edges.note_rules(diff)?;
         Ok(edges)
     }
 
     fn note(&mut self, key: Vec<u8>, is_removed: bool) {
         if is_removed { self.removed.push(key) } else { self.added.push(key) }
+    }
+
+    /// Whoever sets, moves or removes the end date of a membership grants it anew.
+    fn note_end_dates(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        if !diff.touches(&tables::END_DATE) || level::of(diff.after)? < level::END_DATE_GRANTORS {
+            return Ok(());
+        }
+
+        for change in diff.of(&tables::END_DATE)? {
+            if let Expiring::Member(group, member) = Expiring::from_key(&change.key)?
+                && group::is_member(diff.after, diff.account, group, &member)
+            {
+                self.added.push(Edge::Member(group, member).key());
+            }
+        }
+        Ok(())
     }
 
     fn note_rules(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {

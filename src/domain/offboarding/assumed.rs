@@ -92,7 +92,11 @@ fn list_candidates(
 }
 
 /// None for an API or a machine-to-machine client.
-fn ways_into(rows: &dyn Read, account: AccountId, client: &Client) -> Result<BTreeSet<Way>, Rejection> {
+pub(crate) fn ways_into(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &Client,
+) -> Result<BTreeSet<Way>, Rejection> {
     let id = &client.id;
     let has_redirect =
         !client.redirect_uris.is_empty() || !prefix::of(rows, account, id)?.redirect.is_empty();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::assumed::{AssumedUse, Candidates};
 use super::links::{self, LinkChange};
 use super::record::{self, Offboarding};
-use super::uses;
+use super::{remote_accounts, uses};
 use crate::guard::{Change, Diff};
 use crate::rows::tables;
 use crate::{Context, Rejection, UserId};
@@ -46,8 +46,9 @@ impl StatusChanges {
 
     /// It must follow all that queues logout tokens.
     pub(crate) fn store(self, context: &mut Context<'_>) -> Result<(), Rejection> {
-        for LinkChange { user, client, remote } in self.links {
-            uses::change(context, user, &client, |used| used.remote = Some(remote))?;
+        for link in &self.links {
+            remote_accounts::note_link(context, link)?;
+            uses::change(context, link.user, &link.client, |used| used.remote = Some(link.remote))?;
         }
         for (user, assumed) in self.leavers {
             let offboarding = Offboarding::new(context.rows, context.account, user, context.at, assumed)?;

@@ -4,10 +4,10 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::assumed::AssumedUse;
-use super::links;
 use super::logouts::{self, LastLogout, LogoutFailure};
 use super::record::Offboarding;
 use super::uses::{self, RemoteUser, Use, Way};
+use super::{links, remote_accounts};
 use crate::openid::client::{self, Client, ClientId};
 use crate::openid::logout;
 use crate::{AccountId, Label, Principal, Read, Rejection, Timestamp, UserId};
@@ -82,6 +82,8 @@ struct Facts<'f> {
     user: UserId,
     /// `None` for an active user.
     offboarding: Option<&'f Offboarding>,
+    /// Where an earlier client or provisioning has left an account.
+    unlinked: BTreeSet<ClientId>,
     queued: BTreeSet<ClientId>,
     /// Whether the user has more sign-ins than one command could queue tokens for.
     is_queuing: bool,
@@ -119,10 +121,16 @@ pub(super) fn list(
     clients: &mut Clients,
 ) -> Result<Vec<Item>, Rejection> {
     let mut applications = BTreeMap::new();
+    let mut unlinked = BTreeSet::new();
     for (id, used) in uses::list(rows, account, user)? {
+        if remote_accounts::find(rows, account, user, &id)?.has_unlinked {
+            unlinked.insert(id.clone());
+        }
+
         // Deleting a client ends nothing in the application. Only what was retired before the user left is omitted.
         let is_kept = id.is_self_made()
             || used.remote == Some(RemoteUser::MayBeActive)
+            || unlinked.contains(&id)
             || offboarding.is_some_and(|offboarding| offboarding.clients.contains(&id));
         if is_kept || clients.find(rows, account, &id, used.first_at)?.is_some() {
             applications.insert(id, (used, false));
@@ -136,7 +144,7 @@ pub(super) fn list(
 
     let queued = logouts::list_queued(rows, account, user)?;
     let is_queuing = logout::is_sweeping(rows, account, user)?;
-    let facts = Facts { rows, account, user, offboarding, queued, is_queuing };
+    let facts = Facts { rows, account, user, offboarding, unlinked, queued, is_queuing };
 
     let mut items = Vec::new();
     for (id, (used, is_assumed)) in applications {
@@ -174,6 +182,11 @@ impl Facts<'_> {
             if is_missed && used.remote.is_none() {
                 channels.push((Channel::Manual, State::Pending(Delay::NoChannel)));
             }
+        }
+
+        if self.unlinked.contains(id) {
+            channels.retain(|(channel, _)| *channel != Channel::Manual);
+            channels.push((Channel::Manual, State::Pending(Delay::Unlinked)));
         }
 
         if used.ways.contains(&Way::Checked) {

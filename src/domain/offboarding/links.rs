@@ -8,13 +8,16 @@ use crate::guard::{Change, Diff};
 use crate::openid::client::{Client, ClientId};
 use crate::provisioning::{self, Progress, UserLink};
 use crate::rows::tables;
-use crate::{AccountId, Read, Rejection, UserId};
+use crate::{AccountId, ProvisioningId, Read, Rejection, UserId};
 
 /// A user who has become active or deactivated in an application.
 pub(super) struct LinkChange {
     pub(super) user: UserId,
     pub(super) client: ClientId,
+    pub(super) provisioning: ProvisioningId,
     pub(super) remote: RemoteUser,
+    /// Whether the link had sent nothing before.
+    pub(super) is_first: bool,
 }
 
 /// Deleting a link changes nothing in the application, so it is not among these.
@@ -30,11 +33,18 @@ pub(super) fn list_changes(diff: &Diff<'_>) -> Result<Vec<LinkChange>, Rejection
     let mut changes = Vec::new();
     for Change { key, before, after } in diff.of(&tables::USER_LINK)? {
         let (id, user) = provisioning::parse_user_link_key(&key)?;
+        let earlier = before.as_ref().and_then(remote_user);
         if let Some(client) = clients.get(&id)
             && let Some(remote) = after.as_ref().and_then(remote_user)
-            && before.as_ref().and_then(remote_user) != Some(remote)
+            && earlier != Some(remote)
         {
-            changes.push(LinkChange { user, client: client.clone(), remote });
+            changes.push(LinkChange {
+                user,
+                client: client.clone(),
+                provisioning: id,
+                remote,
+                is_first: earlier.is_none(),
+            });
         }
     }
     Ok(changes)

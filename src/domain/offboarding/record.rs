@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::assumed::{self, AssumedUse, Candidates};
 use super::items::{self, Clients, Item};
-use super::{logouts, uses};
+use super::{logouts, tokens, uses};
 use crate::openid::client::ClientId;
 use crate::rows::tables;
 use crate::user::{self, User, UserStatus};
@@ -306,7 +306,11 @@ pub(super) fn parse_user(key: &[u8]) -> Result<UserId, Rejection> {
     Uuid::from_slice(key).map(UserId::new).map_err(|_| Rejection::Damaged)
 }
 
-fn find_stored(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Option<Offboarding>, Rejection> {
+pub(super) fn find_stored(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<Option<Offboarding>, Rejection> {
     Ok(tables::USER_OFFBOARDING.get(rows, account, user.uuid().as_bytes())?.map(|row| row.value))
 }
 
@@ -341,5 +345,6 @@ fn set_open(context: &mut Context<'_>, user: UserId, is_incomplete: bool) -> Res
 fn erase(context: &mut Context<'_>, user: UserId) -> Result<bool, Rejection> {
     let has_uses = uses::has_any(context.rows, context.account, user);
     uses::erase_all(context, user)?;
+    tokens::erase_dropped(context, user);
     Ok(reset(context, user)? || has_uses)
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::logouts::LastLogout;
-use super::record;
+use super::{record, remote_accounts};
 use crate::openid::client::{self, Client, ClientId};
 use crate::openid::logout::KEPT;
 use crate::openid::{cli_client, consent};
@@ -182,6 +182,7 @@ pub(super) fn save(
 pub(super) fn erase_all(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     for (client, _) in list(context.rows, context.account, user)? {
         tables::APPLICATION_USE.forget(context.rows, context.account, &key(user, &client));
+        remote_accounts::erase(context, user, &client);
     }
     Ok(())
 }
@@ -195,6 +196,7 @@ pub(super) fn parse_client(bytes: Option<&[u8]>) -> Result<ClientId, Rejection> 
 fn prepare_first(context: &mut Context<'_>, user: UserId, client: &ClientId) -> Result<Use, Rejection> {
     let first = Use { first_at: context.at, ..Use::default() };
     if !client.is_self_made() {
+        remote_accounts::note_first_use(context, user, client)?;
         return Ok(first);
     }
 
@@ -210,6 +212,6 @@ fn prepare_first(context: &mut Context<'_>, user: UserId, client: &ClientId) -> 
     Ok(Use { name: consent.map(|consent| consent.client_name), ..first })
 }
 
-fn key(user: UserId, client: &ClientId) -> Vec<u8> {
+pub(super) fn key(user: UserId, client: &ClientId) -> Vec<u8> {
     [user.uuid().as_bytes().as_slice(), client.as_str().as_bytes()].concat()
 }

@@ -24,6 +24,7 @@ use crate::federation::Provider;
 use crate::holder::KeyHolder;
 use crate::ldap::app_password::AppPassword;
 use crate::level::{self, GUARDS, HISTORY};
+use crate::offboarding::tokens::DroppedTokens;
 use crate::openid::client::{Client, ClientKeys};
 use crate::openid::federated::FederatedCredential;
 use crate::openid::secret::ClientSecret;
@@ -271,6 +272,7 @@ impl Merge<'_> {
             .filter(|sides| is_known && !versions.is_empty() && sides.have_any());
         let revoked = self.revoked(mode);
         let end_dates = EndDates { now: self.now, backup: self.backup, account: self.account, is_known };
+        let mut dropped_tokens = DroppedTokens::new(self.now, self.backup, self.account, self.at);
         for (key, mut row) in versions.into_iter().take(limit) {
             if let Some(mail) = decode(row.current.as_deref().filter(|_| table.tag == MAIL))? {
                 writes.push((tables::MAIL_DUE.key(&mail::due_key(self.account, &mail)), None));
@@ -293,12 +295,19 @@ impl Merge<'_> {
                 writes.extend(end_dates.find_successor((table.tag, rest), &row, value.as_deref())?);
             }
 
+            let dropped = row.current.as_deref().filter(|_| table.tag == SESSION && value.is_none());
+            if let Some(session) = decode::<Session>(dropped)? {
+                dropped_tokens.add(&session)?;
+            }
+
             // An unchanged row keeps its revision.
             if value != row.current.or(ignored) {
                 writes.push((key.clone(), value));
             }
             last = Some(key);
         }
+        writes.extend(dropped_tokens.into_rows()?.into_iter().map(|(key, value)| (key, Some(value))));
+
         let next = if rows == limit {
             Some(Cursor { table: table.tag, after: last })
         } else {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use conclave::app::backups::RestoreLimits;
+use conclave::domain::restore::RestoreOptions;
 use conclave::domain::{AccountId, Origin};
 use conclave::node::Node;
 use futures_util::future::{FutureExt, LocalBoxFuture};
@@ -18,10 +19,20 @@ impl Account {
     }
 
     /// The same. Low limits restore it in steps.
-    #[expect(clippy::async_yields_async, reason = "the caller awaits the restore later")]
     pub fn backup_within(
         &self,
         node: &Node,
+        limits: RestoreLimits,
+    ) -> LocalBoxFuture<'static, LocalBoxFuture<'static, ()>> {
+        self.backup_with(node, RestoreOptions::default(), limits)
+    }
+
+    /// The same with the operator's options.
+    #[expect(clippy::async_yields_async, reason = "the caller awaits the restore later")]
+    pub fn backup_with(
+        &self,
+        node: &Node,
+        options: RestoreOptions,
         limits: RestoreLimits,
     ) -> LocalBoxFuture<'static, LocalBoxFuture<'static, ()>> {
         let (app, id) = (Arc::clone(node.app()), AccountId::parse(&self.id).unwrap());
@@ -33,7 +44,7 @@ impl Account {
                 to.send(part).await.unwrap();
             }
             async move {
-                app.restore_account_within(id, upload, Origin::default(), limits).await.unwrap();
+                app.restore_account_with(id, upload, Origin::default(), options, limits).await.unwrap();
             }
             .boxed_local()
         })

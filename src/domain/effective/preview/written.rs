@@ -9,8 +9,9 @@ use uuid::Uuid;
 use super::Sides;
 use super::provisioned::Provisioned;
 use crate::binding::{self, BindingKey, Filter, Grantee};
+use crate::offboarding::assumed::ways_into;
 use crate::openid::access::{self, Access};
-use crate::openid::client::{self, ClientId};
+use crate::openid::client::{self, Client, ClientId};
 use crate::rows::overlay::Changes;
 use crate::rows::void::{self, Range};
 use crate::rows::{Table, tables};
@@ -34,7 +35,7 @@ pub(super) struct Written {
     pub(super) provisioned: Vec<Provisioned>,
 }
 
-/// An application with its rule on both sides. Where it is disabled or does not exist, the rule admits nobody.
+/// An application with its rule on both sides. Where nobody reaches it, the rule admits nobody.
 pub(super) struct Application {
     pub(super) id: ClientId,
     pub(super) name: Label,
@@ -151,8 +152,8 @@ fn parse_nesting(key: &[u8]) -> Option<(GroupId, GroupId)> {
 
 fn list_applications(sides: Sides<'_>) -> Result<Vec<Application>, Rejection> {
     let mut names = BTreeMap::new();
-    let mut rules_before = list_rules(sides.before, sides.account, &mut names)?;
-    let mut rules_after = list_rules(sides.after, sides.account, &mut names)?;
+    let mut rules_before = list_rules((sides.before, sides.after), sides.account, &mut names)?;
+    let mut rules_after = list_rules((sides.after, sides.before), sides.account, &mut names)?;
 
     let applications = names.into_iter().map(|(id, name)| {
         let before = rules_before.remove(&id).unwrap_or_default();
@@ -162,21 +163,32 @@ fn list_applications(sides: Sides<'_>) -> Result<Vec<Application>, Rejection> {
     Ok(applications.collect())
 }
 
-/// The rules of the enabled applications. Their names go into `names`.
+/// The rules of the applications that users reach on one side. Their names go into `names`.
 fn list_rules(
-    rows: &dyn Read,
+    (rows, other_side): (&dyn Read, &dyn Read),
     account: AccountId,
     names: &mut BTreeMap<ClientId, Label>,
 ) -> Result<BTreeMap<ClientId, Access>, Rejection> {
     let mut rules = BTreeMap::new();
     for client in client::list(rows, account, None, usize::MAX)?.into_iter().map(|row| row.value) {
-        if client.is_enabled && effective::is_application(rows, account, &client)? {
+        let is_reached = !effective::protocols_of(rows, account, &client)?.is_empty();
+        if is_reached && !signs_in_only_on(other_side, account, &client)? {
             let rule = access::of(rows, account, &client.id)?.unwrap_or_else(Access::open);
             rules.insert(client.id.clone(), rule);
             names.insert(client.id, client.name);
         }
     }
     Ok(rules)
+}
+
+/// Losing the sign-in is a loss, even if a provisioned account or the tokens for an API remain.
+fn signs_in_only_on(other_side: &dyn Read, account: AccountId, client: &Client) -> Result<bool, Rejection> {
+    if client.is_enabled {
+        return Ok(false);
+    }
+
+    let Some(other) = client::find(other_side, account, &client.id)? else { return Ok(false) };
+    Ok(other.value.is_enabled && !ways_into(other_side, account, &other.value)?.is_empty())
 }
 
 /// The entries of `rule` that `other` lacks.

@@ -26,6 +26,7 @@ use crate::{GroupId, Noun, ProvisioningId, RestoreId, RoleName, upkeep};
 const DISABLE: UserStatus = UserStatus::Disabled;
 const ENABLE: UserStatus = UserStatus::Active;
 const BY_HAND: (Channel, State) = (Channel::Manual, State::Pending(Delay::NoChannel));
+const UNLINKED: (Channel, State) = (Channel::Manual, State::Pending(Delay::Unlinked));
 const PROVISIONING: ProvisioningId = ProvisioningId::new(Uuid::from_u128(7));
 
 /// User 2 has used `orders`, which has no back-channel logout.
@@ -38,15 +39,7 @@ fn used_without_logout() -> World {
 /// User 2 is active in `orders` by SCIM.
 fn provisioned() -> World {
     let mut world = World::new(Vec::new());
-    let url = ProvisioningUrl::parse("https://scim.example.com/v2").unwrap();
-    let token = Token { url: url.clone(), sealed: Sealed::new(vec![1]) };
-    world.provision(ProvisioningChanges {
-        url: Some(url),
-        token: Some(token),
-        state: Some(provisioning::State::Active),
-        ..ProvisioningChanges::default()
-    });
-    world.link(Progress::Active { digest: [0; 16], at: world.at() }, None);
+    world.provision_at(PROVISIONING);
     world
 }
 
@@ -116,17 +109,25 @@ impl World {
         }));
     }
 
+    /// Each ID has its own URL. User 2 becomes active there.
+    fn provision_at(&mut self, id: ProvisioningId) {
+        let url = ProvisioningUrl::parse(&format!("https://scim.example.com/{}", id.uuid())).unwrap();
+        let changes = ProvisioningChanges {
+            token: Some(Token { url: url.clone(), sealed: Sealed::new(vec![1]) }),
+            url: Some(url),
+            state: Some(provisioning::State::Active),
+            ..ProvisioningChanges::default()
+        };
+        self.act(Action::Provisioning(ProvisioningCommand::Set { client: orders(), id, changes }));
+        self.link(Progress::Active { digest: [0; 16], at: self.at() }, None);
+    }
+
     fn link(&mut self, progress: Progress, error: Option<Fault>) {
-        let stored = provisioning::find_user_link(&self.rows, account(), PROVISIONING, user(2)).unwrap();
+        let id = provisioning::find(&self.rows, account(), &orders()).unwrap().unwrap().value.id;
+        let stored = provisioning::find_user_link(&self.rows, account(), id, user(2)).unwrap();
         let link = UserLink { progress, error, ..UserLink::new("user-2@example.com".to_owned()) };
         let entry = Entry { id: user(2), revision: stored.map(|row| row.revision), link: Some(link) };
-        let record = Record {
-            client: orders(),
-            id: PROVISIONING,
-            users: vec![entry],
-            groups: Vec::new(),
-            status: None,
-        };
+        let record = Record { client: orders(), id, users: vec![entry], groups: Vec::new(), status: None };
         self.act(Action::Provisioning(ProvisioningCommand::Record(record)));
     }
 
@@ -428,6 +429,63 @@ fn a_client_that_was_deleted_earlier_is_listed_only_for_an_active_scim_user() {
         world.system(OpenIdCommand::CreateClient(new_client(Vec::new()))).unwrap();
         world.switch(DISABLE);
         assert_eq!(world.items(), items);
+    }
+}
+
+#[test]
+fn a_logout_at_a_new_client_proves_nothing_about_the_account_of_the_deleted_one() {
+    let mut world = provisioned();
+    let uri = RedirectUri::parse("https://orders.example.com/signed-out").unwrap();
+    world.system(OpenIdCommand::DeleteClient { client: orders() }).unwrap();
+    world.system(OpenIdCommand::CreateClient(new_client(vec![ClientSetting::NoticeUri(Some(uri))]))).unwrap();
+    world.use_orders(1);
+
+    world.switch(DISABLE);
+    world.settle_logouts(1, Delivery::Acknowledged);
+    assert_eq!(world.items(), [(Channel::BackchannelLogout, ended(world.at())), UNLINKED]);
+    assert!(world.is_listed());
+
+    world.confirm_as(1).unwrap();
+    assert_eq!((world.count_announcements(), world.is_listed()), (1, false));
+
+    world.act(Action::DeleteUser { user: user(2) });
+    world.now += KEPT_AFTER_DELETION.0;
+    world.run_upkeep();
+    assert_eq!(tables::REMOTE_ACCOUNTS.count(&world.rows, account(), &[], 1), 0);
+}
+
+#[test]
+fn a_deactivation_proves_nothing_about_an_earlier_url() {
+    for first_level in [level::LASTING_USES - 1, level::LASTING_USES] {
+        for is_moved in [false, true] {
+            let mut world = World::new(Vec::new());
+            tables::LEVEL.put(&mut world.rows, &[], &first_level).unwrap();
+            world.provision_at(PROVISIONING);
+            tables::LEVEL.put(&mut world.rows, &[], &level::LASTING_USES).unwrap();
+            if is_moved {
+                world.provision_at(ProvisioningId::new(Uuid::from_u128(8)));
+            }
+
+            world.switch(DISABLE);
+            world.link(Progress::Deactivated { at: world.at(), is_read_back: true }, None);
+            assert_eq!((world.items().contains(&UNLINKED), world.is_listed()), (is_moved, is_moved));
+        }
+    }
+}
+
+#[test]
+fn offline_tokens_outlast_a_restore_that_deletes_their_sessions() {
+    for (level, is_known) in [(level::LASTING_USES - 1, false), (level::LASTING_USES, true)] {
+        let mut world = World::new(Vec::new());
+        tables::LEVEL.put(&mut world.rows, &[], &level).unwrap();
+        world.use_orders(1);
+        let expiry = Timestamp(world.now + 60 * SECOND);
+        world.switch(DISABLE);
+        world.restore_account(world.back_up_account());
+
+        let report = world.find_report().unwrap();
+        let last_at = |now| tokens::find_last_expiry(&world.rows, account(), &report, now).unwrap();
+        assert_eq!((last_at(world.at()), last_at(expiry)), (is_known.then_some(expiry), None));
     }
 }
 

@@ -2,13 +2,14 @@
 
 use super::samples::{at, label, user};
 use super::variants_of;
-use crate::Principal;
 use crate::offboarding::OffboardingCommand;
 use crate::offboarding::assumed::AssumedUse;
 use crate::offboarding::logouts::{Delivery, LastLogout, LogoutFailure};
 use crate::offboarding::record::{Confirmation, Offboarding};
+use crate::offboarding::remote_accounts::RemoteAccounts;
 use crate::offboarding::uses::{RemoteUser, Use, Way};
 use crate::openid::client::ClientId;
+use crate::{Principal, ProvisioningId};
 
 const WAYS: [Way; 2] = [Way::OwnSession, Way::Checked];
 const FAILURE: LogoutFailure = LogoutFailure::Status(503);
@@ -33,6 +34,10 @@ pub(super) fn application_use() -> Use {
         remote: Some(RemoteUser::Deactivated { at: at() }),
         untracked_at: Some(at()),
     }
+}
+
+pub(super) fn remote_accounts() -> RemoteAccounts {
+    RemoteAccounts { latest: Some(ProvisioningId::new(uuid::Uuid::from_u128(7))), has_unlinked: true }
 }
 
 pub(super) fn stored() -> Offboarding {

@@ -81,6 +81,7 @@ fn check_step_size(before: &MemoryRows, after: &MemoryRows, of: AccountId, limit
         tables::KEPT_END_DATE.tag(),
         tables::END_DATE_DUE.tag(),
         tables::PRINCIPAL_END_DATE.tag(),
+        tables::DROPPED_TOKENS.tag(),
     ];
     let prefix = prefix_of(of);
 
