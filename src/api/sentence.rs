@@ -311,10 +311,11 @@ fn fields(detail: &str) -> String {
 
 /// The subject of changed settings, if all have the same.
 fn topic(action: &str, changes: &Changes) -> Option<&'static str> {
-    const TOPICS: [(&str, &str); 11] = [
+    const TOPICS: [(&str, &str); 12] = [
         ("second_factor", "MFA settings"),
         ("remember_days", "MFA settings"),
         ("passkeys_enable_mfa", "MFA settings"),
+        ("mfa_for_resource_roles", "MFA settings"),
         ("session_lifetime_s", "session settings"),
         ("keep_signed_in_days", "session settings"),
         ("lockout.", "lockout settings"),

@@ -6,25 +6,29 @@
 //! | which roles apply everywhere | permissions, tokens, required MFA, access rules | [`roles_of`] |
 //! | which roles apply anywhere | the check that a caller outranks a principal | [`grants_of`] |
 //! | who has an application, a group or a role | auditors | [`users_of`] |
-//! | why, and who granted it | auditors | [`paths_to`], [`access_of`] |
+//! | why, and who granted it | auditors | [`Tracer`], [`access_of`] |
 //!
 //! Roles on a type or a resource never reach tokens: the editor of one record is no `editor`.
 
 mod audience;
 pub(crate) mod grantor;
+mod group_graph;
 mod path;
 pub mod preview;
 mod protocol;
 mod user_access;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 pub use audience::{Audience, Entitlement, Roster, count_users, users_of};
 pub use grantor::{Granted, Grantor, Source};
-pub use path::{Path, Step, paths_to};
+#[cfg(any(test, feature = "testing"))]
+pub use path::paths_to;
+pub use path::{MAX_LISTED_STEPS, Path, PathGoal, Step, Tracer};
 pub use protocol::{Protocol, is_application, protocols_of};
 pub use user_access::{
-    ApplicationAccess, GroupAccess, MAX_LISTED_BINDINGS, RoleAccess, UserAccess, access_of,
+    ApplicationAccess, GroupAccess, MAX_LISTED_BINDINGS, RoleAccess, UserAccess, access_of, list_holdings,
 };
 
 use crate::authority::permission::is_administrative;
@@ -39,8 +43,32 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Grant {
     pub binding: Binding,
+    /// All groups of the principal. A chain for each grant would multiply bindings and nestings.
+    pub groups: Arc<nested::Reached>,
+}
+
+impl Grant {
     /// From a group of the principal up to the group that has the binding. Empty if the principal has it.
-    pub through: Vec<GroupId>,
+    pub fn through(&self) -> Vec<GroupId> {
+        self.group().map(|group| self.groups.path(group)).unwrap_or_default()
+    }
+
+    /// The group that has the binding.
+    pub const fn group(&self) -> Option<GroupId> {
+        match self.binding.key.grantee {
+            Grantee::Group(group) => Some(group),
+            Grantee::Principal(_) => None,
+        }
+    }
+}
+
+/// Where a principal must have a role for it to count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RoleScope {
+    /// On `*`.
+    Everywhere,
+    /// On `*`, a type or a resource. An expired binding counts until it is deleted.
+    Anywhere,
 }
 
 /// The principal's roles on `*`.
@@ -80,29 +108,60 @@ pub fn through_groups(
     Ok(roles)
 }
 
-/// One of `roles` that the principal has on `*`.
+/// One of `roles` that the principal has in this scope.
 pub fn any_of<'r>(
     rows: &dyn Read,
     account: AccountId,
     principal: &Principal,
     roles: &'r [RoleName],
+    scope: RoleScope,
 ) -> Result<Option<&'r RoleName>, Rejection> {
     let direct = roles.iter().find(|role| membership::is_member(rows, account, principal, role));
     if direct.is_some() || roles.is_empty() {
         return Ok(direct);
     }
+
+    if scope == RoleScope::Anywhere {
+        let groups = nested::all_groups_of(rows, account, principal)?;
+        let grantees = groups.ids().map(Grantee::Group).chain([Grantee::Principal(*principal)]);
+        return any_bound_to(rows, account, grantees, roles, scope);
+    }
     let inherited = through_groups(rows, account, principal)?;
     Ok(roles.iter().find(|role| inherited.contains(*role)))
 }
 
-/// Whether the principal has the role on `*`.
+/// One of `roles` that is bound to one of the grantees in this scope. Memberships do not count.
+pub(crate) fn any_bound_to<'r>(
+    rows: &dyn Read,
+    account: AccountId,
+    grantees: impl Iterator<Item = Grantee>,
+    roles: &'r [RoleName],
+    scope: RoleScope,
+) -> Result<Option<&'r RoleName>, Rejection> {
+    for grantee in grantees {
+        let bound: BTreeSet<RoleName> = match scope {
+            RoleScope::Everywhere => binding::roles_on(rows, account, &grantee, &Target::all())?
+                .into_iter()
+                .map(|(role, _)| role)
+                .collect(),
+            RoleScope::Anywhere => binding::roles_anywhere(rows, account, grantee)?,
+        };
+        if let Some(role) = roles.iter().find(|role| bound.contains(*role)) {
+            return Ok(Some(role));
+        }
+    }
+    Ok(None)
+}
+
+/// Whether the principal has the role in this scope.
 pub fn has_role(
     rows: &dyn Read,
     account: AccountId,
     principal: &Principal,
     role: &RoleName,
+    scope: RoleScope,
 ) -> Result<bool, Rejection> {
-    Ok(any_of(rows, account, principal, std::slice::from_ref(role))?.is_some())
+    Ok(any_of(rows, account, principal, std::slice::from_ref(role), scope)?.is_some())
 }
 
 /// All permissions of the principal's roles on `*`, as they are written in the roles.
@@ -128,12 +187,31 @@ pub fn grants_of(
     limit: usize,
 ) -> Result<Vec<Grant>, Rejection> {
     let groups = nested::all_groups_of(rows, account, principal)?;
-    let own = (Grantee::Principal(*principal), Vec::new());
-    let inherited = groups.ids().map(|group| (Grantee::Group(group), groups.path(group)));
+    list_grants(rows, account, Grantee::Principal(*principal), groups, limit)
+}
+
+/// The same for a group, and the groups that contain it.
+pub fn grants_of_group(
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+    limit: usize,
+) -> Result<Vec<Grant>, Rejection> {
+    list_grants(rows, account, Grantee::Group(group), nested::around(rows, account, group)?, limit)
+}
+
+fn list_grants(
+    rows: &dyn Read,
+    account: AccountId,
+    own: Grantee,
+    groups: nested::Reached,
+    limit: usize,
+) -> Result<Vec<Grant>, Rejection> {
+    let groups = Arc::new(groups);
     let mut grants = Vec::new();
-    for (grantee, through) in std::iter::once(own).chain(inherited) {
+    for grantee in std::iter::once(own).chain(groups.ids().map(Grantee::Group)) {
         let found = binding::list(rows, account, &Filter::of_grantee(grantee), None, limit - grants.len())?;
-        grants.extend(found.into_iter().map(|binding| Grant { binding, through: through.clone() }));
+        grants.extend(found.into_iter().map(|binding| Grant { binding, groups: Arc::clone(&groups) }));
     }
     Ok(grants)
 }
@@ -204,9 +282,17 @@ pub(crate) fn give_on(
 
 /// Whether the user is an operator, holds an administrative permission, or manages roles or groups.
 pub(crate) fn is_privileged(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
-    let user = Principal::User(id);
-    let permissions = permissions_of(rows, account, &user)?;
-    Ok(operator::rights(rows, account, &user)?.is_some()
+    has_administrative_rights(rows, account, &Principal::User(id))
+}
+
+/// The same for any principal.
+pub(crate) fn has_administrative_rights(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+) -> Result<bool, Rejection> {
+    let permissions = permissions_of(rows, account, principal)?;
+    Ok(operator::rights(rows, account, principal)?.is_some()
         || permissions.iter().any(|one| is_administrative(one.as_str()))
-        || delegation::of_principal(rows, account, &user)? != delegation::Managed::default())
+        || delegation::of_principal(rows, account, principal)? != delegation::Managed::default())
 }

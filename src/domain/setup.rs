@@ -156,10 +156,13 @@ fn set_up(
     let name = organization.name.clone();
     let brand = Brand { name, logo: None, color: None, help: None, privacy: None, terms: None };
     let slug = organization.slug.clone().map(|slug| SlugChange(Some(slug)));
-    let mut sign_in = vec![SignInSetting::UsersChangeNames(false)];
-    if context.level >= level::GUARDS {
-        sign_in.push(SignInSetting::PasskeysEnableMfa(true));
-    }
+    let mut sign_in = vec![
+        SignInSetting::UsersChangeNames(false),
+        SignInSetting::PasskeysEnableMfa(true),
+        SignInSetting::MfaForResourceRoles(true),
+        SignInSetting::ReviewManualGrants(true),
+    ];
+    sign_in.retain(|setting| setting.level() <= context.level);
     for action in [
         Action::OpenId(OpenIdCommand::ChangeSettings(vec![OpenIdSetting::Brand(Some(brand))])),
         Action::ChangeSignIn(sign_in),

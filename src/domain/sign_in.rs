@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
-use crate::rows::tables;
+use crate::effective::RoleScope;
+use crate::rows::{Table, tables};
 use crate::session::limits;
 use crate::settings::{self, Registration};
 use crate::user::User;
@@ -105,6 +106,10 @@ pub enum SignInSetting {
     /// See [`limits`].
     SessionLifetime(Lifetime),
     KeepSignedInDays(u8),
+    /// The roles of [`Demand`] also count on a type or a resource.
+    MfaForResourceRoles(bool),
+    /// Administrative rights that a user grants revoke credentials, like those from any other source.
+    ReviewManualGrants(bool),
 }
 
 impl SignInSetting {
@@ -122,6 +127,8 @@ impl SignInSetting {
             | Self::UsersLeave(_) => level::FACTORS,
             Self::UsersChangeNames(_) | Self::UsersChangeEmail(_) => level::ADDRESSES,
             Self::PasskeysEnableMfa(_) => level::GUARDS,
+            Self::MfaForResourceRoles(_) => level::RESOURCE_GUARDS,
+            Self::ReviewManualGrants(_) => level::CREDENTIAL_REVIEWS,
             Self::SessionLifetime(_) | Self::KeepSignedInDays(_) => level::SIGN_IN_DETAILS,
         }
     }
@@ -163,6 +170,21 @@ pub fn passkeys_enable_mfa(rows: &dyn Read, account: AccountId) -> bool {
     tables::PASSKEYS_ENABLE_MFA.get(rows, account, &[]).map_or(true, |row| row.is_some_and(|row| row.value))
 }
 
+/// The setting `mfa_for_resource_roles`.
+pub fn has_mfa_for_resource_roles(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+    is_on(&tables::MFA_FOR_RESOURCE_ROLES, rows, account)
+}
+
+/// Where the roles that require MFA count.
+pub(crate) fn mfa_role_scope(rows: &dyn Read, account: AccountId) -> Result<RoleScope, Rejection> {
+    Ok(if has_mfa_for_resource_roles(rows, account)? { RoleScope::Anywhere } else { RoleScope::Everywhere })
+}
+
+/// The setting `review_manual_grants`.
+pub fn reviews_manual_grants(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+    is_on(&tables::REVIEW_MANUAL_GRANTS, rows, account)
+}
+
 /// Whether users may add a second factor of this kind.
 pub fn allows(rows: &dyn Read, account: AccountId, kind: Kind) -> Result<bool, Rejection> {
     Ok(of(rows, account)?.kinds.contains(&kind))
@@ -195,8 +217,9 @@ pub fn demanded_from(
     }
     let Some(demand) = policy.demand else { return Ok(None) };
     let principal = Principal::User(user.id);
-    let is_meant =
-        demand.roles.is_empty() || effective::any_of(rows, account, &principal, &demand.roles)?.is_some();
+    let is_meant = demand.roles.is_empty()
+        || effective::any_of(rows, account, &principal, &demand.roles, mfa_role_scope(rows, account)?)?
+            .is_some();
     is_meant.then(|| demand.end_of_grace(rows, account, user)).transpose()
 }
 
@@ -217,6 +240,13 @@ impl Demand {
 /// registration does.
 pub(super) fn may_change(me: &Me<'_>, changes: &[SignInSetting]) -> Result<(), Rejection> {
     me.need(permission::WRITE_SETTINGS)?;
+    // Otherwise the author of a credential could turn its review off.
+    if changes.contains(&SignInSetting::ReviewManualGrants(false))
+        && reviews_manual_grants(me.rows(), me.account())?
+    {
+        me.need(permission::EVERYTHING)?;
+    }
+
     if level::of(me.rows())? < level::ADDRESSES {
         return Ok(());
     }
@@ -242,6 +272,7 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
     let enabled_mfa = passkeys_enable_mfa(context.rows, context.account);
     let mut enables_mfa = enabled_mfa;
     let mut session_limits = limits::of(context.rows, context.account)?;
+    let mut is_switched = false;
     for change in changes {
         match change.clone() {
             SignInSetting::Demand { roles, grace } => {
@@ -274,6 +305,12 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
             SignInSetting::PasskeysEnableMfa(does) => enables_mfa = does,
             SignInSetting::SessionLifetime(lifetime) => session_limits.lifetime = lifetime,
             SignInSetting::KeepSignedInDays(days) => session_limits.kept_days = days,
+            SignInSetting::MfaForResourceRoles(to) => {
+                is_switched |= switch(context, &tables::MFA_FOR_RESOURCE_ROLES, to)?
+            }
+            SignInSetting::ReviewManualGrants(to) => {
+                is_switched |= switch(context, &tables::REVIEW_MANUAL_GRANTS, to)?
+            }
         }
     }
     policy.check()?;
@@ -282,12 +319,26 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
         tables::PASSKEYS_ENABLE_MFA.put(context.rows, context.account, &[], &enables_mfa)?;
     }
     let has_new_limits = limits::set(context, session_limits)?;
-    let is_changed = self_service::set(context, own)? || enables_mfa != enabled_mfa || has_new_limits;
+    let is_changed =
+        self_service::set(context, own)? || enables_mfa != enabled_mfa || has_new_limits || is_switched;
     if policy == before {
         return Ok(Reply::Changed(is_changed));
     }
     tables::SIGN_IN.put(context.rows, context.account, &[], &policy)?;
     Ok(Reply::Changed(true))
+}
+
+fn is_on(setting: &Table<bool>, rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+    Ok(setting.get(rows, account, &[])?.is_some_and(|row| row.value))
+}
+
+/// Returns whether the setting has changed.
+fn switch(context: &mut Context<'_>, setting: &Table<bool>, to: bool) -> Result<bool, Rejection> {
+    let is_changed = is_on(setting, context.rows, context.account)? != to;
+    if is_changed {
+        setting.put(context.rows, context.account, &[], &to)?;
+    }
+    Ok(is_changed)
 }
 
 fn are_same(some: &[RoleName], others: &[RoleName]) -> bool {

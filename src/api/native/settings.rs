@@ -76,6 +76,8 @@ pub(super) struct SettingsView {
     /// Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs that
     /// user in, unless the account requires MFA.
     passkeys_enable_mfa: bool,
+    /// Whether the roles in `second_factor` also count on a type or a resource, and not only on `*`.
+    mfa_for_resource_roles: bool,
     /// For how many days a remembered device skips MFA: 0 (disabled) to 90.
     remember_days: u8,
     /// The lifetime of the SSO session, in seconds since the sign-in: 300 to 43200 (the default). A shorter one also ends
@@ -94,6 +96,9 @@ pub(super) struct SettingsView {
     /// Whether assigning any role or group, or taking over or disabling a user who has it, requires having it, managing
     /// it, or `*`. If not, the permissions of the role are enough.
     strict_delegation: bool,
+    /// Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set. Those from
+    /// any other source always do. Disabling it requires `*`.
+    review_manual_grants: bool,
     /// Whether access tokens refer to a Token Status List, so that services that validate them offline see revocations.
     status_lists: bool,
     /// Whether the username and email address of a deleted user are kept for the retention period of the audit log, so
@@ -155,6 +160,10 @@ pub(super) struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     passkeys_enable_mfa: Patch<bool>,
+    /// Whether the roles in `second_factor` also count on a type or a resource, and not only on `*`.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    mfa_for_resource_roles: Patch<bool>,
     /// For how many days a remembered device skips MFA: 0 (disabled) to 90.
     #[serde(default)]
     #[schema(value_type = Option<u8>, maximum = 90)]
@@ -186,6 +195,11 @@ pub(super) struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     strict_delegation: Patch<bool>,
+    /// Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set. Those from
+    /// any other source always do. Disabling it requires `*`.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    review_manual_grants: Patch<bool>,
     /// Whether access tokens refer to a Token Status List, so that services that validate them offline see revocations.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
@@ -302,6 +316,7 @@ impl SettingsView {
             second_factor: policy.demand.into(),
             second_factor_kinds: policy.kinds.into_iter().map(KindName::from).collect(),
             passkeys_enable_mfa: sign_in::passkeys_enable_mfa(rows, account),
+            mfa_for_resource_roles: sign_in::has_mfa_for_resource_roles(rows, account)?,
             remember_days: policy.remember_days,
             session_lifetime_s: limits.lifetime.seconds(),
             keep_signed_in_days: limits.kept_days,
@@ -309,6 +324,7 @@ impl SettingsView {
             users_change_names: own.changes_names,
             users_change_email: own.changes_email,
             strict_delegation: delegation::is_strict(rows, account)?,
+            review_manual_grants: sign_in::reviews_manual_grants(rows, account)?,
             keep_deleted_logins: deleted_logins::are_kept(rows, account)?,
             status_lists: status_list::is_enabled(rows, account)?,
             retention: RetentionRule {
@@ -345,6 +361,11 @@ impl SettingsPatch {
                 SignInSetting::SessionLifetime(SessionLimits::MAX_LIFETIME),
                 SignInSetting::KeepSignedInDays(SessionLimits::MAX_KEPT_DAYS),
             ];
+            sign_in.retain(|setting| !defaults.contains(setting));
+        }
+        if level::of(rows)? < level::CREDENTIAL_REVIEWS {
+            let defaults =
+                [SignInSetting::MfaForResourceRoles(false), SignInSetting::ReviewManualGrants(false)];
             sign_in.retain(|setting| !defaults.contains(setting));
         }
         for setting in &sign_in {
@@ -388,6 +409,8 @@ impl SettingsPatch {
             self.users_change_names.or(true).map(SignInSetting::UsersChangeNames),
             self.users_change_email.or(true).map(SignInSetting::UsersChangeEmail),
             self.passkeys_enable_mfa.or(false).map(SignInSetting::PasskeysEnableMfa),
+            self.mfa_for_resource_roles.or(false).map(SignInSetting::MfaForResourceRoles),
+            self.review_manual_grants.or(false).map(SignInSetting::ReviewManualGrants),
             self.session_lifetime_s
                 .or(SessionLimits::MAX_LIFETIME.seconds())
                 .map(|seconds| SignInSetting::SessionLifetime(Lifetime::from_secs(seconds))),
@@ -552,6 +575,9 @@ mod tests {
             (json!({"passkeys_enable_mfa": false}), false),
             (json!({"passkeys_enable_mfa": null}), false),
             (json!({"passkeys_enable_mfa": true}), true),
+            (json!({"mfa_for_resource_roles": false, "review_manual_grants": null}), false),
+            (json!({"mfa_for_resource_roles": true}), true),
+            (json!({"review_manual_grants": true}), true),
             (json!({"session_lifetime_s": 43_200, "keep_signed_in_days": null}), false),
             (json!({"session_lifetime_s": 3_600}), true),
             (json!({"keep_signed_in_days": 0}), true),

@@ -22,6 +22,7 @@ use std::sync::Arc;
 
 use super::indexes::{Indexes, SortKey};
 use super::permit::ReadUsers;
+use super::read_budget::has_room;
 use super::{App, Failure, Permit};
 use crate::domain::group::nested;
 use crate::domain::mail::approval;
@@ -308,6 +309,9 @@ impl Wanted {
                     users.push(user);
                 }
                 last = Some(place);
+                if !has_room() {
+                    return Ok(Part { users, next: last });
+                }
             }
             if is_last {
                 return Ok(Part { users, next: None });
@@ -363,7 +367,7 @@ impl Wanted {
                 if first.len() > size + 1 {
                     first.pop_last();
                 }
-            } else if refused == MAX_REFUSED {
+            } else if refused == MAX_REFUSED || !has_room() {
                 return Ok(None);
             } else {
                 refused += 1;
@@ -448,7 +452,9 @@ impl Wanted {
     fn matches_role(&self, rows: &dyn Read, account: AccountId, user: &Principal) -> Result<bool, Rejection> {
         match &self.role {
             None => Ok(true),
-            Some(role) if self.is_effective => effective::has_role(rows, account, user, role),
+            Some(role) if self.is_effective => {
+                effective::has_role(rows, account, user, role, effective::RoleScope::Everywhere)
+            }
             Some(role) => Ok(membership::is_member(rows, account, user, role)),
         }
     }

@@ -107,6 +107,15 @@ impl Default for SelfService {
     }
 }
 
+/// Where the roles that require MFA count.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct MfaRoleSettings {
+    /// Whether they also count on a type or a resource, and not only on `*`.
+    pub mfa_for_resource_roles: bool,
+}
+
 /// The settings of an account for passkeys.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -266,6 +275,19 @@ impl Account {
     /// Sets how long a browser stays signed in. Shorter values also end existing sessions.
     pub fn set_session_settings(&self, settings: &SessionSettings) -> Call<Answer<SessionSettings>, Write> {
         self.write(Method::PATCH, self.below("settings")).json(settings)
+    }
+
+    /// Shows where the roles that require MFA count.
+    pub fn mfa_role_settings(&self) -> Call<Answer<MfaRoleSettings>, Read> {
+        self.get(self.below("settings"))
+    }
+
+    /// Sets whether the roles that require MFA also count on a type or a resource.
+    pub fn set_mfa_for_resource_roles(
+        &self,
+        mfa_for_resource_roles: bool,
+    ) -> Call<Answer<MfaRoleSettings>, Write> {
+        self.write(Method::PATCH, self.below("settings")).json(&MfaRoleSettings { mfa_for_resource_roles })
     }
 
     /// Shows whether a passkey turns MFA on for its user.

@@ -117,9 +117,7 @@ impl Form<'_> {
                 ]),
             ]),
             Part::Revocation => Action::StatusList(StatusListCommand::SetEnabled(self.is_on("status_lists"))),
-            Part::Delegation => {
-                Action::Delegation(DelegationCommand::SetStrict(self.is_on("strict_delegation")))
-            }
+            Part::Delegation => self.delegation(page)?,
             Part::Retention => {
                 let acts = self.time("acts_days", DAY_S, old.retention.acts);
                 let retention = Some(Retention { acts, checks: self.number("checks") });
@@ -209,7 +207,23 @@ impl Form<'_> {
         if enables_mfa || level::of(page.view).map_err(Problem::from)? >= level::GUARDS {
             settings.push(SignInSetting::PasskeysEnableMfa(enables_mfa));
         }
+        let counts_resources = self.is_on("mfa_for_resource_roles");
+        if counts_resources || level::of(page.view).map_err(Problem::from)? >= level::RESOURCE_GUARDS {
+            settings.push(SignInSetting::MfaForResourceRoles(counts_resources));
+        }
         Ok(settings)
+    }
+
+    fn delegation(&self, page: &Page<'_>) -> Result<Action, Problem> {
+        let strict = Action::Delegation(DelegationCommand::SetStrict(self.is_on("strict_delegation")));
+        let reviews = self.is_on("review_manual_grants");
+        if !reviews && level::of(page.view)? < level::CREDENTIAL_REVIEWS {
+            return Ok(strict);
+        }
+        Ok(Action::Transaction(vec![
+            strict,
+            Action::ChangeSignIn(vec![SignInSetting::ReviewManualGrants(reviews)]),
+        ]))
     }
 
     fn kinds(&self) -> BTreeSet<Kind> {

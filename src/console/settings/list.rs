@@ -15,7 +15,7 @@ pub(super) struct Setting {
 pub(super) const DAY_S: u64 = 86_400;
 pub(super) const MINUTE_S: u64 = 60;
 
-pub(super) static MFA: [Setting; 7] = [
+pub(super) static MFA: [Setting; 8] = [
     setting(
         "who",
         "Require MFA for",
@@ -30,6 +30,13 @@ pub(super) static MFA: [Setting; 7] = [
         known.policy.demand.as_ref().map_or(String::new(), |demand| names(&demand.roles))
     })
     .only("roles"),
+    setting(
+        "mfa_for_resource_roles",
+        "Count roles on resources",
+        FLAG,
+        "A role that requires MFA also does so for users who have it only on a type or a resource.",
+        |known| switch(known.has_mfa_for_resource_roles),
+    ),
     setting(
         "grace_days",
         "Grace period",
@@ -264,13 +271,22 @@ pub(super) static REVOCATION: [Setting; 1] = [setting(
     |known| switch(known.has_status_lists),
 )];
 
-pub(super) static DELEGATION: [Setting; 1] = [setting(
-    "strict_delegation",
-    "Strict delegation",
-    FLAG,
-    "Administrators can only assign roles and groups that they have or manage, and only reset or disable users who have no others.",
-    |known| switch(known.is_strict),
-)];
+pub(super) static DELEGATION: [Setting; 2] = [
+    setting(
+        "strict_delegation",
+        "Strict delegation",
+        FLAG,
+        "Administrators can only assign roles and groups that they have or manage, and only reset or disable users who have no others.",
+        |known| switch(known.is_strict),
+    ),
+    setting(
+        "review_manual_grants",
+        "Review manual grants",
+        FLAG,
+        "Administrative rights that a user grants revoke unconfirmed credentials that a lesser administrator has set.",
+        |known| switch(known.reviews_manual_grants),
+    ),
+];
 
 pub(super) static RETENTION: [Setting; 2] = [
     setting(

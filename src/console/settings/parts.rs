@@ -27,6 +27,8 @@ pub(crate) struct Known {
     pub(super) has_status_lists: bool,
     pub(super) keeps_deleted_logins: bool,
     pub(super) passkeys_enable_mfa: bool,
+    pub(super) has_mfa_for_resource_roles: bool,
+    pub(super) reviews_manual_grants: bool,
     pub(crate) openid: OpenIdSettings,
 }
 
@@ -81,6 +83,8 @@ impl Known {
             keeps_deleted_logins: deleted_logins::are_kept(rows, account)?,
             has_status_lists: status_list::is_enabled(rows, account)?,
             passkeys_enable_mfa: sign_in::passkeys_enable_mfa(rows, account),
+            has_mfa_for_resource_roles: sign_in::has_mfa_for_resource_roles(rows, account)?,
+            reviews_manual_grants: sign_in::reviews_manual_grants(rows, account)?,
             openid: openid::settings::of(rows, account)?,
         })
     }

@@ -10,9 +10,9 @@ use std::collections::BTreeSet;
 use super::assertion::Assertion;
 use super::identity;
 use super::provider::{self, Provider};
-use crate::binding::{self, Grantee, Target};
+use crate::binding::Grantee;
 use crate::credential::origin;
-use crate::effective::{Grantor, Source};
+use crate::effective::{self, Grantor, Source};
 use crate::group::{self, GroupCommand, nested};
 use crate::openid::revocation::ListedReview;
 use crate::rows::tables;
@@ -183,13 +183,14 @@ pub(super) fn would_require_mfa(
     if is_in_grace && !factor::has_any(rows, account, user.id)? {
         return Ok(false);
     }
+
+    let scope = sign_in::mfa_role_scope(rows, account)?;
     for (group, _) in wanted(context, provider, assertion)?.into_iter().filter(|(_, is_wanted)| *is_wanted) {
         let above = nested::above(rows, account, group)?;
-        for one in above.ids() {
-            let roles = binding::roles_on(rows, account, &Grantee::Group(one), &Target::all())?;
-            if roles.iter().any(|(role, _)| demand.roles.contains(role)) {
-                return Ok(true);
-            }
+        if effective::any_bound_to(rows, account, above.ids().map(Grantee::Group), &demand.roles, scope)?
+            .is_some()
+        {
+            return Ok(true);
         }
     }
     Ok(false)

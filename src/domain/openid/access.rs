@@ -71,7 +71,9 @@ impl Access {
                 return Ok(Some(Match::Group(*group)));
             }
         }
-        Ok(effective::any_of(rows, account, who, &self.roles)?.cloned().map(Match::Role))
+        Ok(effective::any_of(rows, account, who, &self.roles, effective::RoleScope::Everywhere)?
+            .cloned()
+            .map(Match::Role))
     }
 
     /// All entries, in the order in which they are tried.

@@ -92,7 +92,9 @@ impl Subject<'_> {
         {
             return Ok(false);
         }
-        entry.if_role.as_ref().map_or(Ok(true), |role| effective::has_role(view, account, principal, role))
+        entry.if_role.as_ref().map_or(Ok(true), |role| {
+            effective::has_role(view, account, principal, role, effective::RoleScope::Everywhere)
+        })
     }
 
     /// The value of a source. `amr` has the methods of the sign-in.
