@@ -26,6 +26,7 @@ use crate::{
     Timestamp, UserId, account, directory, effective, holder, membership, self_service, session, sign_in,
 };
 pub use grants::givable;
+pub(crate) use grants::is_allowed;
 
 /// The caller of a command, as found in the rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -336,7 +337,7 @@ impl<'a> Me<'a> {
     }
 
     /// Whether the roles and groups of the caller count, and not only some of its permissions.
-    fn uses_own_rights(&self) -> bool {
+    pub(super) fn uses_own_rights(&self) -> bool {
         self.limit.as_ref().is_none_or(|limit| limit.covers(permission::EVERYTHING))
     }
 

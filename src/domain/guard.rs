@@ -3,8 +3,8 @@
 //!
 //! | the rows show | guard |
 //! |---|---|
-//! | a credential that somebody else has set | [`origin::record_authors`] |
-//! | administrative rights that no administrator gave in person | [`promotion::review`] |
+//! | a credential that somebody else has set | [`origin::record_authors`], [`machine::record_authors`] |
+//! | new administrative rights | [`promotion::review`] |
 //! | lost access, or a tighter rule | [`Review`] |
 //! | a new or removed member | [`members::find_unrecorded`] |
 //! | a new or removed grant | [`grantor::record`] |
@@ -21,7 +21,7 @@ mod members;
 pub(crate) use journal::{Change, Diff};
 
 use crate::authority::administrators;
-use crate::credential::{origin, promotion};
+use crate::credential::{machine, origin, promotion};
 use crate::effective::Grantor;
 use crate::effective::grantor::{self, Edges};
 use crate::offboarding::StatusChanges;
@@ -52,9 +52,12 @@ pub(crate) fn run<T>(
     // These can remove identities, and with them memberships, which the other guards must see.
     if has_all_guards {
         let chosen = origin::find_chosen(&journal.diff())?;
-        let promotions = promotion::find(&journal.diff(), caller)?;
+        let records_machines = context.level >= level::CREDENTIAL_REVIEWS;
+        let machines = if records_machines { machine::find_changes(&journal.diff())? } else { Vec::new() };
+        let promotions = promotion::find(&journal.diff(), caller, context.level)?;
         let context = &mut Context { rows: &mut journal, ..*context };
         origin::record_authors(context, &chosen)?;
+        machine::record_authors(context, &machines)?;
         promotion::review(context, &promotions)?;
     }
 

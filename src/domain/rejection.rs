@@ -135,7 +135,8 @@ pub enum Rejection {
     /// After a plan, its caller would lack this.
     #[error("this configuration would lock you out: you would lose {0}")]
     WouldLockOut(String),
-    /// An end date of the principal has passed, and the leader has not applied it yet. The same request may succeed later.
+    /// The leader has yet to apply an end date of the principal, or to revoke its credentials after a promotion. The same request
+    /// may succeed later.
     #[error("an end date is being applied; try again in a few seconds")]
     ExpiryPending,
     #[error("a resource cannot be its own parent or ancestor")]

@@ -346,7 +346,7 @@ impl From<Rejection> for Problem {
                 Self::new(StatusCode::UNPROCESSABLE_ENTITY, code, said).with("limit", limit)
             }
             Rejection::Restoring => Self::unavailable(code, "An account is being restored from a backup. Try again later.", 10),
-            Rejection::ExpiryPending => Self::unavailable(code, said, 1),
+            Rejection::ExpiryPending => Self::unavailable(code, "An end date or a revocation is being applied. Try again in a few seconds.", 1),
             Rejection::UnknownCommand => {
                 Self::new(StatusCode::NOT_IMPLEMENTED, code, "Not every node of the cluster supports this yet.")
             }

@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 use super::{Me, permission};
 use crate::binding::{self, Grantee};
 use crate::delegation::{self, Manages};
+use crate::effective::RoleScope;
 use crate::group::{self, nested};
 use crate::openid::api_access;
 use crate::openid::{access, options};
@@ -41,7 +42,7 @@ pub fn givable<'r>(
 }
 
 /// Tells a denial from rows that cannot be read.
-fn is_allowed(decision: Result<(), Rejection>) -> Result<bool, Rejection> {
+pub(crate) fn is_allowed(decision: Result<(), Rejection>) -> Result<bool, Rejection> {
     match decision {
         Ok(()) => Ok(true),
         Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => Ok(false),
@@ -96,7 +97,9 @@ impl Me<'_> {
         if is_managed || !self.is_bound_by_strict()? {
             return Ok(());
         }
-        if self.uses_own_rights() && effective::has_role(self.rows, self.account, self.principal, name)? {
+        if self.uses_own_rights()
+            && effective::has_role(self.rows, self.account, self.principal, name, RoleScope::Everywhere)?
+        {
             return Ok(());
         }
         Err(Rejection::Forbidden(format!("having or managing the role `{name}` (`strict_delegation`)")))

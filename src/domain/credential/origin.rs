@@ -17,7 +17,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::authority::{Caller, Me, permission};
+use super::machine;
+use crate::authority::{Caller, Me, is_allowed, permission};
 use crate::federation::{LinkPolicy, identity};
 use crate::guard::{Change, Diff};
 use crate::mail::{ItemId, author};
@@ -44,6 +45,14 @@ pub struct Authors {
     pub spared: Option<IdentityId>,
     /// Whether they have set a secret since the backup that is being restored.
     pub is_newer_than_backup: bool,
+}
+
+/// The administrators without `*` who may know a credential. Empty if a holder of `*` has set it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuthorSet {
+    pub principals: BTreeSet<Principal>,
+    /// Somebody whom no row names.
+    pub has_unknown: bool,
 }
 
 /// What the authors have to do with the user's email address, which can reset the password. In the order of growing doubt.
@@ -75,6 +84,8 @@ struct Author {
     principal: Principal,
     /// Whether an application acts for the principal.
     is_application: bool,
+    /// Whether the principal itself counts. Behind an application, one with `*` does not.
+    is_named: bool,
 }
 
 const MAX_AUTHORS: usize = 16;
@@ -184,13 +195,55 @@ fn classify_author(
     let (rows, account) = (&*context.rows, context.account);
     let is_application = limit.is_some_and(|limit| !limit.covers(permission::EVERYTHING));
     let holds_everything = match Me::of(rows, account, &principal) {
-        Ok(me) => !is_application && me.holds(permission::EVERYTHING)?,
+        Ok(me) => me.holds(permission::EVERYTHING)?,
         Err(Rejection::NotFound(_)) => false,
         Err(other) => return Err(other),
     };
 
-    let is_trusted = holds_everything || directory::is_one(rows, account, &principal);
-    Ok((!is_trusted).then_some(Author { principal, is_application }))
+    let is_trusted = (holds_everything && !is_application) || directory::is_one(rows, account, &principal);
+    let is_named = !is_application || (!holds_everything && context.level >= level::CREDENTIAL_REVIEWS);
+    Ok((!is_trusted).then_some(Author { principal, is_application, is_named }))
+}
+
+/// The authors of a credential that the caller sets now.
+pub(super) fn of_caller(context: &Context<'_>) -> Result<AuthorSet, Rejection> {
+    let mut authors = AuthorSet::default();
+    let Caller::SignedIn { principal, session, .. } = *context.caller else { return Ok(authors) };
+
+    let limit = api_access::limit_of(context.rows, context.account, session)?;
+    if let Some(author) = classify_author(context, principal, limit.as_ref())? {
+        authors.add_author(context, author)?;
+    }
+    Ok(authors)
+}
+
+/// Those who may be able to sign in as the principal.
+pub(super) fn behind(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: Principal,
+    now: Timestamp,
+) -> Result<AuthorSet, Rejection> {
+    match principal {
+        Principal::User(user) => {
+            Ok(authors_of(rows, account, user)?.as_ref().map(Authors::to_set).unwrap_or_default())
+        }
+        Principal::Service(service) => machine::authors_of_service(rows, account, service, now),
+        Principal::Subject(_) => Ok(AuthorSet::default()),
+    }
+}
+
+/// Makes these the only authors of the user's credentials.
+pub(super) fn replace_authors(
+    context: &mut Context<'_>,
+    user: UserId,
+    by: AuthorSet,
+) -> Result<(), Rejection> {
+    let Some(authors) = authors_of(context.rows, context.account, user)? else { return Ok(()) };
+    if by.is_empty() {
+        return forget_authors(context, user);
+    }
+    store(context, user, &Authors { principals: by.principals, has_unknown: by.has_unknown, ..authors })
 }
 
 fn record(
@@ -199,7 +252,7 @@ fn record(
     author: Option<Author>,
     chosen: Chosen,
 ) -> Result<(), Rejection> {
-    let Some(Author { principal: author, is_application }) = author else {
+    let Some(author) = author else {
         return if chosen == Chosen::Address { trust_address(context, user) } else { Ok(()) };
     };
 
@@ -214,19 +267,10 @@ fn record(
         spared: None,
         is_newer_than_backup: false,
     });
-    if is_application {
-        authors.has_unknown = true;
-    } else {
-        authors.add(author);
-    }
-    if let Principal::User(author) = author
-        && let Some(earlier) = authors_of(rows, account, author)?
-    {
-        authors.has_unknown |= earlier.has_unknown;
-        for principal in earlier.principals {
-            authors.add(principal);
-        }
-    }
+    let mut all = authors.to_set();
+    all.add_author(context, author)?;
+    authors.principals = all.principals;
+    authors.has_unknown = all.has_unknown;
 
     authors.verified_by.take_if(|_| chosen == Chosen::Address);
     authors.address = match chosen {
@@ -356,23 +400,51 @@ impl Authors {
     /// # Errors
     /// [`Rejection::Damaged`] if a row cannot be read.
     pub fn outrank(&self, rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
-        self.are_allowed(rows, account, |me| me.outrank(&Principal::User(user)))
+        self.to_set().outrank(rows, account, Principal::User(user))
     }
 
-    pub(super) fn are_allowed(
+    pub(super) fn to_set(&self) -> AuthorSet {
+        AuthorSet { principals: self.principals.clone(), has_unknown: self.has_unknown }
+    }
+}
+
+impl AuthorSet {
+    /// For a credential from before its authors were recorded.
+    pub(super) const UNKNOWN: Self = Self { principals: BTreeSet::new(), has_unknown: true };
+
+    pub fn is_empty(&self) -> bool {
+        self.principals.is_empty() && !self.has_unknown
+    }
+
+    /// Whether all of them may take the principal over now.
+    pub(super) fn outrank(
         &self,
         rows: &dyn Read,
         account: AccountId,
-        check: impl Fn(&Me<'_>) -> Result<(), Rejection>,
+        target: Principal,
     ) -> Result<bool, Rejection> {
         for author in &self.principals {
-            match Me::of(rows, account, author).and_then(|me| check(&me)) {
-                Ok(()) => {}
-                Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => return Ok(false),
-                Err(other) => return Err(other),
+            if !is_allowed(Me::of(rows, account, author).and_then(|me| me.outrank(&target)))? {
+                return Ok(false);
             }
         }
         Ok(!self.has_unknown)
+    }
+
+    pub(super) fn merge(&mut self, other: &Self) {
+        self.has_unknown |= other.has_unknown;
+        for principal in &other.principals {
+            self.add(*principal);
+        }
+    }
+
+    fn add_author(&mut self, context: &Context<'_>, author: Author) -> Result<(), Rejection> {
+        self.has_unknown |= author.is_application;
+        if author.is_named {
+            self.add(author.principal);
+        }
+        self.merge(&behind(context.rows, context.account, author.principal, context.at)?);
+        Ok(())
     }
 
     fn add(&mut self, author: Principal) {

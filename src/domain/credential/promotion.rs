@@ -1,177 +1,156 @@
-//! Revokes what the [authors](super::origin) of a user's credentials may know, when the user gets administrative rights that they
-//! could not give, and nobody looks at the user: by a group mapping, a directory or a restore.
+//! Reviews the credentials of a principal that gets administrative rights, and revokes those whose [authors](super::origin) could
+//! not have granted them.
 //!
-//! # Why a grant by an administrator revokes nothing
-//! Programs create a user with a password, and then have an administrator give it roles. That administrator has chosen the user.
+//! `changes` finds the promotions in the rows that a command has written, and `judge` decides. A principal that is promoted itself
+//! is reviewed by that command. The members of a group and the holders of a role are reviewed by a `sweep`.
 //!
-//! # Why the authors stay after a mapping
-//! The provider has given the rights to whoever has that identity, so it stays, and so does an address that it has verified. Both
-//! may still be an author's, who must not get the next rights from elsewhere.
+//! # Why the rights that the principal had before excuse nothing
+//! They may be about to end, or belong to one identity only.
 
-use std::collections::BTreeMap;
+mod changes;
+mod judge;
+mod sweep;
+mod users;
 
-use uuid::Uuid;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::origin::{self, Address, Authors};
-use super::{Bounds, Cause, revoke_within};
-use crate::authority::{Caller, Me};
-use crate::federation::{groups, identity};
-use crate::guard::Diff;
-use crate::mail::outbox::{Notice, notify};
-use crate::purge::Position;
-use crate::rows::tables;
-use crate::user::{self, User};
+use serde::{Deserialize, Serialize};
+
+use super::machine::{LinkedClients, Machine, MachineCredential};
+use super::{Cause, last_lasting};
+use crate::openid::client::ClientId;
+use crate::operator::Rights;
 use crate::{
-    Context, GroupId, IdentityId, Principal, Rejection, RoleName, UserId, UserName, audit, directory,
-    effective, group, mail, membership, role,
+    AccountId, Context, GroupId, Permission, Principal, Read, Rejection, RoleName, ServiceId, Timestamp,
+    audit, service,
 };
+pub(crate) use changes::find;
+use judge::{Judge, Verdict};
+pub(crate) use sweep::{PromotionSweep, awaits_revocation, is_sweeping, resume_sweep};
+pub(crate) use users::review_restored;
 
-/// The administrative groups and roles that a command has given to a user.
-#[derive(Default)]
+/// A grant of administrative rights.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Promotion {
-    groups: Vec<GroupId>,
-    roles: Vec<RoleName>,
+    pub(crate) of: Promoted,
+    pub(crate) right: Right,
+    /// `None` for a mapping, a directory and the cluster.
+    pub(crate) by: Option<Principal>,
 }
 
-const RESTORED_AT_ONCE: usize = 500;
+/// Who gets a right. New variants go at the end.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Promoted {
+    Principal(Principal),
+    /// A client that acts as this service account from now on.
+    Client(ClientId, ServiceId),
+    /// Also those of the groups inside it.
+    Members(GroupId),
+    /// On `*`: nowhere else does a role give administrative rights.
+    Holders(RoleName),
+}
 
-/// The promotions of users with authors, unless an administrator has sent the command.
-pub(crate) fn find(diff: &Diff<'_>, caller: &Caller) -> Result<BTreeMap<UserId, Promotion>, Rejection> {
-    let (rows, account) = (diff.after, diff.account);
-    let mut promotions = BTreeMap::<UserId, Promotion>::new();
-    if matches!(caller, Caller::SignedIn { principal, .. } if !directory::is_one(rows, account, principal)) {
-        return Ok(promotions);
-    }
-    let with_authors = |member| match member {
-        Principal::User(user) if tables::CREDENTIAL_AUTHORS.has(rows, account, user.uuid().as_bytes()) => {
-            Some(user)
-        }
-        Principal::User(_) | Principal::Service(_) | Principal::Subject(_) => None,
-    };
+/// New variants go at the end.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Right {
+    Group(GroupId),
+    Role(RoleName),
+    Permission(Permission),
+    ManageAll,
+    ManageRole(RoleName),
+    ManageGroup(GroupId),
+    Operator(Rights),
+    ActAs(ServiceId),
+}
 
-    let mut joining = BTreeMap::<_, Vec<UserId>>::new();
-    for change in diff.of(&tables::GROUP_MEMBER)?.iter().filter(|one| one.is_added()) {
-        let (id, member) = group::parse_member_key(&change.key)?;
-        if let Some(user) = with_authors(member) {
-            joining.entry(id).or_default().push(user);
-        }
-    }
-    for (id, users) in joining {
-        if group::is_administrative(rows, account, id)? {
-            for user in users {
-                promotions.entry(user).or_default().groups.push(id);
+pub(crate) fn review(context: &mut Context<'_>, promotions: &BTreeSet<Promotion>) -> Result<(), Rejection> {
+    let mut direct = BTreeMap::<Principal, Vec<&Promotion>>::new();
+    let mut wide = BTreeSet::new();
+    for promotion in promotions {
+        match promotion.of {
+            Promoted::Principal(principal) => direct.entry(principal).or_default().push(promotion),
+            Promoted::Client(_, service) => {
+                direct.entry(Principal::Service(service)).or_default().push(promotion)
             }
+            Promoted::Members(_) | Promoted::Holders(_) => wide.extend([promotion.clone()]),
         }
     }
 
-    for change in diff.of(&tables::MEMBERSHIP)?.iter().filter(|one| one.is_added()) {
-        let (member, name) = membership::parse_key(&change.key)?;
-        if let Some(user) = with_authors(member)
-            && role::is_administrative(rows, account, &name)?
-        {
-            promotions.entry(user).or_default().roles.push(name);
+    let mut clients = None;
+    for (principal, promotions) in direct {
+        let machines = list_machines(context, principal, &mut clients)?;
+        let verdicts = Judge::new(context.rows, context.account, context.at).decide(
+            principal,
+            &machines,
+            &promotions,
+        )?;
+        verdicts.into_iter().try_for_each(|verdict| enforce(context, verdict))?;
+    }
+    sweep::begin(context, wide)
+}
+
+/// Whether a change of roles or groups has cost the principal credentials, or will do so. For previews.
+pub(crate) fn loses_credentials(
+    (before, after): (&dyn Read, &dyn Read),
+    account: AccountId,
+    principal: Principal,
+    now: Timestamp,
+) -> Result<bool, Rejection> {
+    let has_lost = match principal {
+        Principal::User(user) => {
+            let last = last_lasting(after, account, user)?;
+            last.is_some_and(|last| last.cause == Cause::Promoted)
+                && last != last_lasting(before, account, user)?
+        }
+        Principal::Service(id) => {
+            let both = service::find(before, account, id)?.zip(service::find(after, account, id)?);
+            both.is_some_and(|(old, new)| {
+                old.value.is_active == new.value.is_active && old.value.epoch != new.value.epoch
+            })
+        }
+        Principal::Subject(_) => false,
+    };
+    Ok(has_lost || awaits_revocation(after, account, principal, now)?)
+}
+
+/// Empty for a user. The first service account of a command fills `clients`.
+fn list_machines(
+    context: &Context<'_>,
+    principal: Principal,
+    clients: &mut Option<LinkedClients>,
+) -> Result<Vec<Machine>, Rejection> {
+    let Principal::Service(service) = principal else { return Ok(Vec::new()) };
+    let known = clients.take().map_or_else(|| LinkedClients::read(context.rows, context.account), Ok)?;
+    Ok(clients.insert(known).machines_of(service))
+}
+
+fn enforce(context: &mut Context<'_>, verdict: Verdict) -> Result<(), Rejection> {
+    match verdict {
+        Verdict::RevokeUser { user, authors, entitled } => users::revoke(context, user, authors, entitled),
+        Verdict::RevokeMachine { service, machine, credentials } => {
+            machine.revoke(context, service, &credentials)?;
+
+            let target = Principal::Service(service).to_string();
+            audit::append_beside(
+                context,
+                "service-account.revoke-credentials",
+                target,
+                &describe(&machine, &credentials),
+            )
+        }
+        Verdict::Warn(principal) => {
+            audit::append_beside(context, "credentials.warn", principal.to_string(), "")
         }
     }
-    Ok(promotions)
 }
 
-/// Revokes the credentials of those users whose authors could not have given the new rights.
-pub(crate) fn review(
-    context: &mut Context<'_>,
-    promotions: &BTreeMap<UserId, Promotion>,
-) -> Result<(), Rejection> {
-    for (user, promotion) in promotions {
-        let (rows, account) = (&*context.rows, context.account);
-        let Some(authors) = origin::authors_of(rows, account, *user)? else { continue };
-        if authors.are_allowed(rows, account, |me| promotion.give(me))? {
-            continue;
-        }
-
-        let mapped = promotion.groups.first().map(|group| groups::find_origin(rows, account, *user, *group));
-        revoke(context, *user, authors, mapped.transpose()?.flatten())?;
+/// Such as `client/deploy public_keys sessions`. It counts in the digest.
+fn describe(machine: &Machine, credentials: &[MachineCredential]) -> String {
+    let mut words = Vec::from_iter(machine.client().map(|id| format!("client/{id}")));
+    for credential in credentials {
+        let kind = credential.kind();
+        words.push(credential.id().map_or_else(|| kind.to_owned(), |id| format!("{kind}/{id}")));
     }
-    Ok(())
-}
-
-/// A restore keeps the current factors and identities, and brings back rights that their authors may lack. This reviews the page
-/// of users that follows `after`.
-pub(crate) fn review_restored(
-    context: &mut Context<'_>,
-    after: Option<&[u8]>,
-) -> Result<Position, Rejection> {
-    let account = context.account;
-    let page = tables::CREDENTIAL_AUTHORS.scan(context.rows, account, &[], after, RESTORED_AT_ONCE)?;
-    let position = page.last().filter(|_| page.len() == RESTORED_AT_ONCE).map(|(key, _)| key.clone());
-
-    for (key, row) in page {
-        if !row.value.is_newer_than_backup {
-            continue;
-        }
-        let user = UserId::new(Uuid::from_slice(&key).map_err(|_| Rejection::Damaged)?);
-        let authors = Authors { is_newer_than_backup: false, ..row.value };
-        origin::store(context, user, &authors)?;
-
-        if effective::is_privileged(context.rows, account, user)?
-            && !authors.outrank(context.rows, account, user)?
-        {
-            revoke(context, user, authors, None)?;
-        }
-    }
-    Ok(position)
-}
-
-impl Promotion {
-    fn give(&self, me: &Me<'_>) -> Result<(), Rejection> {
-        me.give_new(&self.roles)?;
-        self.groups.iter().try_for_each(|group| me.give_group(*group))
-    }
-}
-
-/// `entitled` is the identity to which a mapping has given the rights.
-fn revoke(
-    context: &mut Context<'_>,
-    user: UserId,
-    authors: Authors,
-    entitled: Option<IdentityId>,
-) -> Result<(), Rejection> {
-    let loses_address = authors.may_read_email() && (entitled.is_none() || authors.verified_by != entitled);
-    let has_other_identity = authors.spared.is_some() && authors.spared != entitled;
-    if !authors.has_secret && !loses_address && !has_other_identity {
-        return Ok(());
-    }
-
-    if loses_address {
-        origin::distrust_linked_identities(context, user, &authors)?;
-    }
-    let bounds = Bounds { since: Some(authors.since), own_identity: entitled, ..Bounds::default() };
-    revoke_within(context, user, Cause::Promoted, bounds)?;
-
-    let spared = identity::stored(context.rows, context.account, user)?.into_iter().find(|one| {
-        Some(one.id) == entitled
-            && authors.since <= one.created_at
-            && origin::is_own_identity(context.rows, context.account, user, one.id)
-    });
-    let mut rest = Authors { has_secret: false, spared: spared.map(|one| one.id), ..authors };
-    let mut detail = Cause::Promoted.detail().to_owned();
-    if loses_address {
-        remove_address(context, user)?;
-        rest = Authors { address: Address::Trusted, verified_by: None, ..rest };
-        detail.push_str("; email address removed");
-    }
-    origin::store(context, user, &rest)?;
-
-    audit::append_beside(context, "user.revoke-credentials", Principal::User(user).to_string(), &detail)?;
-    // Last, so that an address which an author has chosen gets nothing.
-    notify(context, user, Notice::CredentialsRemoved)
-}
-
-/// A user who has no other login gets a generated name.
-fn remove_address(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
-    let user = user::existing(context.rows, context.account, id)?;
-    // The time keeps an author from taking this name first.
-    let name =
-        user.name.clone().map_or_else(|| UserName::parse(&format!("user-{id}-{}", context.at.0)), Ok)?;
-
-    mail::address_assigned(context, id)?;
-    user::set_names(context, &User { name: Some(name), email: None, ..user })
+    words.push("sessions".to_owned());
+    words.join(" ")
 }

@@ -18,6 +18,7 @@ use super::Grantor;
 use crate::apply::dispatch;
 use crate::authority::Caller;
 use crate::binding::Target;
+use crate::credential::promotion;
 use crate::openid::client::ClientId;
 use crate::rows::overlay::{Changes, Overlay};
 use crate::{
@@ -39,6 +40,8 @@ pub struct Preview {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Privilege {
     Administration,
+    /// Those that a lesser administrator has set. New administrative rights revoke them.
+    Credentials,
     Application {
         name: Label,
         id: ClientId,
@@ -140,7 +143,7 @@ pub fn of_actions(
 
     // The remaining actions may undo what the first ones did, so neither their effects nor the guards' verdict count.
     if is_cut {
-        return Ok(Preview { differences: BTreeMap::new(), is_complete: false });
+        return Ok(Preview::UNKNOWN);
     }
     applied?;
 
@@ -169,6 +172,10 @@ pub(crate) fn of_changes(
             break;
         }
 
+        if promotion::loses_credentials((sides.before, sides.after), account, principal, now)? {
+            preview.differences.entry(Privilege::Credentials).or_default().lost.add(principal);
+        }
+
         for (privilege, outcome) in comparison.compare(&principal)? {
             let is_further = privilege.is_resource_role() && !preview.differences.contains_key(&privilege);
             if is_further && resource_roles == MAX_RESOURCE_ROLES {
@@ -183,6 +190,9 @@ pub(crate) fn of_changes(
 }
 
 impl Preview {
+    /// A preview that was stopped before it could say anything.
+    pub const UNKNOWN: Self = Self { differences: BTreeMap::new(), is_complete: false };
+
     /// Whether somebody gains or loses something. A preview that was cut cannot rule that out.
     pub fn changes_access(&self) -> bool {
         !self.is_complete || self.differences.values().any(Difference::changes_access)

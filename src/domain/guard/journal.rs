@@ -8,11 +8,11 @@ use serde::de::DeserializeOwned;
 use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::void::{self, Range};
 use crate::rows::{Table, from_bytes, gate_of, tables};
-use crate::{AccountId, RawRow, Read, Rejection, Rows};
+use crate::{AccountId, RawRow, Read, Rejection, Rows, UserId};
 
 /// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
 /// are applied to the current sessions.
-const WATCHED: [u8; 29] = [
+const WATCHED: [u8; 33] = [
     tables::USER.tag(),
     tables::DELETION.tag(),
     tables::END_DATE.tag(),
@@ -20,6 +20,10 @@ const WATCHED: [u8; 29] = [
     tables::AWAITED_PASSWORD.tag(),
     tables::FACTOR.tag(),
     tables::SERVICE.tag(),
+    tables::API_KEY.tag(),
+    tables::CLIENT_SECRET.tag(),
+    tables::FEDERATED_CREDENTIAL.tag(),
+    tables::ROLE_MANAGES.tag(),
     tables::PERMISSION_ROLE.tag(),
     tables::MEMBERSHIP.tag(),
     tables::ROLE_MEMBER.tag(),
@@ -92,7 +96,11 @@ impl<'r> Journal<'r> {
         self.vacant.retain(|prefix| !key.starts_with(prefix));
 
         let below = key.strip_prefix(b"a").and_then(|key| key.strip_prefix(self.account.as_bytes()));
-        if below.and_then(<[u8]>::first).is_some_and(|tag| WATCHED.contains(tag)) {
+        let is_watched = match below {
+            Some(below) => below.first().is_some_and(|tag| WATCHED.contains(tag)),
+            None => self.account == AccountId::DEFAULT && key.starts_with(&tables::OPERATOR.key(&[])),
+        };
+        if is_watched {
             self.overwritten.keep_first(key, || self.rows.get(key).map(|row| row.value.to_vec()));
         }
     }
@@ -107,6 +115,13 @@ impl Diff<'_> {
     /// Whether the command has written to the table.
     pub(crate) fn touches<V: Serialize + DeserializeOwned>(&self, table: &Table<V>) -> bool {
         self.overwritten.below(&table.key(self.account, &[])).next().is_some()
+    }
+
+    /// The users whose operator rights the command has written. These are rows of the cluster.
+    pub(crate) fn written_operators(&self) -> Result<Vec<UserId>, Rejection> {
+        let prefix = tables::OPERATOR.key(&[]);
+        let user_in = |key: &[u8]| key.last_chunk().map(|id| UserId::new(uuid::Uuid::from_bytes(*id)));
+        self.overwritten.below(&prefix).map(|(key, _)| user_in(key).ok_or(Rejection::Damaged)).collect()
     }
 
     /// The ranges that the command has hidden. Their rows are not among the changed ones.

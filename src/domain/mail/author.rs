@@ -11,7 +11,7 @@ use crate::credential;
 use crate::openid::api_access;
 use crate::rows::tables;
 use crate::rule::Rule;
-use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, level, operator};
+use crate::{AccountId, Context, Email, Principal, Read, Rejection, Timestamp, UserId, level, operator};
 
 /// Stores the caller as the author of a link.
 pub(super) fn record(context: &mut Context<'_>, link: ItemId) -> Result<(), Rejection> {
@@ -72,6 +72,11 @@ pub(super) fn may_repeat(
         && credential::last_lasting(rows, account, *user)?
             .is_some_and(|last| link.revision < last.recovered_at)
     {
+        return Ok(false);
+    }
+
+    // Its new rights must not count before they are reviewed. At time 0, expired keys count too.
+    if credential::promotion::awaits_revocation(rows, account, *author, Timestamp(0))? {
         return Ok(false);
     }
 

@@ -457,6 +457,12 @@ pub(crate) fn touch(context: &mut Context<'_>, id: &ClientId) -> Result<(), Reje
     tables::OPENID_CLIENT.put(context.rows, context.account, id.as_str().as_bytes(), &client)
 }
 
+/// Removes `jwks` or `jwks_uri`.
+pub(crate) fn remove_keys(context: &mut Context<'_>, id: &ClientId) -> Result<(), Rejection> {
+    let client = Client { keys: ClientKeys::None, updated_at: context.at, ..existing(context, id)? };
+    tables::OPENID_CLIENT.put(context.rows, context.account, id.as_str().as_bytes(), &client)
+}
+
 pub(super) fn existing(context: &Context<'_>, id: &ClientId) -> Result<Client, Rejection> {
     let found = find(context.rows, context.account, id)?;
     found.map(|row| row.value).ok_or(Rejection::NotFound(Noun::Client))

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use crate::account::{Account, AccountState};
 use crate::audit::{AuditHead, AuditRecord, Chain, Released, Trail};
 use crate::binding::Validity;
+use crate::credential::machine::MachineAuthors;
 use crate::credential::origin::Authors;
 use crate::directory::Directory;
 use crate::effective::Granted;
@@ -209,6 +210,7 @@ has_times! {
     User { created_at, updated_at } but { id, is_root, name, email, first_name, last_name, status, epoch };
     PasswordSource { until } but { kind, url, client_id, client_secret };
     Password { set_at } but { hash, previous };
+    MachineAuthors { tokens_until } but { by_credential, of_tokens };
     Attempts { strangers, known, last_success } but {};
     Known { count } but { source };
     Count { locked_until } but { failures, judged };

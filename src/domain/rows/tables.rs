@@ -33,16 +33,16 @@ use crate::key::SigningKey;
 use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
-use crate::level::OFFBOARDING;
 use crate::level::PROVISIONING;
 use crate::level::{
     ADDRESSES, ATTRIBUTES, AUDIT_CHANGES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE,
-    DELEGATION, DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY, HOSTED_FLOWS,
-    IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML,
-    SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
+    CREDENTIAL_REVIEWS, DELEGATION, DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY,
+    HOSTED_FLOWS, IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING,
+    OPENID, RESOURCE_GUARDS, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
 use crate::level::{END_DATES, GUARDS, PURGES, RESOURCES, WORKLOADS};
 use crate::level::{KEPT_END_DATES, REVOKED_MIGRATIONS, TOMBSTONES};
+use crate::level::{LASTING_USES, OFFBOARDING};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::first_password::DailyCount;
@@ -53,6 +53,7 @@ use crate::mail::server::{MailServer, OAuthClient};
 use crate::mail::text::MailText;
 use crate::membership::Membership;
 use crate::offboarding::record::Offboarding;
+use crate::offboarding::remote_accounts::RemoteAccounts;
 use crate::offboarding::uses::Use;
 use crate::openid::Base;
 use crate::openid::access::Access;
@@ -432,6 +433,10 @@ tables! {
     USER_WAY_BACK: WayBack = 0xaa, since HOSTED_FLOWS, restore FromBackup, times none;
     /// By webhook id.
     WEBHOOK_HEADER: Header = 0xb8, since WEBHOOK_HEADERS, restore KeepCurrent, times none;
+    /// By user id, then client id: only beside an `APPLICATION_USE`.
+    REMOTE_ACCOUNTS: RemoteAccounts = 0xbd, since LASTING_USES, restore KeepCurrent, times none;
+    /// By user id: when the last access token expires whose session a restore has deleted.
+    DROPPED_TOKENS: Timestamp = 0xbe, since LASTING_USES, restore KeepCurrent, times shift;
     /// By client id.
     CLIENT_PROVISIONING: Provisioning = 0x77, since PROVISIONING, restore KeepCurrent, times shift;
     /// By client id.

@@ -21,6 +21,7 @@ use crate::domain::openid::session::{OFFLINE_ACCESS, Program};
 use crate::domain::openid::{api_access, keycloak, settings};
 use crate::domain::{
     AccountId, Action, Label, Lifetime, Permission, Principal, Rejection, SessionId, Timestamp, authority,
+    service,
 };
 
 /// The maximum number of scopes that a program may request. If it requests none, it gets this many of its service account, as
@@ -131,6 +132,7 @@ impl App {
             return Ok(Err(error));
         }
         let key = program.key.clone();
+        let acts_as = client.row.acts_as.filter(|_| program.subject.is_none());
         let command = match client.workload.clone() {
             Some(workload) => OpenIdCommand::OpenWorkload { program, workload },
             None => OpenIdCommand::OpenProgram(program),
@@ -141,6 +143,15 @@ impl App {
             done => done?,
         };
         let session = opened(&done, account)?;
+
+        // The credential was verified in `view`. A promotion may have revoked it since, so the client must try again.
+        if let Some(id) = acts_as {
+            let epoch = service::find(view, account, id)?.map(|row| row.value.epoch);
+            if session.principal != Principal::Service(id) || Some(session.epoch) != epoch {
+                return Err(Failure::ExpiryPending);
+            }
+        }
+
         let given = TokenInput::of_program(client, &session, key, scopes_omitted);
         self.openid_tokens(&done.view, account, given, done.at).map(Ok)
     }

@@ -1,0 +1,199 @@
+//! Decides what promotions mean for the credentials of a principal. It writes nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Promoted, Promotion, Right, users};
+use crate::authority::{Me, is_allowed};
+use crate::credential::machine::{Machine, MachineCredential};
+use crate::credential::origin::{self, AuthorSet, Authors};
+use crate::delegation::Manages;
+use crate::federation::groups;
+use crate::{
+    AccountId, IdentityId, Principal, Read, Rejection, ServiceId, Timestamp, UserId, level, operator,
+};
+
+pub(super) struct Judge<'r> {
+    rows: &'r dyn Read,
+    account: AccountId,
+    now: Timestamp,
+    /// Whether an author could grant a right. The members of a group mostly have the same authors.
+    decided: BTreeMap<(Principal, Right), bool>,
+}
+
+pub(super) enum Verdict {
+    /// `entitled` is the identity to which a mapping has given the rights.
+    RevokeUser { user: UserId, authors: Authors, entitled: Option<IdentityId> },
+    /// Without credentials, only sessions end.
+    RevokeMachine { service: ServiceId, machine: Machine, credentials: Vec<MachineCredential> },
+    /// A credential with an unknown author stays.
+    Warn(Principal),
+}
+
+impl<'r> Judge<'r> {
+    pub(super) const fn new(rows: &'r dyn Read, account: AccountId, now: Timestamp) -> Self {
+        Self { rows, account, now, decided: BTreeMap::new() }
+    }
+
+    /// All `promotions` must reach the principal. `machines` are those of a service account.
+    pub(super) fn decide(
+        &mut self,
+        principal: Principal,
+        machines: &[Machine],
+        promotions: &[&Promotion],
+    ) -> Result<Vec<Verdict>, Rejection> {
+        match principal {
+            Principal::User(user) => {
+                Ok(Vec::from_iter(self.decide_user(user, &select(promotions, principal, None))?))
+            }
+            Principal::Service(service) => self.decide_service(service, machines, promotions),
+            Principal::Subject(_) => Ok(Vec::new()),
+        }
+    }
+
+    fn decide_user(&mut self, user: UserId, promotions: &[&Promotion]) -> Result<Option<Verdict>, Rejection> {
+        let Some(authors) = origin::authors_of(self.rows, self.account, user)? else { return Ok(None) };
+        let entitled = self.find_entitled(user, promotions)?;
+        if promotions.is_empty() || !users::has_way_in(&authors, entitled) {
+            return Ok(None);
+        }
+
+        // After a mapping or a directory, nobody would read a warning.
+        let is_unattended = authors.has_unknown && promotions.iter().any(|one| one.by.is_none());
+        if is_unattended || !self.could_grant_all(&authors.principals, promotions)? {
+            return Ok(Some(Verdict::RevokeUser { user, authors, entitled }));
+        }
+        Ok(authors.has_unknown.then_some(Verdict::Warn(Principal::User(user))))
+    }
+
+    fn decide_service(
+        &mut self,
+        service: ServiceId,
+        machines: &[Machine],
+        promotions: &[&Promotion],
+    ) -> Result<Vec<Verdict>, Rejection> {
+        let principal = Principal::Service(service);
+        // A key that the service account has rotated itself has the authors of the earlier ones.
+        let others = |set: &AuthorSet| &set.principals - &BTreeSet::from([principal]);
+
+        let mut verdicts = Vec::new();
+        let mut has_unknown = false;
+        for machine in machines {
+            let promotions = select(promotions, principal, Some(machine));
+            if promotions.is_empty() {
+                continue;
+            }
+
+            let authors = machine.read_authors(self.rows, self.account, self.now)?;
+            let mut credentials = Vec::new();
+            for (credential, set) in &authors.by_credential {
+                if self.could_grant_all(&others(set), &promotions)? {
+                    has_unknown |= set.has_unknown;
+                } else {
+                    credentials.push(*credential);
+                }
+            }
+            if !credentials.is_empty() || !self.could_grant_all(&others(&authors.of_tokens), &promotions)? {
+                verdicts.push(Verdict::RevokeMachine { service, machine: machine.clone(), credentials });
+            }
+        }
+
+        verdicts.extend(has_unknown.then_some(Verdict::Warn(principal)));
+        Ok(verdicts)
+    }
+
+    /// The identity whose mapped groups bring all these promotions.
+    fn find_entitled(
+        &self,
+        user: UserId,
+        promotions: &[&Promotion],
+    ) -> Result<Option<IdentityId>, Rejection> {
+        // Earlier releases ask only the first group.
+        let asked = if level::of(self.rows)? < level::CREDENTIAL_REVIEWS { 1 } else { usize::MAX };
+
+        let mut origins = BTreeSet::new();
+        for promotion in promotions.iter().take(asked) {
+            let ((Promoted::Members(group), _) | (_, Right::Group(group))) =
+                (&promotion.of, &promotion.right)
+            else {
+                return Ok(None);
+            };
+            origins.insert(groups::find_origin(self.rows, self.account, user, *group)?);
+        }
+        Ok(if origins.len() == 1 { origins.pop_first().flatten() } else { None })
+    }
+
+    fn could_grant_all(
+        &mut self,
+        authors: &BTreeSet<Principal>,
+        promotions: &[&Promotion],
+    ) -> Result<bool, Rejection> {
+        for promotion in promotions {
+            for author in authors {
+                if !self.could_grant(*author, &promotion.right)?
+                    && !self.is_grantor(*author, authors, promotion)?
+                {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// If the grantor has set the credential, those who may be able to sign in as the grantor gain nothing by it.
+    fn is_grantor(
+        &self,
+        author: Principal,
+        authors: &BTreeSet<Principal>,
+        promotion: &Promotion,
+    ) -> Result<bool, Rejection> {
+        let Some(by) = promotion.by.filter(|by| authors.contains(by)) else { return Ok(false) };
+        Ok(by == author
+            || origin::behind(self.rows, self.account, by, self.now)?.principals.contains(&author))
+    }
+
+    fn could_grant(&mut self, author: Principal, right: &Right) -> Result<bool, Rejection> {
+        let key = (author, right.clone());
+        if let Some(known) = self.decided.get(&key) {
+            return Ok(*known);
+        }
+
+        let could = is_allowed(Me::of(self.rows, self.account, &author).and_then(|me| grant(&me, right)))?;
+        self.decided.insert(key, could);
+        Ok(could)
+    }
+}
+
+/// The promotions that give more to the credentials of a user or a machine. What a principal grants itself, they could grant before.
+fn select<'p>(
+    promotions: &[&'p Promotion],
+    principal: Principal,
+    machine: Option<&Machine>,
+) -> Vec<&'p Promotion> {
+    let gives_more = |promotion: &&Promotion| match &promotion.of {
+        Promoted::Client(id, _) => machine.and_then(Machine::client) == Some(id),
+        Promoted::Principal(_) | Promoted::Members(_) | Promoted::Holders(_) => {
+            promotion.by != Some(principal)
+        }
+    };
+    promotions.iter().copied().filter(gives_more).collect()
+}
+
+fn grant(me: &Me<'_>, right: &Right) -> Result<(), Rejection> {
+    match right {
+        Right::Group(group) => me.give_group(*group),
+        Right::Role(role) => me.give_new(std::slice::from_ref(role)),
+        Right::Permission(permission) => me.need(permission.as_str()),
+        Right::ManageAll => me.delegate(&Manages::All),
+        Right::ManageRole(role) => {
+            me.delegate(&Manages::Named { roles: [role.clone()].into(), groups: BTreeSet::new() })
+        }
+        Right::ManageGroup(group) => {
+            me.delegate(&Manages::Named { roles: BTreeSet::new(), groups: [*group].into() })
+        }
+        Right::ActAs(service) => me.outrank(&Principal::Service(*service)),
+        Right::Operator(rights) => {
+            let own = operator::rights(me.rows(), me.account(), me.principal())?;
+            if own >= Some(*rights) { Ok(()) } else { Err(Rejection::Forbidden("an operator".to_owned())) }
+        }
+    }
+}
