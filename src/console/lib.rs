@@ -21,6 +21,7 @@ mod check;
 mod cluster;
 mod configurations;
 mod controls;
+mod credential_authors;
 mod directories;
 mod effective_access;
 mod end_field;
@@ -108,6 +109,7 @@ pub fn routes() -> Vec<Route> {
         effective_access::routes(),
         applications::routes(),
         services::routes(),
+        credential_authors::routes(),
         providers::routes(),
         directories::routes(),
         imports::routes(),

@@ -14,7 +14,7 @@ use super::page::Page;
 use crate::app::Failure;
 use crate::domain::authority::{self, permission};
 use crate::domain::effective::preview::{Difference, Preview, Privilege, Tally, Way};
-use crate::domain::{Action, Rejection};
+use crate::domain::{Action, Principal, Rejection};
 use crate::http::problem::Problem;
 pub(super) use confirmation::{Question, Review, ask_if_access_changes, confirmed};
 
@@ -33,6 +33,8 @@ pub(super) struct AccessPreview {
     hidden: Option<&'static str>,
     /// Further effects of the change, in sentences.
     notes: Vec<String>,
+    /// The first of those who lose credentials.
+    losing_credentials: Vec<Principal>,
 }
 
 impl HtmlSafe for AccessPreview {}
@@ -104,6 +106,7 @@ impl AccessPreview {
             (false, false) => Some("Applications, roles and permissions"),
         };
 
+        let revoked = preview.differences.get(&Privilege::Credentials);
         Ok(Self {
             entries: wording.entries(&others)?,
             permissions: wording.entries(&permissions)?,
@@ -112,6 +115,7 @@ impl AccessPreview {
             changes_access: preview.changes_access(),
             hidden,
             notes: Vec::new(),
+            losing_credentials: revoked.map(|one| one.lost.first.clone()).unwrap_or_default(),
         })
     }
 
@@ -138,6 +142,9 @@ impl Kind {
     fn of(privilege: &Privilege) -> (Self, String) {
         let (icon, noun, place, name) = match privilege {
             Privilege::Administration => ("shield", "Conclave", String::new(), "Administrator rights"),
+            Privilege::Credentials => {
+                ("shield", "Revocation", String::new(), "Any credential that a lesser administrator has set")
+            }
             Privilege::Application { name, .. } => ("apps", "Application", String::new(), name.as_str()),
             Privilege::ProvisionedAccount { name, .. } => ("apps", PROVISIONED, String::new(), name.as_str()),
             Privilege::Role { on, name } if on.is_all() => ("role", "Role", String::new(), name.as_str()),

@@ -8,6 +8,7 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
+use super::credential_authors::ServiceAuthors;
 use super::frame::{Frame, Section, Undo};
 use super::groups::groups_of;
 use super::listed::{ListQuery, Listed, MAX_ROWS};
@@ -83,6 +84,7 @@ struct ServicePage {
     /// `None` if the user may not see them; the same for `roles`.
     groups: Option<Vec<(GroupId, String)>>,
     keys: Vec<KeyRow>,
+    authors: Option<ServiceAuthors>,
     roles: Option<HeldRoles>,
     /// Whether the user may disable or delete the service account, and revoke keys.
     may_write: bool,
@@ -219,6 +221,7 @@ async fn show_service(page: &Page<'_>, invalid: Option<FieldInput>) -> Answer {
         groups: page.holds(permission::READ_GROUPS)?.then(|| groups_of(page, &principal)).transpose()?,
         used: used.map(|at| Moment::new(at, now)),
         keys: KeyRow::all(page, service.id)?,
+        authors: ServiceAuthors::new(page, service.id)?,
         roles: roles.transpose()?,
         may_write: page.holds(permission::WRITE_SERVICES)?,
         may_wake: page.may(rows, &wake)?,

@@ -44,6 +44,9 @@ const EVENTS: &[Event] = &[
     Event::new("service-account.enable", "Service account enabled", "bot")
         .target("service-account/ID")
         .done("{actor} enabled {the user}"),
+    Event::new("service-account.revoke-credentials", "Service account credentials revoked after a promotion", "lock")
+        .target("service-account/ID")
+        .done("Credentials of {the user} were revoked: whoever set them could not grant its new rights"),
     Event::new("service-account.update", "Service account changed", "bot")
         .target("service-account/ID")
         .done("{actor} changed {the user}: {changes} | {actor} changed {the user}")

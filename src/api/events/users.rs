@@ -6,6 +6,12 @@ pub(super) const SECTION: Section = Section { title: "Users and invitations", ev
 
 #[rustfmt::skip]
 const EVENTS: &[Event] = &[
+    Event::new("credentials.confirm", "Credentials confirmed", "key")
+        .target("user/ID")
+        .done("{actor} confirmed the credentials of {user}"),
+    Event::new("credentials.warn", "Credentials with an unknown author promoted", "alert")
+        .target("service-account/ID")
+        .done("{user} got administrative rights, and has credentials whose author is unknown"),
     Event::new("email.confirm", "Email address verified", "mail")
         .target("user/ID")
         .done("{user} verified their email address"),

@@ -23,6 +23,7 @@ mod cluster;
 mod cluster_accounts;
 pub mod config;
 mod consents;
+mod credential_authors;
 mod devices;
 mod directories;
 pub mod effective_access;
@@ -168,7 +169,7 @@ fn identity_sections() -> Vec<Section> {
             "Failed sign-ins of users, and the lockout after too many.",
             lockout::operations().into_iter().chain(sign_in_failures::operations()).collect(),
         ),
-        section("Service accounts", "Machine identities and their API keys.", service_accounts::operations()),
+        section("Service accounts", "Machine identities and their API keys.", service_operations()),
         section("Roles", "Named sets of permissions (RBAC).", roles::operations()),
         section("Memberships", "Role assignments.", memberships::operations()),
         section(
@@ -279,10 +280,15 @@ fn user_operations() -> Vec<Operation> {
         users::operations(),
         user_deletion::operations(),
         recovery::operations(),
+        credential_authors::of_users(),
         user_attributes::operations(),
         app_passwords::operations(),
     ]
     .concat()
+}
+
+fn service_operations() -> Vec<Operation> {
+    [service_accounts::operations(), credential_authors::of_services()].concat()
 }
 
 fn cluster_operations() -> Vec<Operation> {

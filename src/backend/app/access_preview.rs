@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use conclave_cluster::state::View;
 
+use super::read_budget::{has_room, run_optional};
 use super::{App, Caller, Failure};
 use crate::domain::authority::{self, permission};
 use crate::domain::effective::preview::{self, Preview, Privilege};
@@ -41,14 +42,16 @@ pub fn compare_access(
     let account = caller.account();
     let by = authority::caller(rows, account, &caller.actor(), now)?;
 
-    let preview = preview::of_actions(rows, (account, &by), now, actions, &start_timer())?;
+    // The change that is previewed may be a revocation, which must go on.
+    let compare = || preview::of_actions(rows, (account, &by), now, actions, &start_timer());
+    let preview = run_optional(compare).unwrap_or(Ok(Preview::UNKNOWN))?;
     keep_readable(preview, caller, rows)
 }
 
 /// Returns a function that says whether a preview may go on.
 pub fn start_timer() -> impl Fn() -> bool {
     let started = Instant::now();
-    move || started.elapsed() < TIME_LIMIT
+    move || started.elapsed() < TIME_LIMIT && has_room()
 }
 
 /// Removes the applications, or the roles with all that follows from them, if the caller may not read these.
@@ -59,6 +62,7 @@ pub fn keep_readable(mut preview: Preview, caller: &Caller, rows: &View) -> Resu
     preview.differences.retain(|privilege, _| match privilege {
         Privilege::Application { .. } | Privilege::ProvisionedAccount { .. } => reads_applications,
         Privilege::Administration
+        | Privilege::Credentials
         | Privilege::Role { .. }
         | Privilege::Permission(_)
         | Privilege::ResourcePermission(_) => reads_roles,

@@ -10,6 +10,7 @@ mod apps;
 mod audit;
 mod connection;
 mod contexts;
+mod credentials;
 mod decisions;
 mod end_dates;
 mod federated_credentials;
@@ -73,6 +74,9 @@ pub(super) enum ManageCommand {
     /// Explain an access decision, and search who may do what with which resources.
     #[command(after_help = decisions::EXAMPLES)]
     Access(Connected<decisions::AccessCommand>),
+    /// Show who has set the credentials of a user or a service account, and confirm them.
+    #[command(after_help = credentials::EXAMPLES)]
+    Credentials(Connected<credentials::CredentialsCommand>),
     /// Send a request to the API, and print the response.
     #[command(after_help = api::EXAMPLES)]
     Api(api::ApiArgs),
@@ -111,6 +115,9 @@ impl ManageCommand {
             }
             Self::Access(args) => {
                 Box::pin(decisions::run(&mut Connection::open(&args.connection).await?, args.command)).await
+            }
+            Self::Credentials(args) => {
+                Box::pin(credentials::run(&mut Connection::open(&args.connection).await?, args.command)).await
             }
             Self::Api(args) => api::run(&args).await,
         }

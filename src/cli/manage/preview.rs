@@ -111,6 +111,7 @@ fn title(difference: &AccessDifference) -> String {
     let name = difference.name.as_deref().unwrap_or_default();
     match (difference.kind.as_str(), difference.on.as_deref()) {
         ("administration", _) => "Administrator rights".to_owned(),
+        ("credentials", _) => "Any credential that a lesser administrator has set".to_owned(),
         ("application", _) => format!("Application {name}"),
         ("provisioned_account", _) => format!("Provisioned application {name}"),
         ("role", None | Some("*")) => format!("Role {name}"),

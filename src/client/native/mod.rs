@@ -15,6 +15,7 @@ mod checks;
 mod client_assertion;
 mod cluster;
 mod config;
+mod credential_authors;
 mod decisions;
 mod delegation;
 mod directories;
@@ -88,6 +89,7 @@ pub use cluster::{
     OperatorRights, Operators, ReloadedKeys, ReopenedAccount, SealingKey, SealingRole,
 };
 pub use config::{ConfigChange, ConfigFieldChange, ConfigPlan, ConfigRequest};
+pub use credential_authors::{CredentialAuthors, CredentialReviewSettings};
 pub use decisions::{
     Action, Decision, Decisions, Evaluation, EvaluationsSemantic, ExplainedRole, Explanation, Search, Subject,
 };
@@ -151,8 +153,8 @@ pub use service_accounts::{
 };
 pub use sessions::{SessionRefresh, SessionView, Sessions, SignInMethod};
 pub use settings::{
-    CharacterClass, FailureCount, Lockout, LockoutRule, PasskeySettings, PasswordPolicy, PasswordsRule,
-    RegistrationRule, RetentionRule, SecondFactorRule, SelfService, SessionSettings, Settings,
+    CharacterClass, FailureCount, Lockout, LockoutRule, MfaRoleSettings, PasskeySettings, PasswordPolicy,
+    PasswordsRule, RegistrationRule, RetentionRule, SecondFactorRule, SelfService, SessionSettings, Settings,
     SettingsChanges,
 };
 pub use setup::{AccountChanges, AccountSummary, CompletedSetup, Organization, SignUp};

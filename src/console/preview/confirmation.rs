@@ -8,10 +8,12 @@ use sha2::{Digest, Sha256};
 use warp::reply::Response;
 
 use super::AccessPreview;
+use crate::credential_authors::{confirm_kept, keep_field, kept_by, may_confirm};
 use crate::domain::{Action, RoleName};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::http::query;
+use crate::members::Names;
 use crate::page::Page;
 use crate::signed_in::ONCE;
 
@@ -40,6 +42,8 @@ struct Confirmation {
     action: String,
     fields: Vec<(String, String)>,
     preview: AccessPreview,
+    /// The checkboxes that keep credentials: each field, with the name of the owner.
+    keepable: Vec<(String, String)>,
     /// Whether the user has confirmed a review that is out of date.
     is_repeated: bool,
     button: &'static str,
@@ -108,6 +112,7 @@ pub(crate) async fn ask_if_access_changes(
     let reviewed = (CONFIRMED.to_owned(), digest);
     let mut fields = query::all_pairs(page.call.form_text()?);
     if fields.contains(&confirmed()) || fields.contains(&reviewed) {
+        confirm_kept(page, &fields).await?;
         return Ok(None);
     }
 
@@ -118,7 +123,7 @@ pub(crate) async fn ask_if_access_changes(
     }
 
     let is_repeated = fields.iter().any(|(name, _)| name == CONFIRMED);
-    fields.retain(|(name, _)| name != ONCE && name != CONFIRMED);
+    fields.retain(|(name, _)| name != ONCE && name != CONFIRMED && kept_by(name).is_none());
     fields.push(reviewed);
 
     let Question { section, title, button, back } = question;
@@ -126,10 +131,22 @@ pub(crate) async fn ask_if_access_changes(
         frame: Frame::new(page, section, title)?,
         action: page.call.path(),
         fields,
+        keepable: list_keepable(page, &preview)?,
         preview: preview.with_notes(notes),
         is_repeated,
         button,
         back,
     };
     page.show(&confirmation).map(Some)
+}
+
+fn list_keepable(page: &Page<'_>, preview: &AccessPreview) -> Result<Vec<(String, String)>, Problem> {
+    let names = Names::new(page)?;
+    let mut keepable = Vec::new();
+    for principal in &preview.losing_credentials {
+        if may_confirm(page, *principal)? {
+            keepable.push((keep_field(*principal), names.of(principal)?.name));
+        }
+    }
+    Ok(keepable)
 }

@@ -7,8 +7,9 @@ use super::{About, activity, page_of};
 use crate::api::Answer;
 use crate::api::names::given;
 use crate::app::recovery::{Credentials, NextStep, PasswordState, bare_recovery};
+use crate::credential_authors;
 use crate::domain::credential::{origin, recovery};
-use crate::domain::{Email, UserId, authority, mail, readable};
+use crate::domain::{Email, Principal, UserId, authority, mail, readable};
 use crate::forms::{Errors, rule};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
@@ -24,6 +25,7 @@ pub(super) struct CredentialAuthors {
     pub(super) since: Moment,
     /// Whether one of them could not set it today, and so may gain rights by signing in as the user.
     pub(super) is_risk: bool,
+    pub(super) may_confirm: bool,
 }
 
 /// It has no field for a password: a form that waits for step-up keeps none, and would be sent again without it.
@@ -78,7 +80,14 @@ impl CredentialAuthors {
 
         let is_risk = !authors.outrank(rows, account, about.user.id)?;
         let is_one = names.len() == 1 && !authors.has_unknown;
-        Ok(Some(Self { names: names.join(", "), is_one, since: about.moment(authors.since), is_risk }))
+        let may_confirm = credential_authors::may_confirm(about.page, Principal::User(about.user.id))?;
+        Ok(Some(Self {
+            names: names.join(", "),
+            is_one,
+            since: about.moment(authors.since),
+            is_risk,
+            may_confirm,
+        }))
     }
 }
 

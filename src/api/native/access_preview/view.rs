@@ -28,7 +28,8 @@ pub(super) struct PreviewView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AccessDifference)]
 struct DifferenceView {
-    /// `administration` (being an administrator), `application`, `provisioned_account` (an active account in a
+    /// `administration` (being an administrator), `credentials` (those that a lesser administrator has set, which new
+    /// administrative rights revoke), `application`, `provisioned_account` (an active account in a
     /// provisioned application: those who lose it are deactivated there), `role`, `permission`, or `resource_permission` for
     /// a permission on at least one type or resource.
     kind: &'static str,
@@ -121,6 +122,7 @@ impl Names<'_> {
     fn describe(&self, privilege: &Privilege, difference: &Difference) -> Result<DifferenceView, Rejection> {
         let (kind, id, name, on) = match privilege {
             Privilege::Administration => ("administration", None, None, None),
+            Privilege::Credentials => ("credentials", None, None, None),
             Privilege::Application { name, id } => {
                 ("application", Some(id.as_str()), Some(name.as_str()), None)
             }

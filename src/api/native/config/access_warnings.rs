@@ -19,6 +19,7 @@ pub(super) fn describe(preview: &Preview) -> Vec<String> {
             Privilege::Administration => {
                 warnings.push(format!("{}.", wording.join(difference, "administrator rights")));
             }
+            Privilege::Credentials => warnings.push(format!("{}.", wording.join(difference, "credentials"))),
             Privilege::Application { id, .. } => {
                 warnings.push(format!(
                     "{}: {}",
