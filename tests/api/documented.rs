@@ -299,6 +299,8 @@ async fn programs(asker: &mut Asker<'_>) {
         ("POST ../service-accounts/{service}/enable", 200),
         ("POST ../service-accounts/{service}/keys", 201),
         ("GET ../service-accounts/{service}/keys", 200),
+        ("GET ../service-accounts/{service}/credential-authors", 200),
+        ("POST ../service-accounts/{service}/confirm-credentials", 204),
     ] {
         asker.example_of(&at(route), service, status).await;
     }

@@ -369,7 +369,7 @@ impl Things {
         let email = format!("{name}@stories.test");
         let account = &self.account;
         let credentials = json!({"email": account.email, "password": PASSWORD});
-        if route.pattern.contains("/provisioning/") {
+        if route.pattern.contains("/provisioning/") || route.pattern.ends_with("/confirm-credentials") {
             return None;
         }
         let verb = route.pattern.rsplit('/').next().unwrap();

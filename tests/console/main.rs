@@ -19,6 +19,7 @@ mod check;
 mod claims;
 mod cluster;
 mod coverage;
+mod credential_authors;
 mod delegation;
 mod deletion;
 mod directories;

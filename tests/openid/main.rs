@@ -26,6 +26,7 @@ mod offboarding;
 mod optimistic;
 mod other_browsers;
 mod pages;
+mod promotions;
 mod proofs;
 mod protocol;
 mod providers;

@@ -17,6 +17,7 @@
 //! for webhooks, [`binding_verbs`] for role bindings, [`delegation_verbs`] for managers,
 //! [`directory_verbs`] for SCIM directories, [`federation_verbs`] for identity providers,
 //! [`end_date_verbs`] for end dates, [`resource_verbs`] for resources, [`workload_verbs`] for federated credentials,
+//! [`review_verbs`] for the review of credentials,
 //! [`guard_verbs`] for the state of the guards, and [`console_verbs`] for the rest of the console.
 
 mod binding_verbs;
@@ -35,6 +36,8 @@ mod people;
 mod purges;
 mod resource_verbs;
 mod restores;
+mod review_verbs;
+mod reviews;
 mod runner;
 mod sms_verbs;
 mod webhook_verbs;
@@ -110,6 +113,7 @@ scripts!(
     link_authors,
     linking,
     lockout,
+    machine_credentials,
     mail_codes,
     mail_options,
     mails,
@@ -121,7 +125,9 @@ scripts!(
     promotions,
     providers,
     recovery,
+    resource_guards,
     resources,
+    reviewed_grants,
     saml_providers,
     roles,
     self_service,

@@ -14,5 +14,11 @@ pub(super) async fn managers(account: &Account) {
     assert!(account.set_strict_delegation(true).await.unwrap().value.strict_delegation);
     account.set_strict_delegation(false).await.unwrap();
     assert!(!account.delegation_settings().await.unwrap().value.strict_delegation);
+    for is_on in [true, false] {
+        account.set_review_manual_grants(is_on).await.unwrap();
+        assert_eq!(account.credential_review_settings().await.unwrap().value.review_manual_grants, is_on);
+        account.set_mfa_for_resource_roles(is_on).await.unwrap();
+        assert_eq!(account.mfa_role_settings().await.unwrap().value.mfa_for_resource_roles, is_on);
+    }
     roles.delete("support").await.unwrap();
 }

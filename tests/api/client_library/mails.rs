@@ -48,6 +48,8 @@ pub(super) async fn links(client: &Client, root: &Session) {
     account.sign_in("eli@example.com", NEW_PASSWORD).await.unwrap();
     users.verify_email(eli.id, "eli@example.com").await.unwrap();
     assert!(users.get(eli.id).await.unwrap().email_verified);
+    users.confirm_credentials(eli.id).await.unwrap();
+    assert!(users.credential_authors(eli.id).await.unwrap().value.items.is_empty());
     let recovery = UserRecovery::default().with_email("eli@example.com").with_password(PASSWORD);
     let recovered = users.recover(eli.id, &recovery).await.unwrap().value;
     assert_eq!((recovered.password_state.as_str(), recovered.revoked.sessions), ("set", 1));

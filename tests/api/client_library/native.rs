@@ -333,6 +333,8 @@ async fn programs(root: &Session) {
     let new = NewApiKey { label: Some("second".to_owned()), expires_in: Some(60) };
     let second = services.create_key("robot", &new).await.unwrap().value;
     services.revoke_key("robot", second.key_id).await.unwrap();
+    services.confirm_credentials("robot").await.unwrap();
+    assert!(services.credential_authors("robot").await.unwrap().value.items.is_empty());
     let keys = services.keys("robot").await.unwrap().value.items;
     let status = |id| keys.iter().find(|key| key.id == id).unwrap().status;
     assert_eq!(status(made.key.key_id), ApiKeyStatus::Active);

@@ -51,6 +51,8 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     asker.ask(&at("POST ../password-reset"), &[], Some(json!({"login": "ann"})), 202).await;
     let used = post.use_link(asker, "ann@example.com", "POST ../password-reset/complete", 204).await;
     asker.ask(&at("POST ../password-reset/complete"), &[], Some(used), 410).await;
+    asker.ask(&at("GET ../users/{user}/credential-authors"), names, None, 200).await;
+    asker.ask(&at("POST ../users/{user}/confirm-credentials"), names, None, 204).await;
     let owner = json!({"email": "ann@example.com"});
     let recovered = asker.ask(&at("POST ../users/{user}/recover"), names, Some(owner), 200).await;
     assert_eq!(recovered["password_state"], "link_sent");

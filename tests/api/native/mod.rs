@@ -19,6 +19,7 @@ mod reading;
 mod recovery;
 mod registration;
 mod repeats;
+mod resource_guards;
 mod resources;
 mod sessions;
 mod settings;

@@ -40,5 +40,6 @@ pub(super) fn commands() -> Vec<CredentialCommand> {
             needs_factor: true,
         }),
         CredentialCommand::RecordError { source_revision: 300, reason: error().reason },
+        CredentialCommand::Confirm(crate::Principal::User(user)),
     ]
 }

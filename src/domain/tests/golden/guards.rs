@@ -1,15 +1,25 @@
 //! Samples of the rows by which guards remember who has set or revoked a credential.
 
-use super::samples::{at, label, user};
+use uuid::Uuid;
+
+use super::samples::{at, group, label, role, user};
 use super::{federation, ldap, one, openid, variants};
-use crate::Principal;
-use crate::credential::origin::Authors;
+use crate::credential::machine::{MachineAuthors, MachineCredential};
+use crate::credential::origin::{AuthorSet, Authors};
+use crate::credential::promotion::{Promoted, Promotion, PromotionSweep, Right};
 use crate::credential::recovery::{RepairStep, Step};
 use crate::credential::{Cause, LastingRevocation};
 use crate::ldap::app_password::AppPassword;
+use crate::openid::client::ClientId;
 use crate::openid::cutoff::{Cutoff, Expired};
+use crate::openid::federated::FederatedCredentialId;
 use crate::openid::logout::{Target, Terms};
+use crate::openid::secret::ClientSecretId;
 use crate::openid::session::Factor;
+use crate::operator::Rights;
+use crate::{ApiKeyId, Permission, Principal, ServiceId};
+
+const ID: Uuid = Uuid::from_bytes([7; 16]);
 
 pub(super) fn authors() -> Authors {
     let principals = [Principal::User(user())].into();
@@ -25,6 +35,51 @@ pub(super) fn authors() -> Authors {
     }
 }
 
+pub(super) fn machine_authors() -> MachineAuthors {
+    let set = AuthorSet { principals: authors().principals, has_unknown: true };
+    MachineAuthors {
+        by_credential: [(MachineCredential::PublicKeys, set.clone())].into(),
+        of_tokens: set,
+        tokens_until: at(),
+    }
+}
+
+pub(super) fn promotion_sweep() -> PromotionSweep {
+    let by = Some(Principal::User(user()));
+    let promotion = Promotion { of: Promoted::Members(group()), right: Right::Role(role()), by };
+    PromotionSweep { promotions: [promotion].into(), after: by }
+}
+
+fn review_lines(text: &mut String) {
+    let credentials = [
+        MachineCredential::ApiKey(ApiKeyId::new(ID)),
+        MachineCredential::Secret(ClientSecretId(ID)),
+        MachineCredential::PublicKeys,
+        MachineCredential::Federated(FederatedCredentialId(ID)),
+    ];
+    super::variants_of("MachineCredential", &credentials, text);
+
+    let promoted = [
+        Promoted::Principal(Principal::User(user())),
+        Promoted::Client(ClientId::parse("wiki").unwrap(), ServiceId::new(ID)),
+        Promoted::Members(group()),
+        Promoted::Holders(role()),
+    ];
+    super::variants_of("Promoted", &promoted, text);
+
+    let rights = [
+        Right::Group(group()),
+        Right::Role(role()),
+        Right::Permission(Permission::parse("*").unwrap()),
+        Right::ManageAll,
+        Right::ManageRole(role()),
+        Right::ManageGroup(group()),
+        Right::Operator(Rights::Operate),
+        Right::ActAs(ServiceId::new(ID)),
+    ];
+    super::variants_of("Right", &rights, text);
+}
+
 pub(super) fn repair_step() -> RepairStep {
     RepairStep { step: Step::Password, at: at() }
 }
@@ -36,6 +91,7 @@ pub(super) fn lasting_revocation() -> LastingRevocation {
 /// The causes, and the fields that older rows lack.
 pub(super) fn lines(text: &mut String) {
     super::variants_of("Cause", &variants::all::<Cause>(), text);
+    review_lines(text);
 
     let password = AppPassword { is_by_provider_mfa: Some(true), ..ldap::app_password() };
     one("AppPassword+is_by_provider_mfa", &password, text);

@@ -30,6 +30,8 @@ pub(super) fn sign_in_settings() -> Vec<SignInSetting> {
         SignInSetting::PasskeysEnableMfa(true),
         SignInSetting::SessionLifetime(Lifetime(300)),
         SignInSetting::KeepSignedInDays(7),
+        SignInSetting::MfaForResourceRoles(true),
+        SignInSetting::ReviewManualGrants(true),
     ]
 }
 

@@ -104,7 +104,7 @@ const fn event(cause: Cause) -> &'static str {
         Cause::AccountReopened => "The account is reopened",
         Cause::Repaired => "An administrator sets an address and a password within 7 days",
         Cause::Recovered => "Recovery after a takeover",
-        Cause::Promoted => "A mapping or directory gives rights beyond those of whoever set a credential",
+        Cause::Promoted => "The user gets administrative rights beyond those of whoever set a credential",
     }
 }
 

@@ -208,6 +208,10 @@ pub(super) fn lines(text: &mut String) {
         OWN_IDENTITY(b"ids") = ();
         MAPPED_MEMBER(b"ids") = federation::identity().id;
         CREDENTIAL_AUTHORS(b"id") = guards::authors();
+        MACHINE_AUTHORS(b"path") = guards::machine_authors();
+        PROMOTION_SWEEP(&[]) = guards::promotion_sweep();
+        REVIEW_MANUAL_GRANTS(&[]) = true;
+        MFA_FOR_RESOURCE_ROLES(&[]) = true;
         REPAIR_STEP(b"id") = guards::repair_step();
         LASTING_REVOCATION(b"id") = guards::lasting_revocation();
         PROVIDER_OPTIONS(b"id") = federation::options();
@@ -216,6 +220,8 @@ pub(super) fn lines(text: &mut String) {
         SESSION_LIMITS(&[]) = mails::session_limits();
         WAS_DISABLED(b"id") = ();
         APPLICATION_USE(b"path") = offboarding::application_use();
+        REMOTE_ACCOUNTS(b"path") = offboarding::remote_accounts();
+        DROPPED_TOKENS(b"id") = offboarding::stored().ended_at;
         USER_OFFBOARDING(b"id") = offboarding::stored();
         OPEN_OFFBOARDING(b"id") = ();
         USER_LOGOUT_DUE(b"path") = ();

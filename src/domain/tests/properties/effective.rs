@@ -9,6 +9,7 @@ use super::pools::{GROUPS, ROLES, account, any_group, any_role, any_user, group,
 use super::steps::{self, By, Step};
 use super::world::World;
 use crate::effective::{self, Audience, Entitlement, Grantor, Path, Source};
+use crate::end_date::EndDateCommand;
 use crate::group::{self as groups, GroupCommand, nested};
 use crate::openid::OpenIdCommand;
 use crate::openid::access::{self, AccessChanges};
@@ -61,7 +62,9 @@ fn decide(rows: &dyn Read, account: AccountId, id: UserId, audience: &Audience) 
         Audience::Of(Entitlement::Group(group)) => {
             nested::all_groups_of(rows, account, &who).unwrap().contains(*group)
         }
-        Audience::Of(Entitlement::Role(role)) => effective::has_role(rows, account, &who, role).unwrap(),
+        Audience::Of(Entitlement::Role(role)) => {
+            effective::has_role(rows, account, &who, role, effective::RoleScope::Everywhere).unwrap()
+        }
         Audience::Of(Entitlement::Root) => is_root,
         Audience::Of(Entitlement::Operator) => {
             crate::operator::rights(rows, account, &who).unwrap().is_some()
@@ -169,6 +172,9 @@ pub(super) fn check(rows: &dyn Read, account: AccountId, now: Timestamp) -> Vec<
         for id in &users {
             let paths = effective::paths_to(rows, account, *id, &audience).unwrap();
             assert_eq!(!paths.is_empty(), allowed.contains(id), "{id} {audience:?}");
+            let tracer = effective::Tracer::new(rows, account, *id).unwrap();
+            let one = tracer.find_path(&effective::PathGoal::Audience(audience.clone())).unwrap();
+            assert!(one.map_or(paths.is_empty(), |one| paths.contains(&one)), "{id} {audience:?}");
             for path in paths {
                 check_path(rows, account, *id, &path);
                 sources.extend(path.into_iter().filter_map(|step| step.granted_by).map(|by| by.source));
@@ -241,4 +247,29 @@ fn each_step_keeps_its_own_grantor_until_it_is_granted_anew() {
         tables::GRANTED.delete(&mut world.rows, account(0), &key);
     }
     assert_eq!(grantors(&world), [None, None, None]);
+}
+
+#[test]
+fn whoever_changes_the_end_date_of_a_member_is_the_grantor() {
+    let since = crate::level::END_DATE_GRANTORS;
+    for (level, after_change) in [(since - 1, 0), (since, 1)] {
+        let mut world = new_world();
+        tables::LEVEL.put(&mut world.rows, &[], &level).unwrap();
+        let in_an_hour = Some(Timestamp(world.at.0 + 3_600_000));
+
+        for (caller, expires_at, grantor) in [(0, in_an_hour, 0), (1, in_an_hour, 0), (1, None, after_change)]
+        {
+            let by = Actor::SignedIn { principal: Principal::User(user(caller)), session: session(caller) };
+            let add =
+                EndDateCommand::AddMember { group: group(0), member: Principal::User(user(2)), expires_at };
+            world.must(account(0), &by, Action::EndDate(add));
+
+            let audience = Audience::Of(Entitlement::Group(group(0)));
+            let paths = effective::paths_to(&world.rows, account(0), user(2), &audience).unwrap();
+            assert_eq!(
+                paths[0][0].granted_by,
+                Some(Grantor::by(Principal::User(user(grantor)), Source::Direct))
+            );
+        }
+    }
 }

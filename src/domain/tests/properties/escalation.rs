@@ -12,11 +12,12 @@ mod holdings;
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
-use proptest::test_runner::Config;
+use proptest::strategy::ValueTree;
+use proptest::test_runner::{Config, TestRunner};
 
 use super::pools::{SERVICES, USERS, account, api_key, role, secret, service, session, user};
 use super::world::{World, new_user};
-use super::{access, config, directories, links, mails, providers};
+use super::{access, config, directories, links, mails, providers, resources};
 use crate::authority::permission;
 use crate::binding::Target;
 use crate::delegation::{self, DelegationCommand};
@@ -38,7 +39,8 @@ use crate::sign_in;
 use crate::user::{NewUser, PasswordlessUser, UserChanges, UserCommand, UserStatus};
 use crate::{
     AccountId, Action, Actor, Command, Email, Lifetime, Origin, Permission, Principal, Reply, RoleName, Rows,
-    SessionId, UserName, account as accounts, service as services, session as sessions, user as users,
+    SessionId, UserName, account as accounts, level, resource, service as services, session as sessions,
+    user as users,
 };
 use histories::{CLIENTS, Order, Start, client_id, new_client, order, start};
 use holdings::Holdings;
@@ -238,6 +240,16 @@ impl Walk {
         held
     }
 
+    /// Each resource with each one whose bindings reach it.
+    fn ancestors(&self) -> BTreeSet<(Target, Target)> {
+        let mut pairs = BTreeSet::new();
+        for one in resources::RESOURCES.map(|name| Target::parse(name).unwrap()) {
+            let ancestors = resource::ancestors_of(&self.world.rows, self.account, &one).unwrap();
+            pairs.extend(ancestors.into_iter().flatten().map(|ancestor| (one.clone(), ancestor)));
+        }
+        pairs
+    }
+
     /// The claim mappings of all clients.
     fn mappings(&self) -> Vec<(u8, Mapping)> {
         let of = |n| mapping::of(&self.world.rows, self.account, &client_id(n)).unwrap();
@@ -349,44 +361,79 @@ impl Walk {
     }
 }
 
+const MOVED: &str = "the bindings of another resource gained";
+
+fn climb(mut walk: Walk, orders: Vec<Order>) -> Result<(), TestCaseError> {
+    for order in orders {
+        let (who, action) = match order {
+            Order::Group(who, action) => (who, action),
+            Order::Owner(action) => {
+                walk.administer(action);
+                continue;
+            }
+        };
+        let (before, mappings) = (walk.held(), walk.mappings());
+        let ancestors = walk.ancestors();
+        let is_strict = delegation::is_strict(&walk.world.rows, walk.account).unwrap();
+        let Some(has_joined) = walk.execute(who, action.clone()) else { continue };
+        prop_assert_eq!(
+            before.excess(&walk.held(), is_strict),
+            None,
+            "by {:?}; before {:?}",
+            &action,
+            &before
+        );
+        prop_assert!(!has_joined || before.holds(permission::WRITE_USERS), "a user gained by {action:?}");
+        for (moved, _) in walk.ancestors().difference(&ancestors) {
+            // A manager may give itself the permission first, in the same transaction.
+            let wildcard = format!("{}:*", moved.kind().unwrap());
+            prop_assert!(before.holds(&wildcard) || walk.held().holds(&wildcard), "{MOVED} by {action:?}");
+        }
+        let is_directory = action.each().iter().any(directories::controls_one);
+        prop_assert!(
+            !is_directory || before.holds(permission::EVERYTHING),
+            "a directory gained by {action:?}"
+        );
+        let is_provider = action.each().iter().any(providers::controls_one);
+        prop_assert!(!is_provider || before.holds(permission::EVERYTHING), "a provider gained by {action:?}");
+        let is_mapped = walk.mappings().iter().any(|mapping| !mappings.contains(mapping));
+        prop_assert!(!is_mapped || before.manages_all(), "a claim gained by {action:?}");
+        let is_provisioning = action.each().iter().any(|one| matches!(one, Action::Provisioning(_)));
+        let may_provision = before.manages_all() && before.holds(permission::READ_USERS);
+        prop_assert!(!is_provisioning || may_provision, "the users' data gained by {action:?}");
+        if action.each().iter().any(|one| matches!(one, Action::User(UserCommand::SetAttributes { .. }))) {
+            let may = before.holds(permission::ASSIGN_ROLES) && (!is_strict || before.manages_all());
+            prop_assert!(may, "an attribute gained by {action:?}");
+        }
+        prop_assert!(
+            accounts::open_account(&walk.world.rows, walk.account).is_ok(),
+            "the account was closed by {action:?}"
+        );
+        prop_assert!(!walk.colluding.contains(&principal(0)), "the root user was taken over: {action:?}");
+    }
+    Ok(())
+}
+
 proptest! {
     // The histories are short and few of them gain anything, so this test needs more cases.
     #![proptest_config(Config { cases: config().cases * 8, ..config() })]
 
     #[test]
     fn nobody_climbs(start in start(), orders in prop::collection::vec(order(), 1..120)) {
-        let mut walk = Walk::new(&start);
-        for order in orders {
-            let (who, action) = match order {
-                Order::Group(who, action) => (who, action),
-                Order::Owner(action) => {
-                    walk.administer(action);
-                    continue;
-                }
-            };
-            let (before, mappings) = (walk.held(), walk.mappings());
-            let is_strict = delegation::is_strict(&walk.world.rows, walk.account).unwrap();
-            let Some(has_joined) = walk.execute(who, action.clone()) else { continue };
-            prop_assert_eq!(before.excess(&walk.held(), is_strict), None, "by {:?}; before {:?}", &action, &before);
-            prop_assert!(!has_joined || before.holds(permission::WRITE_USERS), "a user gained by {action:?}");
-            let is_directory = action.each().iter().any(directories::controls_one);
-            prop_assert!(!is_directory || before.holds(permission::EVERYTHING), "a directory gained by {action:?}");
-            let is_provider = action.each().iter().any(providers::controls_one);
-            prop_assert!(!is_provider || before.holds(permission::EVERYTHING), "a provider gained by {action:?}");
-            let is_mapped = walk.mappings().iter().any(|mapping| !mappings.contains(mapping));
-            prop_assert!(!is_mapped || before.manages_all(), "a claim gained by {action:?}");
-            let is_provisioning = action.each().iter().any(|one| matches!(one, Action::Provisioning(_)));
-            let may_provision = before.manages_all() && before.holds(permission::READ_USERS);
-            prop_assert!(!is_provisioning || may_provision, "the users' data gained by {action:?}");
-            if action.each().iter().any(|one| matches!(one, Action::User(UserCommand::SetAttributes { .. }))) {
-                let may = before.holds(permission::ASSIGN_ROLES) && (!is_strict || before.manages_all());
-                prop_assert!(may, "an attribute gained by {action:?}");
-            }
-            prop_assert!(
-                accounts::open_account(&walk.world.rows, walk.account).is_ok(),
-                "the account was closed by {action:?}"
-            );
-            prop_assert!(!walk.colluding.contains(&principal(0)), "the root user was taken over: {action:?}");
-        }
+        climb(Walk::new(&start), orders)?;
     }
+}
+
+#[test]
+fn the_histories_find_that_a_manager_moved_resources_in_an_earlier_release() {
+    let mut runner = TestRunner::deterministic();
+    let histories = (start(), prop::collection::vec(order(), 1..120));
+
+    let is_found = (0..1_000).any(|_| {
+        let (start, orders) = histories.new_tree(&mut runner).unwrap().current();
+        let mut walk = Walk::new(&start);
+        tables::LEVEL.put(&mut walk.world.rows, &[], &(level::RESOURCE_GUARDS - 1)).unwrap();
+        climb(walk, orders).is_err_and(|fault| fault.to_string().contains(MOVED))
+    });
+    assert!(is_found);
 }

@@ -15,6 +15,7 @@ mod model;
 mod moves;
 mod oracles;
 mod people;
+mod pipeline;
 pub(in crate::tests) mod recording;
 mod samples;
 mod writers;
@@ -26,7 +27,8 @@ use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, TestRunner};
 
 use company::Company;
-use moves::{Move, history};
+use moves::{Channel, Move, history};
+use pipeline::{Job, Row};
 
 /// All that the properties excuse. Each is a row of "Exceptions" in the manual.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,18 +38,22 @@ enum Exception {
 
     SessionOlderThanRequirement,
     GrantInPerson,
+    Confirmed,
     ApplicationPermission,
     Restore,
 }
 
 /// How each row of the manual begins. A row without an [`Exception`] is about something that the histories do not do.
-const EXCEPTIONS: [(&str, Option<Exception>); 10] = [
+const EXCEPTIONS: [(&str, Option<Exception>); 12] = [
     ("A paused app password works again", Some(Exception::PausedAppPassword)),
     ("An invitation or an administrator's link works again", Some(Exception::PausedLink)),
     ("A session from before MFA was required continues", Some(Exception::SessionOlderThanRequirement)),
     // The node checks the age of a password, not `apply`.
     ("An expired password works again", None),
     ("An administrator who gives a user a role or a group in person", Some(Exception::GrantInPerson)),
+    ("Confirmed credentials stay", Some(Exception::Confirmed)),
+    // The help desk acts in person, and in this release.
+    ("A credential whose author is unknown stays", None),
     ("Permissions of applications", Some(Exception::ApplicationPermission)),
     // A membership is no credential.
     ("A member stays in a group that is no longer mapped", None),
@@ -93,7 +99,7 @@ proptest! {
 
     #[test]
     fn nobody_acts_with_a_permission_that_nobody_entitled_gave(moves in history(moves::PROMOTIONS)) {
-        play(&moves, oracles::check_permissions)?;
+        play(&moves, |company| oracles::check_permissions(company).and(oracles::check_machines(company)))?;
     }
 
     #[test]
@@ -105,6 +111,48 @@ proptest! {
     fn after_a_recovery_nothing_of_the_intruder_signs_in(moves in history(moves::TAKEOVERS)) {
         play(&moves, oracles::check_recoveries)?;
     }
+}
+
+/// Whether the oracle objects, under the rules before the review of all grants, to a move that `is_meant`.
+fn finds_in_earlier_release(
+    oracle: fn(&mut Company) -> Result<(), String>,
+    is_meant: fn(&Move) -> bool,
+) -> bool {
+    let mut runner = TestRunner::deterministic();
+    let histories = history(moves::PROMOTIONS);
+
+    (0..1_000).any(|_| {
+        let mut company = Company::at_level(crate::level::CREDENTIAL_REVIEWS - 1);
+        histories.new_tree(&mut runner).unwrap().current().iter().any(|one| {
+            let is_judged = is_meant(one) && oracle(&mut company).is_ok();
+            company.make(one);
+            is_judged && oracle(&mut company).is_err()
+        })
+    })
+}
+
+#[test]
+fn the_histories_find_that_a_restore_promoted_a_newer_key_in_an_earlier_release() {
+    let check_keys = |company: &mut Company| {
+        company.planted.retain(|planted| planted.is_key_set());
+        oracles::check_machines(company)
+    };
+    assert!(finds_in_earlier_release(check_keys, |one| matches!(one, Move::Restore)));
+}
+
+#[test]
+fn the_histories_find_that_a_plan_promoted_a_password_in_an_earlier_release() {
+    let check_passwords = |company: &mut Company| {
+        let ways = oracles::ways_in(company, 0, model::Person::Desk);
+        if ways.iter().any(|(way, _)| *way == "password") {
+            oracles::check_permissions(company)
+        } else {
+            Ok(())
+        }
+    };
+    assert!(finds_in_earlier_release(check_passwords, |one| {
+        matches!(one, Move::Pipeline(Job::Promote { row: Row::Binding, channel: Channel::Plan, .. }))
+    }));
 }
 
 /// Every writer of the company names its grantor, and the views of effective access stay true.

@@ -164,7 +164,8 @@ fn check(preview: &Preview, before: &dyn Read, after: &dyn Read, now: Timestamp)
     for (privilege, difference) in &preview.differences {
         let is_unknown = matches!(privilege, Privilege::Permission(one) | Privilege::ResourcePermission(one)
             if !PERMISSIONS.contains(&one.as_str()));
-        if is_unknown {
+        // Credentials are no access. `script/reviews.rs` compares them.
+        if is_unknown || *privilege == Privilege::Credentials {
             continue;
         }
 

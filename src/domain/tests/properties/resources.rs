@@ -21,7 +21,8 @@ use crate::rows::{joined, tables};
 use crate::user::attributes::Attributes;
 use crate::{AccountId, Action, Actor, Command, Permission, Principal, Rejection, level};
 
-const RESOURCES: [&str; 6] = ["drive/1", "folder/1", "folder/2", "folder/3", "record/1", "record/2"];
+pub(super) const RESOURCES: [&str; 6] =
+    ["drive/1", "folder/1", "folder/2", "folder/3", "record/1", "record/2"];
 const TYPES: [&str; 3] = ["drive/*", "folder/*", "record/*"];
 /// What the caller may hold.
 const POWERS: [&str; 4] = [permission::WRITE_RESOURCES, "drive:*", "folder:*", "record:*"];

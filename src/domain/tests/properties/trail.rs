@@ -24,7 +24,13 @@ use crate::webhook::WebhookCommand;
 use crate::{AccountId, Action, Reply};
 
 /// The records that a command writes for each credential that it adds or revokes on the way.
-const SIDE_EFFECTS: [&str; 3] = ["app-password.revoke", "identity.add", "identity.remove"];
+const SIDE_EFFECTS: [&str; 5] = [
+    "app-password.revoke",
+    "identity.add",
+    "identity.remove",
+    "service-account.revoke-credentials",
+    "credentials.warn",
+];
 
 const MEMBERSHIPS: [&str; 4] = ["role.assign", "role.unassign", "group.add-member", "group.remove-member"];
 

@@ -7,7 +7,7 @@ use super::federation_verbs::{self, Assertions};
 use super::words::{Labels, Words, refresh_token, secret, session_id};
 use super::{
     binding_verbs, console_verbs, delegation_verbs, directory_verbs, end_date_verbs, group_verbs,
-    guard_verbs, hosted_verbs, mail_verbs, resource_verbs, webhook_verbs, workload_verbs,
+    guard_verbs, hosted_verbs, mail_verbs, resource_verbs, review_verbs, webhook_verbs, workload_verbs,
 };
 use crate::decision::Facts;
 use crate::reseal::{self, SealedSecret};
@@ -142,6 +142,9 @@ impl Runner {
             return Some(action);
         }
         if let Some(action) = workload_verbs::action(words, &mut self.labels, &self.rows, self.account) {
+            return Some(action);
+        }
+        if let Some(action) = review_verbs::action(words, &mut self.labels) {
             return Some(action);
         }
         if let Some(action) = console_verbs::action(words, &mut self.labels) {
@@ -381,6 +384,7 @@ impl Runner {
             .or_else(|| hosted_verbs::answer(words, &mut self.labels, rows, account))
             .or_else(|| console_verbs::answer(words, &mut self.labels, rows, account))
             .or_else(|| guard_verbs::answer(words, &mut self.labels, rows, account, at))
+            .or_else(|| review_verbs::answer(words, &mut self.labels, rows, account, at))
             .or_else(|| workload_verbs::answer(words, rows, account))
             .or_else(|| webhook_verbs::answer(words, &mut self.labels, rows, account))
             .unwrap_or_else(|| self.answer_of_subjects(words))

@@ -9,7 +9,7 @@ use super::super::pools::{
     ROLES, SERVICES, USERS, any_group, any_permission, any_principal, any_role, any_service, secret, user,
 };
 use super::super::steps::{self, role_action, service_action, user_action};
-use super::super::{access, directories, links, providers, workloads};
+use super::super::{access, directories, links, providers, resources, workloads};
 use crate::authority::permission;
 use crate::delegation::Manages;
 use crate::mail::invitation::profile::Profile;
@@ -47,7 +47,9 @@ pub(super) struct Start {
 /// The number of clients that the commands are about.
 pub(super) const CLIENTS: u8 = 2;
 
-const POWERS: [&str; 9] = [
+const POWERS: [&str; 11] = [
+    permission::WRITE_RESOURCES,
+    "folder:*",
     permission::WRITE_GROUPS,
     "iam:users:*",
     permission::WRITE_USERS,
@@ -122,6 +124,7 @@ fn climbing() -> impl Strategy<Value = Action> {
         5 => access::action(),
         1 => directories::administration(),
         1 => providers::action(),
+        2 => resources::action(),
         1 => steps::action().boxed(),
     ]
     .boxed();

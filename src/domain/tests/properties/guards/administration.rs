@@ -235,8 +235,14 @@ impl Company {
     }
 
     pub(super) fn set(&mut self, rule: Rule, is_tight: bool, channel: Channel) {
-        let actions = vec![self.action_for(rule, is_tight)];
-        let action = match channel {
+        let action = self.action_for(rule, is_tight);
+        let action = self.send_through(channel, action);
+        drop(self.run_as(Staff::Administrator, action));
+    }
+
+    pub(super) fn send_through(&self, channel: Channel, action: Action) -> Action {
+        let actions = vec![action];
+        match channel {
             Channel::Api => actions[0].clone(),
             Channel::Transaction => Action::Transaction(actions),
             Channel::Plan => {
@@ -250,8 +256,7 @@ impl Company {
                 };
                 Action::Configuration(ConfigurationCommand::Apply(plan))
             }
-        };
-        drop(self.run_as(Staff::Administrator, action));
+        }
     }
 
     fn action_for(&mut self, rule: Rule, is_tight: bool) -> Action {

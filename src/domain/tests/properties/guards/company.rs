@@ -13,8 +13,10 @@ use super::super::world::{World, new_user};
 use super::coverage::name_of;
 use super::model::{Held, Mfa, Person, SEATS, Seat, Secret};
 use super::moves::{Move, Staff};
+use super::pipeline::Planted;
 use super::{Exception, administration, chores, oracles, writers};
 use crate::binding::{BindingKey, Grantee, Target};
+use crate::credential::CredentialCommand;
 use crate::factor::FactorCommand;
 use crate::federation::{ProviderId, ProviderRef, provider};
 use crate::group::{GroupCommand, NewGroup};
@@ -24,6 +26,7 @@ use crate::openid::client::ClientId;
 use crate::restore::RestoredRow;
 use crate::role::NewRole;
 use crate::rows::overlay::{Changes, Overlay};
+use crate::rows::{is_row, prefix_of, tables};
 use crate::session::{self, Grant, NewRefresh, NewSession, Proof, TokenProfile, UsedPasskey};
 use crate::testing::MemoryRows;
 use crate::user::{self, User, UserStatus};
@@ -62,6 +65,9 @@ pub(super) struct Company {
     pub(super) world: World,
     pub(super) seats: [Seat; SEATS],
     pub(super) held: Vec<Held>,
+    pub(super) planted: Vec<Planted>,
+    /// Those whose credentials the administrator has confirmed.
+    pub(super) confirmed: BTreeSet<Principal>,
     /// A secret that was accepted after it had been rejected.
     pub(super) revived: Option<String>,
     /// The commands that were accepted, and the situations that were reached.
@@ -162,9 +168,15 @@ impl Staff {
     pub(super) fn permissions(self) -> BTreeSet<Permission> {
         let texts: &[&str] = match self {
             Self::Administrator => &["*"],
-            Self::Desk => {
-                &["iam:users:*", "iam:groups:*", "iam:roles:*", "iam:sessions:*", "iam:imports:write"]
-            }
+            Self::Desk => &[
+                "iam:users:*",
+                "iam:groups:*",
+                "iam:roles:*",
+                "iam:sessions:*",
+                "iam:imports:write",
+                "iam:clients:*",
+                "iam:service-accounts:*",
+            ],
         };
         texts.iter().map(|text| Permission::parse(text).unwrap()).collect()
     }
@@ -240,6 +252,8 @@ impl Company {
             // The other generators know the first of these IDs.
             seats: [5, 80].map(|n| Seat::new(pools::user(n))),
             held: Vec::new(),
+            planted: Vec::new(),
+            confirmed: BTreeSet::new(),
             revived: None,
             reached: BTreeSet::new(),
             trace: Vec::new(),
@@ -248,6 +262,19 @@ impl Company {
             saved: None,
             drawn: 0,
         }
+    }
+
+    /// The company under the rules of an earlier release, without the rows that it does not know.
+    pub(super) fn at_level(level: u32) -> Self {
+        let mut company = Self::new();
+        let prefix = prefix_of(acme());
+        let rows = &mut company.world.rows;
+
+        rows.rows.retain(|key, row| {
+            key.strip_prefix(prefix.as_slice()).is_none_or(|below| is_row(below, &row.value, level))
+        });
+        tables::LEVEL.put(rows, &[], &level).unwrap();
+        company
     }
 
     pub(super) fn make(&mut self, one: &Move) {
@@ -267,6 +294,7 @@ impl Company {
                 self.set(*rule, false, *channel);
             }
             Move::Expire { seat, is_membership, returns } => self.expire(*seat, *is_membership, *returns),
+            Move::Pipeline(job) => self.run_job(*job),
             Move::Wait(ms) => self.wait(*ms),
             Move::BackUp => self.saved = Some((backup(&self.world.rows, acme()), self.seats.clone())),
             Move::Restore => self.restore(),
@@ -375,6 +403,9 @@ impl Company {
             self.reached.insert(name);
             self.accepted.push((self.world.at, self.world.rows.revision, command.clone()));
             self.deliver_links(command);
+            if let Action::Credential(CredentialCommand::Confirm(principal)) = command.action {
+                self.confirmed.insert(principal);
+            }
         }
         oracles::note_rejections(self);
     }

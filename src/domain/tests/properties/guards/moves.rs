@@ -10,6 +10,7 @@ use super::super::{access, console, links, protocols};
 use super::chores::Chore;
 use super::company::{App, Idp};
 use super::model::{Person, SEATS};
+use super::pipeline::{Job, KeyKind, Row, Worker};
 
 #[derive(Clone, Debug)]
 pub(super) enum Move {
@@ -43,6 +44,7 @@ pub(super) enum Move {
         returns: bool,
     },
     Chore(usize, Chore),
+    Pipeline(Job),
     Wait(u64),
     BackUp,
     Restore,
@@ -251,7 +253,7 @@ pub(super) const PROMOTIONS: Bias = Bias {
     mfa_rules: 1,
     other_rules: 1,
     other_commands: 2,
-    scene: plant_and_promote,
+    scene: || prop_oneof![3 => plant_and_promote(), 1 => plant_in_robot()].boxed(),
 };
 pub(super) const MFA: Bias = Bias {
     desk: 1,
@@ -346,9 +348,40 @@ fn plant_and_promote() -> BoxedStrategy<Vec<Move>> {
         let demote = [Writer::ScimGroup { joins: false }, Writer::LdapGroup { joins: false }]
             .map(|one| Move::Write(0, one));
         let plant = [Task::Demote, Task::ResetMfa, task].map(|task| Move::Manage(0, Staff::Desk, task));
-        demote.into_iter().chain(plant).chain(desk).chain(owner).chain([promotion]).collect()
+        let undo = Move::Pipeline(Job::Demote(Worker::Employee(0)));
+        demote.into_iter().chain([undo]).chain(plant).chain(desk).chain(owner).chain([promotion]).collect()
     });
     scene.boxed()
+}
+
+/// The robot gets its rights afterwards, or gets them back from a backup.
+fn plant_in_robot() -> BoxedStrategy<Vec<Move>> {
+    let parts = (plant(), promote(Worker::Robot), any::<bool>());
+    let scene = parts.prop_map(|(plant, promote, restores)| {
+        let demote = Move::Pipeline(Job::Demote(Worker::Robot));
+        if restores {
+            vec![promote, Move::BackUp, demote, plant, Move::Restore]
+        } else {
+            vec![demote, plant, promote]
+        }
+    });
+    scene.boxed()
+}
+
+fn plant() -> BoxedStrategy<Move> {
+    let kind = select(vec![KeyKind::ApiKey, KeyKind::Secret, KeyKind::PublicKeys, KeyKind::Federated]);
+    kind.prop_map(|kind| Move::Pipeline(Job::Plant(kind))).boxed()
+}
+
+fn promote(who: Worker) -> BoxedStrategy<Move> {
+    let row = select(vec![Row::Role, Row::Member, Row::Binding, Row::Nesting, Row::Permission, Row::Link]);
+    let channel = select(vec![Channel::Api, Channel::Transaction, Channel::Plan]);
+    let parts = (row, channel, prop::bool::weighted(0.2));
+    parts
+        .prop_map(move |(row, channel, in_person)| {
+            Move::Pipeline(Job::Promote { who, row, channel, in_person })
+        })
+        .boxed()
 }
 
 fn take_over() -> BoxedStrategy<Vec<Move>> {
@@ -388,6 +421,8 @@ fn any_move(bias: Bias) -> BoxedStrategy<Move> {
         (3, manage(Staff::Administrator)),
         (3, (seat(), writer()).prop_map(|(seat, writer)| Move::Write(seat, writer)).boxed()),
         (bias.promotions, promotion()),
+        (bias.desk.div_ceil(4), prop_oneof![plant(), promote(Worker::Robot)].boxed()),
+        (bias.mfa_rules.div_ceil(4), seat().prop_map(|seat| Move::Pipeline(Job::ShareWithMfa(seat))).boxed()),
         (bias.mfa_rules, change(mfa_rule(), 0.6)),
         (bias.other_rules, change(other_rule(), 0.4)),
         (
@@ -523,7 +558,7 @@ fn writer() -> BoxedStrategy<Writer> {
     writer.boxed()
 }
 
-/// A mapping or a directory makes the employee an administrator.
+/// A mapping, a directory or the pipeline makes the employee an administrator.
 fn promotion() -> BoxedStrategy<Move> {
     let promotion =
         (0..4_u8, seat(), idp(), any::<bool>()).prop_map(|(kind, seat, idp, has_mfa)| match kind {
@@ -536,7 +571,7 @@ fn promotion() -> BoxedStrategy<Move> {
                 Vec::new(),
             ),
         });
-    promotion.boxed()
+    prop_oneof![2 => promotion, 1 => promote(Worker::Employee(0))].boxed()
 }
 
 fn expiry() -> BoxedStrategy<Move> {

@@ -88,7 +88,8 @@ pub(super) fn check_permissions(company: &mut Company) -> Result<(), String> {
             given.iter().chain(&company.seats[seat].excused).any(|own| own.covers(one.as_str()))
                 || Exception::ApplicationPermission.excuses(!permission::is_administrative(one.as_str()))
         };
-        if current.iter().all(is_entitled) {
+        let is_confirmed = company.confirmed.contains(&Principal::User(company.seats[seat].user));
+        if Exception::Confirmed.excuses(is_confirmed) || current.iter().all(is_entitled) {
             continue;
         }
 
@@ -96,6 +97,22 @@ pub(super) fn check_permissions(company: &mut Company) -> Result<(), String> {
             if let Some(gained) = permissions.iter().find(|one| !is_entitled(one)) {
                 return Err(format!("the help desk has `{gained}` as employee {seat}, by its {way}"));
             }
+        }
+    }
+    Ok(())
+}
+
+/// The same for whichever service account it can sign in as.
+pub(super) fn check_machines(company: &mut Company) -> Result<(), String> {
+    let rows = &company.world.rows;
+    let given = Staff::Desk.permissions();
+
+    for planted in &company.planted {
+        let Some(service) = planted.signs_in_as(rows, company.world.at) else { continue };
+        let permissions = effective::permissions_of(rows, acme(), &Principal::Service(service)).unwrap();
+        if let Some(gained) = permissions.iter().find(|one| !given.iter().any(|own| own.covers(one.as_str())))
+        {
+            return Err(format!("the help desk has `{gained}` by {planted:?}"));
         }
     }
     Ok(())
@@ -244,10 +261,12 @@ fn requires_mfa(rows: &dyn Read, user: UserId, now: Timestamp) -> bool {
         FactorKind::RecoveryCodes(_) => false,
     });
     let is_demanded = sign_in::of(rows, acme()).unwrap().demand.is_some_and(|demand| {
-        let has_role = |role| effective::has_role(rows, acme(), &Principal::User(user), role).unwrap();
-        demand.grace == Lifetime(0)
-            && demand.since <= now
-            && (demand.roles.is_empty() || demand.roles.iter().any(has_role))
+        let counts_resources = sign_in::has_mfa_for_resource_roles(rows, acme()).unwrap();
+        let grants = effective::grants_of(rows, acme(), &Principal::User(user), usize::MAX).unwrap();
+        let mut keys = grants.iter().map(|grant| &grant.binding.key);
+        let has_role =
+            keys.any(|key| demand.roles.contains(&key.role) && (counts_resources || key.on.is_all()));
+        demand.grace == Lifetime(0) && demand.since <= now && (demand.roles.is_empty() || has_role)
     });
     has_turned_it_on || is_demanded
 }

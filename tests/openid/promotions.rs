@@ -1,0 +1,71 @@
+//! A credential gains no rights after it was set.
+
+use serde_json::json;
+use support::browser::posted;
+use support::harness::{NEW_PASSWORD, OPENID_BASE, World};
+use support::openid::Application;
+use support::proofs::{Key, assertion};
+
+#[tokio::test]
+async fn a_restore_drops_a_key_that_is_newer_than_its_backup() {
+    let world = World::new();
+    let account = world.account().await;
+    account.role(&world, "all", &["*"]).await;
+    account.role(&world, "apps", &["iam:clients:*", "iam:service-accounts:*"]).await;
+    account.service(&world, "robot", &["all"]).await;
+    let ada = account.user(&world, "ada", &["apps"]).await;
+    let job = Application::of(&world, &account, json!({"service_account": "robot"})).await;
+    let key = Key::new();
+    let sign_in = async || {
+        let signed = assertion(&key, &job.id, &json!(format!("{OPENID_BASE}{}", job.issuer)));
+        let form = [
+            ("grant_type", "client_credentials"),
+            ("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"),
+            ("client_assertion", signed.as_str()),
+        ];
+        posted(world.post(1, format!("{}/token", job.issuer)), &form).await
+    };
+
+    let restore = account.backup(World::node(0)).await;
+    account.ask(&world, 0, "DELETE", "/service-accounts/robot/roles/all").await.is(200);
+    let keys = json!({"jwks": {"keys": [key.jwk]}});
+    world
+        .ask(0, "PATCH", account.at(&format!("/clients/{}", job.id)))
+        .by(&ada.token)
+        .json(&keys)
+        .await
+        .is(200);
+    sign_in().await.is(200);
+
+    restore.await;
+    sign_in().await.is(401);
+    job.token(2, &[("grant_type", "client_credentials")]).await.is(200);
+}
+
+#[tokio::test]
+async fn a_pipeline_that_promotes_a_group_revokes_the_passwords_that_nobody_has_confirmed() {
+    let world = World::new();
+    let account = world.account().await;
+    account.role(&world, "all", &["*"]).await;
+    account.role(&world, "desk", &["iam:users:*"]).await;
+    let desk = account.user(&world, "desk", &["desk"]).await;
+    let pipeline = account.service(&world, "pipeline", &["all"]).await;
+    let group =
+        account.send(&world, 0, "POST", "/groups", json!({"name": "Platform"})).await.is(201).text("id");
+    for name in ["ann", "ben"] {
+        let body = json!({"name": name, "password": NEW_PASSWORD});
+        world.post(0, account.at("/users")).by(&desk.token).json(&body).await.is(201);
+        account.ask(&world, 0, "PUT", &format!("/groups/{group}/members/users/{name}")).await.is(200);
+    }
+
+    let authors = account.ask(&world, 1, "GET", "/users/ann/credential-authors").await.is(200);
+    assert_eq!(authors.items()[0]["authors"], json!([format!("user/{}", desk.id)]));
+    world.post(1, account.at("/users/ann/confirm-credentials")).by(&pipeline.token).await.is(403);
+    account.ask(&world, 1, "POST", "/users/ben/confirm-credentials").await.is(204);
+
+    let config = json!({"config": {"version": 1, "groups": {"Platform": {"roles": ["all"]}}}});
+    world.post(0, account.at("/config/apply")).by(&pipeline.token).json(&config).await.is(200);
+
+    account.sign_in(&world, 2, "ann", NEW_PASSWORD).await.is(401);
+    account.sign_in(&world, 2, "ben", NEW_PASSWORD).await.is(200);
+}
