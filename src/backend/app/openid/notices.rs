@@ -1,7 +1,7 @@
 //! Sends logout tokens to applications (OpenID Connect Back-Channel Logout).
 //!
 //! The leader delivers the queue of [`logout`]. A new leader starts from its beginning, so a token may be sent twice, but none
-//! is skipped.
+//! is skipped. Each account sends in a task of its own, so that it does not wait for the slow applications of another.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -11,10 +11,12 @@ use std::time::Duration;
 use conclave_cluster::state::View;
 use futures_util::{StreamExt, stream};
 use serde_json::json;
+use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use super::IssuerUrls;
 use crate::app::changed_accounts::ChangedAccounts;
+use crate::app::sender::Queue;
 use crate::app::{App, Failure};
 use crate::auth::mint::Mint;
 use crate::domain::audit::{Observation, Trail};
@@ -26,12 +28,12 @@ use crate::domain::openid::notice::{self, BrowserState, NoticeKey};
 use crate::domain::openid::{OpenIdCommand, legacy_id};
 use crate::domain::{AccountId, Action, Actor, Origin, Principal, level};
 
-/// A logout token that must be sent, and its account.
-type Due = (AccountId, Logout);
+/// The tokens of an account that are sent again.
+type FailedLogouts = BTreeMap<Logout, Tries>;
 
 /// The clients that gave no response in this round, each with the error. Their other tokens fail without a request, or the
 /// timeouts of one application would delay all others.
-type Unreachable = Mutex<BTreeMap<(AccountId, ClientId), String>>;
+type Unreachable = Mutex<BTreeMap<ClientId, String>>;
 
 /// Why a delivery has failed.
 struct Undelivered {
@@ -50,7 +52,11 @@ struct Tries {
 /// What the leader keeps between its rounds.
 #[derive(Default)]
 struct Memory {
-    failed: BTreeMap<Due, Tries>,
+    failed: BTreeMap<AccountId, FailedLogouts>,
+    /// The accounts that have one of the tasks. They skip rounds until it has ended.
+    sending: BTreeSet<AccountId>,
+    tasks: JoinSet<(AccountId, FailedLogouts)>,
+    places: Queue,
     changed: ChangedAccounts,
     /// Whether the last round used the queue.
     has_queue: bool,
@@ -59,7 +65,7 @@ struct Memory {
 /// The work of one round.
 #[derive(Default)]
 struct Round {
-    due: Vec<Due>,
+    due: BTreeMap<AccountId, Vec<Logout>>,
     /// Commands that need no delivery first.
     commands: Vec<(AccountId, OpenIdCommand)>,
 }
@@ -71,7 +77,7 @@ const AGAIN: [Duration; 4] =
 const PAUSE: Duration = Duration::from_secs(2);
 /// Reading the rows takes at most a fiftieth of the time.
 const SHARE: u32 = 50;
-/// The maximum number of applications that are notified at the same time.
+/// The maximum number of tokens that one account sends at the same time.
 const AT_ONCE: usize = 16;
 /// The maximum number of tokens for one account in a round, and of notices in one command.
 const MAX_OF_ACCOUNT: usize = 1_000;
@@ -91,8 +97,32 @@ impl Undelivered {
 }
 
 impl Memory {
-    fn is_ready(&self, due: &Due) -> bool {
-        self.failed.get(due).is_none_or(|tries| tries.next <= Instant::now())
+    fn select_ready(&self, account: AccountId, due: Vec<Logout>) -> Vec<Logout> {
+        if self.sending.contains(&account) {
+            return Vec::new();
+        }
+
+        let is_ready = |logout: &Logout| {
+            let tries = self.failed.get(&account).and_then(|failed| failed.get(logout));
+            tries.is_none_or(|tries| tries.next <= Instant::now())
+        };
+        due.into_iter().filter(is_ready).take(MAX_OF_ACCOUNT).collect()
+    }
+
+    /// Call this before taking a view. An older one still has the tokens that these tasks have delivered.
+    fn join_ended_tasks(&mut self) {
+        while let Some(ended) = self.tasks.try_join_next() {
+            let Ok((account, failed)) = ended else {
+                // A panic names no account, so this starts again as a new leader does.
+                *self = Self::default();
+                return;
+            };
+
+            self.sending.remove(&account);
+            if !failed.is_empty() {
+                self.failed.insert(account, failed);
+            }
+        }
     }
 }
 
@@ -104,6 +134,7 @@ impl App {
             let mut reading = Duration::ZERO;
             let level = self.level().unwrap_or(level::FIRST);
             if self.is_open() && self.cluster.is_leader() && level >= level::OPENID {
+                memory.join_ended_tasks();
                 let (begun, view) = (Instant::now(), self.cluster.view());
                 let has_queue = level >= level::CLIENT_SESSIONS;
                 if std::mem::replace(&mut memory.has_queue, has_queue) != has_queue {
@@ -122,11 +153,11 @@ impl App {
                     memory.changed.put_back(account);
                     self.run_logout_command(account, command).await;
                 }
-                let settled = self.send_all(&view, round.due, &mut memory).await;
-                for (account, deliveries) in settled {
-                    self.run_logout_command(account, settling(deliveries, level)).await;
+                for (account, due) in round.due {
+                    self.start_logout_task(view.clone(), account, due, level, &mut memory);
                 }
             } else {
+                while memory.tasks.join_next().await.is_some() {}
                 memory = Memory::default();
             }
             sleep(PAUSE.max(reading * SHARE)).await;
@@ -142,7 +173,7 @@ impl App {
                 match key.browser_state(view, account, now) {
                     Ok(Some((user, BrowserState::Ended))) => {
                         let target = TargetKey { user, browser: key.browser, client: key.client };
-                        due.push((account, Logout { revision: 0, target }));
+                        due.push(Logout { revision: 0, target });
                     }
                     Ok(Some((_, BrowserState::Live | BrowserState::Expired))) => {}
                     Ok(None) => notices.push(key),
@@ -154,7 +185,7 @@ impl App {
             if !due.is_empty() {
                 memory.changed.put_back(account);
             }
-            round.due.extend(due.into_iter().filter(|due| memory.is_ready(due)).take(MAX_OF_ACCOUNT));
+            round.due.insert(account, memory.select_ready(account, due));
             notices.truncate(MAX_OF_ACCOUNT);
             if !notices.is_empty() {
                 round.commands.push((account, OpenIdCommand::ForgetNotices { notices }));
@@ -163,42 +194,72 @@ impl App {
         round
     }
 
+    fn start_logout_task(
+        self: &Arc<Self>,
+        view: View,
+        account: AccountId,
+        due: Vec<Logout>,
+        level: u32,
+        memory: &mut Memory,
+    ) {
+        if due.is_empty() {
+            return;
+        }
+
+        let app = Arc::clone(self);
+        let places = memory.places.clone();
+        let mut failed = memory.failed.remove(&account).unwrap_or_default();
+
+        memory.sending.insert(account);
+        memory.tasks.spawn(async move {
+            let settled = app.send_all(&view, account, due, &places, &mut failed).await;
+            if !settled.is_empty() {
+                app.run_logout_command(account, settling(settled, level)).await;
+            }
+            (account, failed)
+        });
+    }
+
     /// Sends tokens, and returns those that do not have to be sent again.
     async fn send_all(
         &self,
         view: &View,
-        due: Vec<Due>,
-        memory: &mut Memory,
-    ) -> BTreeMap<AccountId, Vec<(Logout, Delivery)>> {
+        account: AccountId,
+        due: Vec<Logout>,
+        places: &Queue,
+        failed: &mut FailedLogouts,
+    ) -> Vec<(Logout, Delivery)> {
         let unreachable = &Unreachable::default();
         let sent = stream::iter(due).map(|due| async move {
-            let result = self.deliver(view, due.0, &due.1.target, unreachable).await;
+            let _place = places.wait(account).await;
+            // Boxed, because thousands of these futures may wait for a place.
+            let result = Box::pin(self.deliver(view, account, &due.target, unreachable)).await;
             (due, result)
         });
         let mut sent = sent.buffer_unordered(AT_ONCE);
-        let mut settled: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let mut settled = Vec::new();
         let mut reported = BTreeSet::new();
         while let Some((due, result)) = sent.next().await {
-            let count = memory.failed.remove(&due).map_or(0, |tries| tries.count);
-            let (account, client) = (due.0, &due.1.target.client);
+            let count = failed.remove(&due).map_or(0, |tries| tries.count);
+            let client = &due.target.client;
             let delivery = match result {
                 Ok(delivery) => delivery,
                 Err(Undelivered { failure, why }) => {
                     if let Some(pause) = AGAIN.get(count) {
                         tracing::info!(%account, %client, why, "a back-channel logout request failed");
                         // One record for each application, however many users it misses in this round.
-                        if count == 0 && reported.insert((account, client.clone())) {
-                            self.observe(account, describe_failure(DELAYED, &due.1.target, &why));
+                        if count == 0 && reported.insert(client.clone()) {
+                            self.observe(account, describe_failure(DELAYED, &due.target, &why));
                         }
-                        memory.failed.insert(due, Tries { count: count + 1, next: Instant::now() + *pause });
+                        failed.insert(due, Tries { count: count + 1, next: Instant::now() + *pause });
                         continue;
                     }
                     tracing::warn!(%account, %client, why, "giving up on a back-channel logout request");
-                    self.observe(account, describe_failure(GIVEN_UP, &due.1.target, &why));
+                    self.observe(account, describe_failure(GIVEN_UP, &due.target, &why));
                     Delivery::GivenUp(failure)
                 }
             };
-            settled.entry(account).or_default().push((due.1, delivery));
+            settled.push((due, delivery));
         }
         settled
     }
@@ -212,7 +273,7 @@ impl App {
         unreachable: &Unreachable,
     ) -> Result<Delivery, Undelivered> {
         let errors = || unreachable.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(error) = errors().get(&(account, target.client.clone())) {
+        if let Some(error) = errors().get(&target.client) {
             return Err(Undelivered::without_response(error));
         }
 
@@ -233,7 +294,7 @@ impl App {
                 why: format!("it responded with {status}"),
             }),
             Err(error) => {
-                let why = errors().entry((account, client.id)).or_insert(error.to_string()).clone();
+                let why = errors().entry(client.id).or_insert(error.to_string()).clone();
                 Err(Undelivered { failure: LogoutFailure::NoResponse, why })
             }
         }
@@ -274,9 +335,9 @@ fn queued(view: &View, changed: &BTreeSet<AccountId>, memory: &Memory) -> Round 
     let mut round = Round::default();
     for account in leader_work::accounts_with(view, Work::Logouts).unwrap_or_default() {
         // Failed tokens stay at the front of the queue, and must not hide the others.
-        let queue = logout::due(view, account, MAX_OF_ACCOUNT + memory.failed.len()).unwrap_or_default();
-        let ready = queue.into_iter().map(|logout| (account, logout)).filter(|due| memory.is_ready(due));
-        round.due.extend(ready.take(MAX_OF_ACCOUNT));
+        let failed = memory.failed.get(&account).map_or(0, BTreeMap::len);
+        let queue = logout::due(view, account, MAX_OF_ACCOUNT + failed).unwrap_or_default();
+        round.due.insert(account, memory.select_ready(account, queue));
     }
     let unfinished =
         changed.iter().copied().filter(|account| logout::can_continue(view, *account) == Ok(true));
@@ -318,6 +379,29 @@ mod tests {
     use super::*;
     use crate::domain::openid::client::ClientId;
     use crate::domain::{SessionId, UserId};
+
+    #[tokio::test]
+    async fn an_account_waits_only_for_its_own_task_and_pauses() {
+        let [slow, quick] = [AccountId::DEFAULT, AccountId::CLUSTER];
+        let target = TargetKey {
+            user: UserId::new(uuid::Uuid::nil()),
+            browser: SessionId::new(uuid::Uuid::nil()),
+            client: ClientId::parse("orders").unwrap(),
+        };
+        let logout = |revision: u64| Logout { revision, target: target.clone() };
+        let paused = Tries { count: 1, next: Instant::now() + Duration::from_hours(1) };
+
+        let mut memory = Memory { sending: BTreeSet::from([slow, quick]), ..Memory::default() };
+        memory.tasks.spawn(std::future::pending());
+        memory.tasks.spawn(std::future::ready((quick, FailedLogouts::from([(logout(1), paused)]))));
+        while memory.sending.contains(&quick) {
+            tokio::task::yield_now().await;
+            memory.join_ended_tasks();
+        }
+
+        assert!(memory.select_ready(slow, vec![logout(2)]).is_empty());
+        assert_eq!(memory.select_ready(quick, vec![logout(1), logout(2)]), [logout(2)]);
+    }
 
     #[test]
     fn a_notice_that_is_given_up_is_a_record_of_its_own() {

@@ -17,7 +17,7 @@ use crate::domain::AccountId;
 pub(in crate::app) struct Queue(Arc<Mutex<Places>>);
 
 /// A run's place, or its wait for one, until it is dropped.
-pub(super) struct Place {
+pub(in crate::app) struct Place {
     queue: Queue,
     account: AccountId,
     ticket: u64,
@@ -53,7 +53,7 @@ impl Queue {
         self.lock().taken > 0
     }
 
-    pub(super) async fn wait(&self, account: AccountId) -> Place {
+    pub(in crate::app) async fn wait(&self, account: AccountId) -> Place {
         let (admit, admitted) = oneshot::channel();
         let ticket = self.lock().enqueue(account, admit);
         let place = Place { queue: self.clone(), account, ticket };
