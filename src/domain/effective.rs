@@ -26,7 +26,7 @@ pub use grantor::{Granted, Grantor, Source};
 #[cfg(any(test, feature = "testing"))]
 pub use path::paths_to;
 pub use path::{MAX_LISTED_STEPS, Path, PathGoal, Step, Tracer};
-pub use protocol::{Protocol, is_application, protocols_of};
+pub use protocol::{Protocol, is_application};
 pub use user_access::{
     ApplicationAccess, GroupAccess, MAX_LISTED_BINDINGS, RoleAccess, UserAccess, access_of, list_holdings,
 };

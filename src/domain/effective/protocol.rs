@@ -2,7 +2,7 @@
 
 use crate::openid::access::{self, Access};
 use crate::openid::client::{self, Client};
-use crate::openid::proxy;
+use crate::openid::{keycloak, proxy};
 use crate::{AccountId, Principal, Read, Rejection, UserId, ldap, provisioning, saml};
 
 /// How users reach an application.
@@ -30,18 +30,26 @@ impl Protocol {
 
 /// Whether users reach a client by any protocol. They do not reach a machine-to-machine client.
 pub fn is_application(rows: &dyn Read, account: AccountId, client: &Client) -> Result<bool, Rejection> {
-    Ok(!list_configured(rows, account, client)?.is_empty())
+    Ok(!list_configured(rows, account, client, false)?.is_empty()
+        || keycloak::list_named_audiences(rows, account)?.contains(&client.id))
 }
 
-/// The protocols by which users reach a client now.
-pub fn protocols_of(
+/// The applications that users reach now, each with the protocols by which they do.
+pub(super) fn list_reached(
     rows: &dyn Read,
     account: AccountId,
-    client: &Client,
-) -> Result<Vec<Protocol>, Rejection> {
-    let mut protocols = list_configured(rows, account, client)?;
-    protocols.retain(|protocol| client.is_enabled || protocol.outlasts_disabling());
-    Ok(protocols)
+) -> Result<Vec<(Client, Vec<Protocol>)>, Rejection> {
+    let audiences = keycloak::list_named_audiences(rows, account)?;
+
+    let mut reached = Vec::new();
+    for client in client::list(rows, account, None, usize::MAX)?.into_iter().map(|row| row.value) {
+        let mut protocols = list_configured(rows, account, &client, audiences.contains(&client.id))?;
+        protocols.retain(|protocol| client.is_enabled || protocol.outlasts_disabling());
+        if !protocols.is_empty() {
+            reached.push((client, protocols));
+        }
+    }
+    Ok(reached)
 }
 
 /// The applications that a user reaches now, ordered by name.
@@ -51,26 +59,29 @@ pub(super) fn list_applications(
     user: UserId,
 ) -> Result<Vec<(Client, Vec<Protocol>)>, Rejection> {
     let mut applications = Vec::new();
-    for client in client::list(rows, account, None, usize::MAX)?.into_iter().map(|row| row.value) {
+    for (client, protocols) in list_reached(rows, account)? {
         let rule = access::of(rows, account, &client.id)?.unwrap_or_else(Access::open);
         if rule.admits(rows, account, &Principal::User(user))?.is_some() {
-            let protocols = protocols_of(rows, account, &client)?;
             applications.push((client, protocols));
         }
     }
 
-    applications.retain(|(_, protocols)| !protocols.is_empty());
     applications.sort_by_cached_key(|(client, _)| client.name.as_str().to_lowercase());
     Ok(applications)
 }
 
-fn list_configured(rows: &dyn Read, account: AccountId, client: &Client) -> Result<Vec<Protocol>, Rejection> {
+fn list_configured(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &Client,
+    is_audience: bool,
+) -> Result<Vec<Protocol>, Rejection> {
     let all = [
         (Protocol::Oidc, !client.grants.is_empty()),
         (Protocol::Saml, saml::application::of(rows, account, &client.id)?.is_some()),
         (Protocol::ForwardAuth, proxy::of(rows, account, &client.id)?.is_some()),
         (Protocol::Ldap, ldap::of(rows, account, &client.id)?.is_some()),
-        (Protocol::Api, !client.resources.is_empty()),
+        (Protocol::Api, is_audience || !client.resources.is_empty()),
         (Protocol::Scim, provisioning::is_provisioned(rows, account, &client.id)),
     ];
     Ok(all.into_iter().filter(|(_, is_used)| *is_used).map(|(protocol, _)| protocol).collect())

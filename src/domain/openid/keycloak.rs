@@ -3,9 +3,11 @@
 //! The format applies to ID tokens, to `userinfo`, and to access tokens that name no resource. A token for a resource has the
 //! claims that its API has chosen.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
-use super::client::{ClientId, MAX_ENTRIES};
+use super::client::{self, ClientId, MAX_ENTRIES};
 use super::mapping::{self, Destination};
 use super::{api_access, resource};
 use crate::authority::permission;
@@ -151,6 +153,22 @@ pub(super) fn audience_clients(
         }
     }
     Ok(clients)
+}
+
+/// The client IDs among the fixed audiences of other clients that users sign in to.
+pub(crate) fn list_named_audiences(
+    rows: &dyn Read,
+    account: AccountId,
+) -> Result<BTreeSet<ClientId>, Rejection> {
+    let mut named = BTreeSet::new();
+    for (key, _) in tables::CLIENT_KEYCLOAK.revisions(rows, account) {
+        let id =
+            str::from_utf8(&key).ok().and_then(|id| ClientId::parse(id).ok()).ok_or(Rejection::Damaged)?;
+        if client::find(rows, account, &id)?.is_some_and(|row| !row.value.grants.is_empty()) {
+            named.extend(audience_clients(rows, account, &id)?.into_iter().filter(|other| *other != id));
+        }
+    }
+    Ok(named)
 }
 
 fn is_word(text: &Label) -> bool {

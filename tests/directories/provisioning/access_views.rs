@@ -245,6 +245,31 @@ async fn disabling_ends_sign_ins_but_neither_tokens_for_an_api_nor_accounts() {
 }
 
 #[tokio::test]
+async fn a_client_that_is_only_a_keycloak_audience_is_listed() {
+    let (cluster, account) = start().await;
+    account.user(&cluster, "ann", &[]).await;
+    for id in ["notes", "unused"] {
+        let client = json!({"id": id, "name": id, "grant_types": []});
+        account.send(&cluster, 0, "POST", "/clients", client).await.is(201);
+    }
+    let format = json!({"token_format": "keycloak", "keycloak": {"audiences": ["notes"]}});
+    let orders = Application::of(&cluster, &account, format).await;
+
+    let tokens = orders.redeem(0, &orders.sign_in(&mut Browser::new(&cluster), "ann").await).await.is(200);
+    assert_eq!(support::tokens::claims(&tokens.text("access_token"))["aud"], "notes");
+
+    let access = account.ask(&cluster, 0, "GET", "/users/ann/access").await.is(200).json;
+    for (id, is_listed) in [("notes", true), ("unused", false)] {
+        let users = account.ask(&cluster, 0, "GET", &format!("/clients/{id}/users")).await.is(200);
+        assert_eq!(
+            [has(&access["applications"], "id", id), !users.items().is_empty()],
+            [is_listed; 2],
+            "{id}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn whoever_makes_a_membership_permanent_is_its_grantor() {
     let (cluster, account) = start().await;
     account.role(&cluster, "owner", &["*"]).await;

@@ -170,9 +170,8 @@ fn list_rules(
     names: &mut BTreeMap<ClientId, Label>,
 ) -> Result<BTreeMap<ClientId, Access>, Rejection> {
     let mut rules = BTreeMap::new();
-    for client in client::list(rows, account, None, usize::MAX)?.into_iter().map(|row| row.value) {
-        let is_reached = !effective::protocols_of(rows, account, &client)?.is_empty();
-        if is_reached && !signs_in_only_on(other_side, account, &client)? {
+    for (client, _) in effective::protocol::list_reached(rows, account)? {
+        if !signs_in_only_on(other_side, account, &client)? {
             let rule = access::of(rows, account, &client.id)?.unwrap_or_else(Access::open);
             rules.insert(client.id.clone(), rule);
             names.insert(client.id, client.name);
