@@ -242,6 +242,7 @@ impl Running {
         let mut command = program(folder);
         command
             .args(["start", "--http-listen", &http.to_string(), "--peer-listen", &peers.to_string()])
+            .env("CONCLAVE_REQUEST_TIMEOUT", "30s")
             .args(more);
         let mut running = Self(command.stdin(Stdio::piped()).spawn().unwrap(), http);
         running.until("/ready", |status| status == Some(200)).await;

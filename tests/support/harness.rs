@@ -5,7 +5,7 @@ mod backup;
 pub mod sending;
 
 use std::fs;
-use std::net::{SocketAddr, TcpListener};
+use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU16, AtomicU64, Ordering};
@@ -142,7 +142,11 @@ pub fn free_address() -> SocketAddr {
     loop {
         let offset = (u32::from(start) + u32::from(NEXT.fetch_add(1, Ordering::Relaxed))) % u32::from(COUNT);
         let port = LOWEST + u16::try_from(offset).unwrap();
-        if let Ok(listener) = TcpListener::bind(("127.0.0.1", port)) {
+        // Until its node listens, the TCP port looks free. The UDP port keeps other test processes from choosing it too.
+        if let Ok(claim) = UdpSocket::bind(("127.0.0.1", port))
+            && let Ok(listener) = TcpListener::bind(("127.0.0.1", port))
+        {
+            std::mem::forget(claim);
             return listener.local_addr().unwrap();
         }
     }
