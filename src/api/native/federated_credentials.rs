@@ -209,3 +209,26 @@ async fn test(
     let accepted = results.iter().any(|result| result.accepted);
     Ok(Shown::new(rows.revision(), &TestView { accepted, results }))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::Timestamp;
+
+    #[test]
+    fn a_stored_credential_that_trusts_strangers_has_a_warning() {
+        for (claim, is_warned) in [("pipeline_slug", true), ("organization_slug", false)] {
+            let body =
+                json!({"label": "Build", "issuer": "https://agent.buildkite.com", "claims": {claim: "shop"}});
+            let trust = serde_json::from_value::<CredentialBody>(body).unwrap().parse().unwrap();
+            let id = FederatedCredentialId(uuid::Uuid::nil());
+
+            let view = CredentialView::new(&FederatedCredential { id, trust, created_at: Timestamp(0) });
+            assert_eq!(
+                view.warning.is_some_and(|text| text.contains("`organization_id`")),
+                is_warned,
+                "{claim}"
+            );
+        }
+    }
+}

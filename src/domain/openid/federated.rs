@@ -122,11 +122,13 @@ pub(super) fn add(
             "a public client has no federated credentials",
         ));
     }
-    new.trust.check()?;
-    if context.level >= level::SHARED_ISSUERS
-        && let Some(rule) = new.trust.find_tenancy_fault()
-    {
-        return Err(Rejection::invalid("claims", &rule));
+    if context.level < level::SHARED_ISSUERS {
+        new.trust.check_fields()?;
+    } else {
+        new.trust.check()?;
+        if let Some(rule) = new.trust.find_tenancy_fault() {
+            return Err(Rejection::invalid("claims", &rule));
+        }
     }
     if super::base(context.rows)?.is_some_and(|base| is_of_cluster(&new.trust.issuer, &base)) {
         return Err(Rejection::invalid("issuer", "the issuer must not be this cluster"));

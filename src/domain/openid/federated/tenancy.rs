@@ -19,6 +19,14 @@ const VERCEL: &str = "oidc.vercel.com";
 /// Its audience is the organization. At `/oidc/v2`, each customer chooses any audience.
 const PULUMI_V1: &str = "https://api.pulumi.com/oidc";
 
+const TERRAFORM_CLAIMS: &[&str] = &[
+    "terraform_organization_id",
+    "terraform_organization_name",
+    "terraform_project_id",
+    "terraform_workspace_id",
+    "terraform_full_workspace",
+];
+
 const SHARED: &[SharedIssuer] = &[
     SharedIssuer::new(
         "accounts.google.com",
@@ -31,17 +39,8 @@ const SHARED: &[SharedIssuer] = &[
     .with_prefix("organization:"),
     SharedIssuer::new("api.pulumi.com", &["https://pulumi.com/org_id", "https://pulumi.com/org", "org"])
         .with_prefix("pulumi:deploy:org:"),
-    SharedIssuer::new(
-        "app.terraform.io",
-        &[
-            "terraform_organization_id",
-            "terraform_organization_name",
-            "terraform_project_id",
-            "terraform_workspace_id",
-            "terraform_full_workspace",
-        ],
-    )
-    .with_prefix("organization:"),
+    SharedIssuer::new("app.eu.terraform.io", TERRAFORM_CLAIMS).with_prefix("organization:"),
+    SharedIssuer::new("app.terraform.io", TERRAFORM_CLAIMS).with_prefix("organization:"),
     SharedIssuer::new("cognito-identity.amazonaws.com", &["aud"]),
     SharedIssuer::new("identity.depot.dev", &["org_id"]),
     SharedIssuer::new("login.app.env0.com", &["organizationId", "projectId", "environmentId"]),

@@ -56,6 +56,15 @@ impl Trust {
     /// # Errors
     /// [`Rejection::Invalid`] names the field and the rule.
     pub fn check(&self) -> Result<(), Rejection> {
+        if !self.issuer.is_url() && self.keys == IssuerKeys::Discovery {
+            let rule = "an issuer that is not an https URL requires `jwks` or `jwks_uri`";
+            return Err(Rejection::invalid("issuer", rule));
+        }
+        self.check_fields()
+    }
+
+    /// The part of it that nodes of every release check.
+    pub(super) fn check_fields(&self) -> Result<(), Rejection> {
         if self.label.as_str().trim().is_empty() || address::hides_characters(self.label.as_str()) {
             return Err(Rejection::invalid(
                 "label",
@@ -75,13 +84,8 @@ impl Trust {
         self.check_ids()
     }
 
-    /// Rejects an issuer that no token has, or whose keys cannot be found.
+    /// Rejects an issuer that no token has.
     fn check_issuer(&self) -> Result<(), Rejection> {
-        if !self.issuer.is_url() && self.keys == IssuerKeys::Discovery {
-            let rule = "an issuer that is not an https URL requires `jwks` or `jwks_uri`";
-            return Err(Rejection::invalid("issuer", rule));
-        }
-
         let entered = self.issuer.as_str();
         let expected = correct_issuer(entered);
         if expected == entered {
@@ -319,6 +323,7 @@ mod tests {
             ("accounts.google.com", json!({"hd": [""]}), false),
             ("accounts.google.com", json!({"sub": ["1077"]}), true),
             ("accounts.google.com", json!({"/google/compute_engine/project_id": ["shop"]}), true),
+            ("https://app.eu.terraform.io", json!({"terraform_workspace_name": ["shop"]}), false),
             ("https://oidc.vercel.com", json!({"project": ["shop"]}), false),
             ("https://oidc.vercel.com/acme", json!({"project": ["shop"]}), true),
             ("https://ci.example", json!({"project": ["shop"]}), true),
