@@ -43,7 +43,7 @@ pub(crate) fn run<T>(
     }
 
     let (caller, at, revision) = (context.caller, context.at, context.revision);
-    let mut journal = Journal::new(context.rows, context.account);
+    let mut journal = Journal::new(context.rows, context.account, context.level);
     let result = write(&mut Context { rows: &mut journal, ..*context })?;
     if journal.is_empty() {
         return Ok(result);
@@ -92,7 +92,7 @@ pub(crate) fn keep_administrator<T>(
     }
 
     let caller = context.caller;
-    let mut journal = Journal::new(context.rows, context.account);
+    let mut journal = Journal::new(context.rows, context.account, context.level);
     let result = write(&mut Context { rows: &mut journal, ..*context })?;
 
     administrators::check(&journal.diff(), caller)?;
@@ -109,7 +109,7 @@ pub(crate) fn attribute<T>(
         return write(context);
     }
 
-    let mut journal = Journal::new(context.rows, context.account);
+    let mut journal = Journal::new(context.rows, context.account, context.level);
     let result = write(&mut Context { rows: &mut journal, ..*context })?;
 
     let edges = Edges::of(&journal.diff())?;

@@ -8,11 +8,11 @@ use serde::de::DeserializeOwned;
 use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::void::{self, Range};
 use crate::rows::{Table, from_bytes, gate_of, tables};
-use crate::{AccountId, RawRow, Read, Rejection, Rows, UserId};
+use crate::{AccountId, RawRow, Read, Rejection, Rows, UserId, level};
 
 /// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
 /// are applied to the current sessions.
-const WATCHED: [u8; 33] = [
+const WATCHED: [u8; 29] = [
     tables::USER.tag(),
     tables::DELETION.tag(),
     tables::END_DATE.tag(),
@@ -20,10 +20,6 @@ const WATCHED: [u8; 33] = [
     tables::AWAITED_PASSWORD.tag(),
     tables::FACTOR.tag(),
     tables::SERVICE.tag(),
-    tables::API_KEY.tag(),
-    tables::CLIENT_SECRET.tag(),
-    tables::FEDERATED_CREDENTIAL.tag(),
-    tables::ROLE_MANAGES.tag(),
     tables::PERMISSION_ROLE.tag(),
     tables::MEMBERSHIP.tag(),
     tables::ROLE_MEMBER.tag(),
@@ -48,10 +44,19 @@ const WATCHED: [u8; 33] = [
     tables::USER_OFFBOARDING.tag(),
 ];
 
+/// Those from [`level::CREDENTIAL_REVIEWS`] on, like the operators. A further table changes when all guards run, and what they see.
+const WATCHED_FOR_REVIEWS: [u8; 4] = [
+    tables::API_KEY.tag(),
+    tables::CLIENT_SECRET.tag(),
+    tables::FEDERATED_CREDENTIAL.tag(),
+    tables::ROLE_MANAGES.tag(),
+];
+
 /// Rows that keep the value of a watched row before the first write to it.
 pub(super) struct Journal<'r> {
     rows: &'r mut dyn Rows,
     account: AccountId,
+    level: u32,
     overwritten: Changes,
     /// Prefixes that have no rows. Tables look at them on most accesses, which would double the lookups of a command.
     vacant: Vec<Vec<u8>>,
@@ -73,10 +78,10 @@ pub(crate) struct Change<V> {
 }
 
 impl<'r> Journal<'r> {
-    pub(super) fn new(rows: &'r mut dyn Rows, account: AccountId) -> Self {
+    pub(super) fn new(rows: &'r mut dyn Rows, account: AccountId, level: u32) -> Self {
         let mut vacant = vec![gate_of(account).to_vec(), tables::VOID.key(account, &[])];
         vacant.retain(|prefix| rows.count(prefix, 1) == 0);
-        Self { rows, account, overwritten: Changes::default(), vacant }
+        Self { rows, account, level, overwritten: Changes::default(), vacant }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -96,9 +101,16 @@ impl<'r> Journal<'r> {
         self.vacant.retain(|prefix| !key.starts_with(prefix));
 
         let below = key.strip_prefix(b"a").and_then(|key| key.strip_prefix(self.account.as_bytes()));
+        let has_reviews = self.level >= level::CREDENTIAL_REVIEWS;
         let is_watched = match below {
-            Some(below) => below.first().is_some_and(|tag| WATCHED.contains(tag)),
-            None => self.account == AccountId::DEFAULT && key.starts_with(&tables::OPERATOR.key(&[])),
+            Some(below) => below.first().is_some_and(|tag| {
+                WATCHED.contains(tag) || (has_reviews && WATCHED_FOR_REVIEWS.contains(tag))
+            }),
+            None => {
+                has_reviews
+                    && self.account == AccountId::DEFAULT
+                    && key.starts_with(&tables::OPERATOR.key(&[]))
+            }
         };
         if is_watched {
             self.overwritten.keep_first(key, || self.rows.get(key).map(|row| row.value.to_vec()));
@@ -136,7 +148,10 @@ impl Diff<'_> {
         table: &Table<V>,
     ) -> Result<Vec<Change<V>>, Rejection> {
         #[cfg(any(test, debug_assertions, feature = "testing"))]
-        assert!(WATCHED.contains(&table.tag()), "a guard reads a table that is not watched");
+        assert!(
+            WATCHED.contains(&table.tag()) || WATCHED_FOR_REVIEWS.contains(&table.tag()),
+            "a guard reads a table that is not watched"
+        );
 
         let prefix = table.key(self.account, &[]);
         let mut changes = Vec::new();
@@ -215,7 +230,7 @@ mod tests {
         let account = AccountId::DEFAULT;
         let voids = tables::VOID.key(account, &[]);
         let mut rows = MemoryRows::default();
-        let mut journal = Journal::new(&mut rows, account);
+        let mut journal = Journal::new(&mut rows, account, level::LEVEL);
         assert_eq!((check_available(&journal, account), journal.count(&voids, 9)), (Ok(()), 0));
 
         journal.put(&gate_of(account), &[]);
@@ -225,7 +240,7 @@ mod tests {
             (Err(Rejection::Restoring), 1)
         );
 
-        let journal = Journal::new(&mut rows, account);
+        let journal = Journal::new(&mut rows, account, level::LEVEL);
         assert_eq!(
             (check_available(&journal, account), journal.count(&voids, 9)),
             (Err(Rejection::Restoring), 1)
