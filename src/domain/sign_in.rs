@@ -306,10 +306,10 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
             SignInSetting::SessionLifetime(lifetime) => session_limits.lifetime = lifetime,
             SignInSetting::KeepSignedInDays(days) => session_limits.kept_days = days,
             SignInSetting::MfaForResourceRoles(to) => {
-                is_switched |= switch(context, &tables::MFA_FOR_RESOURCE_ROLES, to)?
+                is_switched |= switch(context, &tables::MFA_FOR_RESOURCE_ROLES, to)?;
             }
             SignInSetting::ReviewManualGrants(to) => {
-                is_switched |= switch(context, &tables::REVIEW_MANUAL_GRANTS, to)?
+                is_switched |= switch(context, &tables::REVIEW_MANUAL_GRANTS, to)?;
             }
         }
     }

@@ -45,6 +45,9 @@ const EVENTS: &[Event] = &[
     Event::new("client.request-device", "Device flow started", "apps")
         .target("client/ID")
         .done("A device asked to sign in to {client}"),
+    Event::new("client.revoke-credentials", "Application credentials revoked after a promotion", "lock")
+        .target("client/ID")
+        .done("Credentials of {the client} were revoked: whoever set them could not grant its new API access"),
     Event::new("client.sign-in", "Signed in to an application", "signin")
         .target("client/ID session/ID of user/ID")
         .done("{user} signed in to {client} | {actor} signed in to {client}"),
@@ -55,6 +58,9 @@ const EVENTS: &[Event] = &[
     Event::new("client.void-tokens", "Tokens revoked", "apps")
         .target("session/ID")
         .done("The tokens of a session of {user} were revoked | The tokens of a session were revoked"),
+    Event::new("client.warn-credentials", "Application credentials with an unknown author promoted", "alert")
+        .target("client/ID")
+        .done("{client} got more API access, and has credentials whose author is unknown"),
     Event::new("client-secret.create", "Client secret created", "key")
         .target("client/ID secret/ID")
         .done("{actor} created a client secret for {client}"),

@@ -67,10 +67,10 @@ pub(super) fn confirm(context: &mut Context<'_>, principal: Principal) -> Result
         return Err(Rejection::NotFound(principal.noun()));
     }
 
-    let by = origin::of_caller(context)?;
     match principal {
-        Principal::User(user) => origin::replace_authors(context, user, by)?,
+        Principal::User(user) => origin::confirm(context, user)?,
         Principal::Service(service) => {
+            let by = origin::of_caller(context)?;
             for machine in LinkedClients::read(context.rows, context.account)?.machines_of(service) {
                 machine.replace_authors(context, &by)?;
             }

@@ -87,6 +87,13 @@ impl Machine {
         }
     }
 
+    pub(super) const fn service(&self) -> Option<ServiceId> {
+        match self {
+            Self::Service(id) => Some(*id),
+            Self::Client(_, service) => *service,
+        }
+    }
+
     /// Each credential that it has, with its authors.
     pub(super) fn read_authors(
         &self,
@@ -116,13 +123,12 @@ impl Machine {
     pub(super) fn revoke(
         &self,
         context: &mut Context<'_>,
-        service: ServiceId,
         credentials: &[MachineCredential],
     ) -> Result<(), Rejection> {
         for credential in credentials {
             match (self, *credential) {
-                (_, MachineCredential::ApiKey(key)) => {
-                    service::revoke_key(context, service, key).map(drop)?
+                (Self::Service(id), MachineCredential::ApiKey(key)) => {
+                    service::revoke_key(context, *id, key)?;
                 }
                 (Self::Client(id, _), MachineCredential::Secret(secret)) => {
                     clients::revoke(context, id, Cause::SecretRevoked, Some(secret.0))?;
@@ -131,10 +137,18 @@ impl Machine {
                     clients::revoke(context, id, Cause::FederatedCredentialDeleted, Some(trust.0))?;
                 }
                 (Self::Client(id, _), MachineCredential::PublicKeys) => client::remove_keys(context, id)?,
-                (Self::Service(_), _) => return Err(Rejection::Damaged),
+                (Self::Service(_), _) | (Self::Client(..), MachineCredential::ApiKey(_)) => {
+                    return Err(Rejection::Damaged);
+                }
             }
         }
-        service::next_epoch(context, service)?;
+
+        // A client outlives its service account.
+        if let Some(id) = self.service()
+            && service::find(context.rows, context.account, id)?.is_some()
+        {
+            service::next_epoch(context, id)?;
+        }
 
         let by_credential = self.read_authors(context.rows, context.account, context.at)?.by_credential;
         self.store(context, &MachineAuthors { by_credential, ..MachineAuthors::NONE })
@@ -196,11 +210,8 @@ impl Machine {
 
     /// The service account comes first, so that one scan finds its clients.
     fn key(&self) -> Vec<u8> {
-        let (service, client) = match self {
-            Self::Service(id) => (Some(*id), ""),
-            Self::Client(id, service) => (*service, id.as_str()),
-        };
-        let prefix = service.map_or_else(|| vec![0], |id| Principal::Service(id).key());
+        let client = self.client().map_or("", ClientId::as_str);
+        let prefix = self.service().map_or_else(|| vec![0], |id| Principal::Service(id).key());
         [prefix.as_slice(), client.as_bytes()].concat()
     }
 }
@@ -222,6 +233,16 @@ impl LinkedClients {
         let clients = clients.map(|id| Machine::Client(id.clone(), Some(service)));
         std::iter::once(Machine::Service(service)).chain(clients).collect()
     }
+}
+
+/// The number of secrets, key sets and federated credentials of a client.
+pub(crate) fn count_of_client(
+    rows: &dyn Read,
+    account: AccountId,
+    id: &ClientId,
+    now: Timestamp,
+) -> Result<usize, Rejection> {
+    Ok(Machine::Client(id.clone(), None).list_credentials(rows, account, now)?.len())
 }
 
 /// The machines of a service account that have recorded authors.
@@ -259,7 +280,7 @@ pub(super) fn authors_of_service(
 }
 
 /// The client ID at the start of a key, up to the first NUL.
-fn client_in(key: &[u8]) -> Result<ClientId, Rejection> {
+pub(crate) fn client_in(key: &[u8]) -> Result<ClientId, Rejection> {
     let text = key.split(|byte| *byte == 0).next().and_then(|id| std::str::from_utf8(id).ok());
     text.and_then(|id| ClientId::parse(id).ok()).ok_or(Rejection::Damaged)
 }

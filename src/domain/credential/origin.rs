@@ -9,8 +9,10 @@
 //! # Why the authors of an author count too
 //! They may have signed in as that author.
 //!
-//! A holder of `*` is never stored: nothing is beyond their rights. Nor is the author of a credential from before
-//! [`level::GUARDS`].
+//! A holder of `*` is not among them: only operator rights are beyond theirs, see `non_operators`. Nor is the author of a credential
+//! from before [`level::GUARDS`].
+
+pub(super) mod non_operators;
 
 use std::collections::BTreeSet;
 
@@ -78,7 +80,7 @@ pub(crate) enum Chosen {
     Name,
 }
 
-/// Somebody without `*` who sets a credential.
+/// Somebody who sets a credential, and could not grant all rights.
 #[derive(Clone, Copy)]
 struct Author {
     principal: Principal,
@@ -86,6 +88,8 @@ struct Author {
     is_application: bool,
     /// Whether the principal itself counts. Behind an application, one with `*` does not.
     is_named: bool,
+    /// Whether it holds `*`, and lacks only operator rights.
+    is_trusted: bool,
 }
 
 const MAX_AUTHORS: usize = 16;
@@ -141,13 +145,8 @@ pub(crate) fn record_authors(
     for (user, chosen) in chosen.iter().copied() {
         match *context.caller {
             _ if chosen == Chosen::Name => doubt_first_address(context, user)?,
-            Caller::SignedIn { principal, session, .. } if principal != Principal::User(user) => {
-                let author = if let Some(author) = known {
-                    author
-                } else {
-                    let limit = api_access::limit_of(context.rows, context.account, session)?;
-                    classify_author(context, principal, limit.as_ref())?
-                };
+            Caller::SignedIn { principal, .. } if principal != Principal::User(user) => {
+                let author = if let Some(author) = known { author } else { classify_caller(context)? };
                 known = Some(author);
                 record(context, user, author, chosen)?;
             }
@@ -182,8 +181,16 @@ pub(crate) fn record_inviter(
         return Ok(());
     }
     let limit = author::limit_of(context.rows, context.account, link)?;
-    let author = classify_author(context, *author, limit.as_ref())?;
-    record(context, user, author, chosen)
+    let classified = classify_author(context, *author, limit.as_ref())?;
+    record(context, user, classified, chosen)?;
+
+    for principal in
+        author::list_former_co_authors(context.rows, context.account, (link, author), context.at)?
+    {
+        let former = Author { principal, is_application: false, is_named: true, is_trusted: false };
+        record(context, user, Some(former), chosen)?;
+    }
+    Ok(())
 }
 
 /// `None` for an author who is trusted with any rights.
@@ -200,18 +207,28 @@ fn classify_author(
         Err(other) => return Err(other),
     };
 
-    let is_trusted = (holds_everything && !is_application) || directory::is_one(rows, account, &principal);
+    let is_trusted = holds_everything && !is_application;
+    if directory::is_one(rows, account, &principal)
+        || (is_trusted && !non_operators::includes(context, &principal)?)
+    {
+        return Ok(None);
+    }
+
     let is_named = !is_application || (!holds_everything && context.level >= level::CREDENTIAL_REVIEWS);
-    Ok((!is_trusted).then_some(Author { principal, is_application, is_named }))
+    Ok(Some(Author { principal, is_application, is_named, is_trusted }))
+}
+
+fn classify_caller(context: &Context<'_>) -> Result<Option<Author>, Rejection> {
+    let Caller::SignedIn { principal, session, .. } = *context.caller else { return Ok(None) };
+
+    let limit = api_access::limit_of(context.rows, context.account, session)?;
+    classify_author(context, principal, limit.as_ref())
 }
 
 /// The authors of a credential that the caller sets now.
-pub(super) fn of_caller(context: &Context<'_>) -> Result<AuthorSet, Rejection> {
+pub(crate) fn of_caller(context: &Context<'_>) -> Result<AuthorSet, Rejection> {
     let mut authors = AuthorSet::default();
-    let Caller::SignedIn { principal, session, .. } = *context.caller else { return Ok(authors) };
-
-    let limit = api_access::limit_of(context.rows, context.account, session)?;
-    if let Some(author) = classify_author(context, principal, limit.as_ref())? {
+    if let Some(author) = classify_caller(context)?.filter(|author| !author.is_trusted) {
         authors.add_author(context, author)?;
     }
     Ok(authors)
@@ -233,13 +250,25 @@ pub(super) fn behind(
     }
 }
 
-/// Makes these the only authors of the user's credentials.
-pub(super) fn replace_authors(
-    context: &mut Context<'_>,
-    user: UserId,
-    by: AuthorSet,
-) -> Result<(), Rejection> {
+/// The same without those whose only way in is the one to which a provider has given the user's rights.
+pub(crate) fn list_able_to_sign_in(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: Principal,
+    now: Timestamp,
+) -> Result<AuthorSet, Rejection> {
+    let Principal::User(user) = principal else { return behind(rows, account, principal, now) };
+
+    let authors = authors_of(rows, account, user)?.filter(Authors::may_know_credential);
+    Ok(authors.as_ref().map(Authors::to_set).unwrap_or_default())
+}
+
+/// Makes the caller the only author of the user's credentials.
+pub(super) fn confirm(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    non_operators::confirm(context, user)?;
+
     let Some(authors) = authors_of(context.rows, context.account, user)? else { return Ok(()) };
+    let by = of_caller(context)?;
     if by.is_empty() {
         return forget_authors(context, user);
     }
@@ -252,21 +281,16 @@ fn record(
     author: Option<Author>,
     chosen: Chosen,
 ) -> Result<(), Rejection> {
-    let Some(author) = author else {
-        return if chosen == Chosen::Address { trust_address(context, user) } else { Ok(()) };
-    };
+    if chosen == Chosen::Address && author.is_none_or(|author| author.is_trusted) {
+        trust_address(context, user)?;
+    }
+    let Some(author) = author else { return Ok(()) };
+    if author.is_trusted {
+        return non_operators::record(context, user, author.principal, chosen);
+    }
 
     let (rows, account) = (&*context.rows, context.account);
-    let mut authors = authors_of(rows, account, user)?.unwrap_or(Authors {
-        principals: BTreeSet::new(),
-        has_unknown: false,
-        since: context.at,
-        address: Address::Trusted,
-        has_secret: false,
-        verified_by: None,
-        spared: None,
-        is_newer_than_backup: false,
-    });
+    let mut authors = authors_of(rows, account, user)?.unwrap_or_else(|| Authors::new(context.at));
     let mut all = authors.to_set();
     all.add_author(context, author)?;
     authors.principals = all.principals;
@@ -317,6 +341,8 @@ fn doubt_first_address(context: &mut Context<'_>, user: UserId) -> Result<(), Re
 
 /// An author may have used the old address before it was replaced.
 fn replace_address(context: &mut Context<'_>, user: UserId, address: Address) -> Result<(), Rejection> {
+    non_operators::replace_address(context, user, address)?;
+
     let stored = authors_of(context.rows, context.account, user)?;
     let Some(authors) = stored.filter(|authors| authors.address != address || authors.verified_by.is_some())
     else {
@@ -348,6 +374,8 @@ pub(super) fn distrust_linked_identities(
 
 /// Call this after an email has reset the password. The authors stay while they may have another way in.
 pub(crate) fn forget_after_reset(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    non_operators::forget_if_locked_out(context, user)?;
+
     let (rows, account) = (&*context.rows, context.account);
     let Some(authors) = authors_of(rows, account, user)? else { return Ok(()) };
 
@@ -381,10 +409,30 @@ pub(super) fn forget_authors(context: &mut Context<'_>, user: UserId) -> Result<
 /// For a deleted user.
 pub(crate) fn forget_user(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     tables::REPAIR_STEP.set(context.rows, context.account, user.uuid().as_bytes(), None)?;
+    non_operators::forget(context, user)?;
     forget_authors(context, user)
 }
 
 impl Authors {
+    const fn new(since: Timestamp) -> Self {
+        Self {
+            principals: BTreeSet::new(),
+            has_unknown: false,
+            since,
+            address: Address::Trusted,
+            has_secret: false,
+            verified_by: None,
+            spared: None,
+            is_newer_than_backup: false,
+        }
+    }
+
+    /// The same authors, who may also have the ways in of `others`.
+    pub(super) fn with_ways_of(self, others: Option<&Self>) -> Self {
+        let Some(others) = others else { return self };
+        Self { since: self.since.min(others.since), address: self.address.max(others.address), ..self }
+    }
+
     /// Whether the user's address may be a mailbox of one of them.
     pub fn may_read_email(&self) -> bool {
         self.address != Address::Trusted

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::machine::{LinkedClients, Machine, MachineCredential};
+use super::origin::non_operators;
 use super::{Cause, last_lasting};
 use crate::openid::client::ClientId;
 use crate::operator::Rights;
@@ -48,6 +49,8 @@ pub(crate) enum Promoted {
     Members(GroupId),
     /// On `*`: nowhere else does a role give administrative rights.
     Holders(RoleName),
+    /// The tokens that a client gets for its users: `api_access.user`.
+    UserTokens(ClientId),
 }
 
 /// New variants go at the end.
@@ -65,13 +68,15 @@ pub(crate) enum Right {
 
 pub(crate) fn review(context: &mut Context<'_>, promotions: &BTreeSet<Promotion>) -> Result<(), Rejection> {
     let mut direct = BTreeMap::<Principal, Vec<&Promotion>>::new();
+    let mut of_clients = BTreeMap::<&ClientId, Vec<&Promotion>>::new();
     let mut wide = BTreeSet::new();
     for promotion in promotions {
-        match promotion.of {
-            Promoted::Principal(principal) => direct.entry(principal).or_default().push(promotion),
+        match &promotion.of {
+            Promoted::Principal(principal) => direct.entry(*principal).or_default().push(promotion),
             Promoted::Client(_, service) => {
-                direct.entry(Principal::Service(service)).or_default().push(promotion)
+                direct.entry(Principal::Service(*service)).or_default().push(promotion);
             }
+            Promoted::UserTokens(id) => of_clients.entry(id).or_default().push(promotion),
             Promoted::Members(_) | Promoted::Holders(_) => wide.extend([promotion.clone()]),
         }
     }
@@ -84,6 +89,12 @@ pub(crate) fn review(context: &mut Context<'_>, promotions: &BTreeSet<Promotion>
             &machines,
             &promotions,
         )?;
+        verdicts.into_iter().try_for_each(|verdict| enforce(context, verdict))?;
+    }
+
+    for (id, promotions) in of_clients {
+        let verdicts =
+            Judge::new(context.rows, context.account, context.at).decide_client(id, &promotions)?;
         verdicts.into_iter().try_for_each(|verdict| enforce(context, verdict))?;
     }
     sweep::begin(context, wide)
@@ -127,16 +138,23 @@ fn list_machines(
 fn enforce(context: &mut Context<'_>, verdict: Verdict) -> Result<(), Rejection> {
     match verdict {
         Verdict::RevokeUser { user, authors, entitled } => users::revoke(context, user, authors, entitled),
-        Verdict::RevokeMachine { service, machine, credentials } => {
-            machine.revoke(context, service, &credentials)?;
+        Verdict::RevokeOperator { user, authors } => {
+            users::revoke(context, user, authors, None)?;
+            non_operators::forget(context, user)
+        }
+        Verdict::RevokeMachine { machine, credentials } => {
+            machine.revoke(context, &credentials)?;
 
-            let target = Principal::Service(service).to_string();
-            audit::append_beside(
-                context,
-                "service-account.revoke-credentials",
-                target,
-                &describe(&machine, &credentials),
-            )
+            let (event, target) = match &machine {
+                Machine::Service(service) | Machine::Client(_, Some(service)) => {
+                    ("service-account.revoke-credentials", Principal::Service(*service).to_string())
+                }
+                Machine::Client(id, None) => ("client.revoke-credentials", format!("client/{id}")),
+            };
+            audit::append_beside(context, event, target, &describe(&machine, &credentials))
+        }
+        Verdict::WarnClient(id) => {
+            audit::append_beside(context, "client.warn-credentials", format!("client/{id}"), "")
         }
         Verdict::Warn(principal) => {
             audit::append_beside(context, "credentials.warn", principal.to_string(), "")
@@ -151,6 +169,6 @@ fn describe(machine: &Machine, credentials: &[MachineCredential]) -> String {
         let kind = credential.kind();
         words.push(credential.id().map_or_else(|| kind.to_owned(), |id| format!("{kind}/{id}")));
     }
-    words.push("sessions".to_owned());
+    words.extend(machine.service().map(|_| "sessions".to_owned()));
     words.join(" ")
 }

@@ -79,7 +79,10 @@ pub(crate) fn recover(
     if let Some(email) = email {
         user::update(context, id, &UserChanges { email: Some(email.clone()), ..UserChanges::default() })?;
         claims::assigned(context, id);
+        origin::non_operators::forget(context, id)?;
     }
+    origin::non_operators::forget_if_locked_out(context, id)?;
+
     let keeps_chosen_address = email.is_none()
         && origin::authors_of(context.rows, context.account, id)?
             .is_some_and(|authors| authors.may_read_email());

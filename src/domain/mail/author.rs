@@ -3,15 +3,22 @@
 //! A link acts later, and without a session. By then its author may be gone, or may no longer outrank the user. Links that an
 //! anonymous caller or the cluster requested have no author, nor do those from before [`level::ADDRESSES`]. If an application
 //! acted for the author, the limit of its token applies to the link too.
+//!
+//! # Why a link has co-authors
+//! Whoever could sign in as its author may have created it, and keeps it after losing that credential.
+
+use std::collections::BTreeSet;
 
 use super::ItemId;
 use super::link::{LinkCommand, Purpose};
-use crate::authority::{Caller, Me};
-use crate::credential;
+use crate::authority::{Caller, Me, is_allowed};
+use crate::credential::{self, origin};
 use crate::openid::api_access;
 use crate::rows::tables;
 use crate::rule::Rule;
-use crate::{AccountId, Context, Email, Principal, Read, Rejection, Timestamp, UserId, level, operator};
+use crate::{
+    AccountId, Context, Email, Principal, Read, Rejection, Timestamp, UserId, effective, level, operator,
+};
 
 /// Stores the caller as the author of a link.
 pub(super) fn record(context: &mut Context<'_>, link: ItemId) -> Result<(), Rejection> {
@@ -20,11 +27,20 @@ pub(super) fn record(context: &mut Context<'_>, link: ItemId) -> Result<(), Reje
     {
         tables::LINK_AUTHOR.put(context.rows, context.account, &link.to_bytes(), principal)?;
     }
-    record_limit(context, link)
+    record_session(context, link)
 }
 
-/// Stores the mark of the caller's session, if that has a limit. The link may outlive the session.
-pub(super) fn record_limit(context: &mut Context<'_>, link: ItemId) -> Result<(), Rejection> {
+/// Stores who else may be in the caller's session, and its mark if it has a limit. The link may outlive the session.
+pub(super) fn record_session(context: &mut Context<'_>, link: ItemId) -> Result<(), Rejection> {
+    if let Caller::SignedIn { principal, .. } = *context.caller
+        && context.level >= level::CREDENTIAL_REVIEWS
+    {
+        let others = origin::list_able_to_sign_in(context.rows, context.account, principal, context.at)?;
+        if !others.principals.is_empty() && !origin::of_caller(context)?.is_empty() {
+            tables::LINK_CO_AUTHORS.put(context.rows, context.account, &link.to_bytes(), &others)?;
+        }
+    }
+
     if let Some(session) = context.caller.session()
         && let Some(mark) = api_access::mark_of(context.rows, context.account, session)?
         && mark.is_of_user()
@@ -50,6 +66,21 @@ pub(crate) fn limit_of(
     }
 }
 
+/// The co-authors who can no longer sign in as the author, so that no review of the author finds them.
+pub(crate) fn list_former_co_authors(
+    rows: &dyn Read,
+    account: AccountId,
+    (link, author): (ItemId, &Principal),
+    now: Timestamp,
+) -> Result<BTreeSet<Principal>, Rejection> {
+    let Some(stored) = tables::LINK_CO_AUTHORS.get(rows, account, &link.to_bytes())? else {
+        return Ok(BTreeSet::new());
+    };
+
+    let current = origin::list_able_to_sign_in(rows, account, *author, now)?;
+    Ok(&stored.value.principals - &current.principals)
+}
+
 /// Deletes the author of a link whose mail is deleted.
 pub(super) fn forget(context: &mut Context<'_>, link: ItemId) {
     if tables::LINK_AUTHOR.has(context.rows, context.account, &link.to_bytes()) {
@@ -58,14 +89,20 @@ pub(super) fn forget(context: &mut Context<'_>, link: ItemId) {
     if tables::LINK_LIMIT.has(context.rows, context.account, &link.to_bytes()) {
         tables::LINK_LIMIT.delete(context.rows, context.account, &link.to_bytes());
     }
+    if tables::LINK_CO_AUTHORS.has(context.rows, context.account, &link.to_bytes()) {
+        tables::LINK_CO_AUTHORS.delete(context.rows, context.account, &link.to_bytes());
+    }
 }
 
-/// Whether the author of the link is active and may run the command now.
+/// Whether the author of the link is active and may run the command now. If the link leads to administrative rights, the same
+/// goes for its former co-authors.
 pub(super) fn may_repeat(
     rows: &dyn Read,
     account: AccountId,
     (link, author): (ItemId, &Principal),
     command: &LinkCommand,
+    is_administrative: impl FnOnce() -> Result<bool, Rejection>,
+    now: Timestamp,
 ) -> Result<bool, Rejection> {
     // An intruder may have created it in the author's name.
     if let Principal::User(user) = author
@@ -75,17 +112,22 @@ pub(super) fn may_repeat(
         return Ok(false);
     }
 
-    // Its new rights must not count before they are reviewed. At time 0, expired keys count too.
-    if credential::promotion::awaits_revocation(rows, account, *author, Timestamp(0))? {
+    // Its new rights must not count before they are reviewed.
+    if credential::promotion::awaits_revocation(rows, account, *author, now)? {
         return Ok(false);
     }
 
     let limit = limit_of(rows, account, link)?;
-    match Me::of(rows, account, author).and_then(|me| command.authorize(&me.limited(limit))) {
-        Ok(()) => Ok(true),
-        Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => Ok(false),
-        Err(other) => Err(other),
+    if !is_allowed(Me::of(rows, account, author).and_then(|me| command.authorize(&me.limited(limit))))? {
+        return Ok(false);
     }
+
+    for former in list_former_co_authors(rows, account, (link, author), now)? {
+        if !is_allowed(Me::of(rows, account, &former).and_then(|me| command.authorize(&me)))? {
+            return Ok(!is_administrative()?);
+        }
+    }
+    Ok(true)
 }
 
 /// Whether a link to a user has no author, or one who could create it again without costing the user the rights of an operator.
@@ -95,6 +137,7 @@ pub(super) fn stands_behind(
     user: UserId,
     (purpose, link): (Purpose, ItemId),
     email: &Email,
+    now: Timestamp,
 ) -> Result<bool, Rejection> {
     let Some(author) = of(rows, account, link)? else { return Ok(true) };
     let command = match purpose {
@@ -102,12 +145,13 @@ pub(super) fn stands_behind(
         Purpose::NewPassword => LinkCommand::CreatePasswordLink { user },
         Purpose::Support => {
             let command = LinkCommand::AskSupport { email: email.clone(), language: None };
-            return may_repeat(rows, account, (link, &author), &command);
+            return may_repeat(rows, account, (link, &author), &command, || Ok(false), now);
         }
         Purpose::Undo | Purpose::Invitation | Purpose::SignIn => return Ok(true),
     };
     let is_of_application = tables::LINK_LIMIT.has(rows, account, &link.to_bytes());
     let in_person = (!is_of_application).then_some(&author);
-    Ok(may_repeat(rows, account, (link, &author), &command)?
+    let is_administrative = || effective::is_privileged(rows, account, user);
+    Ok(may_repeat(rows, account, (link, &author), &command, is_administrative, now)?
         && !operator::yields_to(rows, account, user, in_person)?)
 }

@@ -146,9 +146,27 @@ fn is_valid(
         return Ok(false);
     }
     match &invitation.by {
-        Some(by) => may_give(rows, account, by, invitation),
+        Some(by) => may_give(rows, account, by, invitation, now),
         None => Ok(true),
     }
+}
+
+fn gives_administration(
+    rows: &dyn Read,
+    account: AccountId,
+    invitation: &Invitation,
+) -> Result<bool, Rejection> {
+    for name in &invitation.roles {
+        if role::is_administrative(rows, account, name)? {
+            return Ok(true);
+        }
+    }
+    for id in groups_of(rows, account, invitation.id)? {
+        if group::is_administrative(rows, account, id)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 fn may_give(
@@ -156,12 +174,14 @@ fn may_give(
     account: AccountId,
     by: &Principal,
     invitation: &Invitation,
+    now: Timestamp,
 ) -> Result<bool, Rejection> {
     if level::of(rows)? >= level::ADDRESSES {
         let groups = groups_of(rows, account, invitation.id)?;
         let profile = profile::of(rows, account, invitation.id)?;
         let invite = LinkCommand::invite(Vec::new(), invitation.roles.clone(), groups, None, profile);
-        return author::may_repeat(rows, account, (invitation.id, by), &invite);
+        let is_administrative = || gives_administration(rows, account, invitation);
+        return author::may_repeat(rows, account, (invitation.id, by), &invite, is_administrative, now);
     }
     match by.standing(rows, account) {
         Ok(standing) if standing.is_root => return Ok(true),
@@ -320,7 +340,7 @@ fn add(
         Some(queue::show(context, &to, content)?)
     };
     let Some(id) = id else { return Ok(None) };
-    author::record_limit(context, id)?;
+    author::record_session(context, id)?;
     let invitation = Invitation {
         id,
         email: email.clone(),

@@ -409,7 +409,7 @@ pub fn find_valid(
     let Some(issued) = found.map(|row| row.value).filter(|issued| now < issued.expires_at) else {
         return Ok(None);
     };
-    Ok(author::stands_behind(rows, account, user, (purpose, link), &issued.email)?.then_some(issued))
+    Ok(author::stands_behind(rows, account, user, (purpose, link), &issued.email, now)?.then_some(issued))
 }
 
 /// The newest valid link of a user. The user must enter the code of this one.

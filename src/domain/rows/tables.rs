@@ -8,7 +8,7 @@ use crate::binding::Validity;
 use crate::cluster::{ClusterSecrets, SetupOffer};
 use crate::configuration::{Ownership, WrongGuess};
 use crate::credential::machine::MachineAuthors;
-use crate::credential::origin::Authors;
+use crate::credential::origin::{AuthorSet, Authors};
 use crate::credential::promotion::PromotionSweep;
 use crate::credential::recovery::RepairStep;
 use crate::credential::{Cause, LastingRevocation};
@@ -221,6 +221,8 @@ tables! {
     MAPPED_MEMBER: IdentityId = 0x2b, since GUARDS, restore FromBackup, times none;
     /// By user id: only if an administrator without `*` has set a credential.
     CREDENTIAL_AUTHORS: Authors = 0x2c, since GUARDS, restore Merge, times shift;
+    /// By user id, in `default`: only if a holder of `*` who may not operate the cluster has set a credential.
+    NON_OPERATOR_AUTHORS: Authors = 0xb5, since CREDENTIAL_REVIEWS, restore Merge, times shift;
     /// By service account, then client. A restore keeps only machine credentials that the backup has too.
     MACHINE_AUTHORS: MachineAuthors = 0xb0, since CREDENTIAL_REVIEWS, restore FromBackup, times shift;
     /// The promotions that the leader is still reviewing. They come back with the rights that they gave.
@@ -512,6 +514,8 @@ tables! {
     API_SESSION: ApiSession = 0xcf, since CLIENT_OPTIONS, restore Never, times dropped;
     /// By the id of the link: the session with a limit in which its author requested it.
     LINK_LIMIT: (SessionId, ApiSession) = 0xd6, since CLIENT_OPTIONS, restore Never, times dropped;
+    /// By the id of the link: who else could sign in as its author when it was created.
+    LINK_CO_AUTHORS: AuthorSet = 0xb6, since CREDENTIAL_REVIEWS, restore Never, times dropped;
     /// Only while sessions must still be compared with the access rules.
     REVOCATION_SWEEP: revocation::Sweep = 0xd2, since CLIENT_OPTIONS, restore Never, times dropped;
     /// By import id.

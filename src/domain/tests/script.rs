@@ -111,6 +111,7 @@ scripts!(
     keys,
     last_administrator,
     link_authors,
+    link_co_authors,
     linking,
     lockout,
     machine_credentials,

@@ -60,7 +60,8 @@ async fn the_hashes_of_operators_are_left_out() {
     let mut account =
         Account { id: "default".to_owned(), email: String::new(), root: String::new(), token: String::new() };
     account.token = account.sign_in(&world, 0, &boss, PASSWORD).await.is(200).text("access_token");
-    account.send(&world, 0, "POST", "/users", json!({"name": clerk, "password": PASSWORD})).await.is(201);
+    let body = json!({"username": clerk, "password": PASSWORD});
+    world.post(0, "/v1/cluster/admins").by(&operator).json(&body).await.is(201);
     let hash = user(&exported(&world, &account, "passwords=true").await, &clerk)["password_hash"].clone();
     let hash = hash.as_str().unwrap();
 

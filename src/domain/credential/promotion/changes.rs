@@ -11,6 +11,7 @@ use uuid::Uuid;
 use super::{Promoted, Promotion, Right};
 use crate::authority::{Caller, permission};
 use crate::binding::{BindingKey, Grantee};
+use crate::credential::machine::client_in;
 use crate::delegation::Manages;
 use crate::guard::Diff;
 use crate::rows::{joined, tables};
@@ -43,6 +44,7 @@ pub(crate) fn find(diff: &Diff<'_>, caller: &Caller, level: u32) -> Result<BTree
         grants.extend(find_in_groups(diff)?);
         grants.extend(find_in_roles(diff)?);
         grants.extend(find_links(diff)?);
+        grants.extend(find_in_api_access(diff)?);
         grants.extend(find_operators(diff)?);
     }
     Ok(grants.into_iter().map(|(of, right)| Promotion { of, right, by }).collect())
@@ -163,6 +165,27 @@ fn find_links(diff: &Diff<'_>) -> Result<Grants, Rejection> {
             && effective::has_administrative_rights(diff.after, diff.account, &Principal::Service(service))?
         {
             grants.push((Promoted::Client(after.id, service), Right::ActAs(service)));
+        }
+    }
+    Ok(grants)
+}
+
+/// Whoever has a credential of a client can get the tokens of its users. Only this list gives those any rights in Conclave: scopes do not.
+fn find_in_api_access(diff: &Diff<'_>) -> Result<Grants, Rejection> {
+    let mut grants = Vec::new();
+    for change in diff.of(&tables::CLIENT_API_ACCESS)? {
+        if !tables::OPENID_CLIENT.has(&diff.before(), diff.account, &change.key) {
+            continue;
+        }
+
+        let id = client_in(&change.key)?;
+        let before = change.before.and_then(|access| access.user).unwrap_or_default();
+        for one in change.after.and_then(|access| access.user).unwrap_or_default() {
+            if permission::is_administrative(one.as_str())
+                && !before.iter().any(|old| old.covers(one.as_str()))
+            {
+                grants.push((Promoted::UserTokens(id.clone()), Right::Permission(one)));
+            }
         }
     }
     Ok(grants)

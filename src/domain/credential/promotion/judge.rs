@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{Promoted, Promotion, Right, users};
 use crate::authority::{Me, is_allowed};
 use crate::credential::machine::{Machine, MachineCredential};
-use crate::credential::origin::{self, AuthorSet, Authors};
+use crate::credential::origin::{self, AuthorSet, Authors, non_operators};
 use crate::delegation::Manages;
 use crate::federation::groups;
+use crate::openid::client::{self, ClientId};
 use crate::{
     AccountId, IdentityId, Principal, Read, Rejection, ServiceId, Timestamp, UserId, level, operator,
 };
@@ -22,11 +23,24 @@ pub(super) struct Judge<'r> {
 
 pub(super) enum Verdict {
     /// `entitled` is the identity to which a mapping has given the rights.
-    RevokeUser { user: UserId, authors: Authors, entitled: Option<IdentityId> },
+    RevokeUser {
+        user: UserId,
+        authors: Authors,
+        entitled: Option<IdentityId>,
+    },
+    /// The same for a new operator, because of [`non_operators`].
+    RevokeOperator {
+        user: UserId,
+        authors: Authors,
+    },
     /// Without credentials, only sessions end.
-    RevokeMachine { service: ServiceId, machine: Machine, credentials: Vec<MachineCredential> },
+    RevokeMachine {
+        machine: Machine,
+        credentials: Vec<MachineCredential>,
+    },
     /// A credential with an unknown author stays.
     Warn(Principal),
+    WarnClient(ClientId),
 }
 
 impl<'r> Judge<'r> {
@@ -50,7 +64,44 @@ impl<'r> Judge<'r> {
         }
     }
 
+    /// For a client whose users' tokens may do more. Those that exist keep their limit.
+    pub(super) fn decide_client(
+        &mut self,
+        id: &ClientId,
+        promotions: &[&Promotion],
+    ) -> Result<Vec<Verdict>, Rejection> {
+        let service = client::find(self.rows, self.account, id)?.and_then(|row| row.value.acts_as);
+        let machine = Machine::Client(id.clone(), service);
+
+        let mut credentials = Vec::new();
+        let mut has_unknown = false;
+        for (credential, set) in machine.read_authors(self.rows, self.account, self.now)?.by_credential {
+            if self.could_grant_all(&set.principals, promotions)? {
+                has_unknown |= set.has_unknown;
+            } else {
+                credentials.push(credential);
+            }
+        }
+
+        let mut verdicts = Vec::from_iter(has_unknown.then(|| Verdict::WarnClient(id.clone())));
+        if !credentials.is_empty() {
+            verdicts.push(Verdict::RevokeMachine { machine, credentials });
+        }
+        Ok(verdicts)
+    }
+
     fn decide_user(&mut self, user: UserId, promotions: &[&Promotion]) -> Result<Option<Verdict>, Rejection> {
+        if let Some(promotion) = promotions.iter().find(|one| matches!(one.right, Right::Operator(_)))
+            && let Some(authors) = non_operators::find(self.rows, self.account, user)?
+            && !self.could_grant_all(&authors.principals, &[*promotion])?
+        {
+            let others = origin::authors_of(self.rows, self.account, user)?;
+            return Ok(Some(Verdict::RevokeOperator {
+                user,
+                authors: authors.with_ways_of(others.as_ref()),
+            }));
+        }
+
         let Some(authors) = origin::authors_of(self.rows, self.account, user)? else { return Ok(None) };
         let entitled = self.find_entitled(user, promotions)?;
         if promotions.is_empty() || !users::has_way_in(&authors, entitled) {
@@ -93,7 +144,7 @@ impl<'r> Judge<'r> {
                 }
             }
             if !credentials.is_empty() || !self.could_grant_all(&others(&authors.of_tokens), &promotions)? {
-                verdicts.push(Verdict::RevokeMachine { service, machine: machine.clone(), credentials });
+                verdicts.push(Verdict::RevokeMachine { machine: machine.clone(), credentials });
             }
         }
 
@@ -170,7 +221,7 @@ fn select<'p>(
     machine: Option<&Machine>,
 ) -> Vec<&'p Promotion> {
     let gives_more = |promotion: &&Promotion| match &promotion.of {
-        Promoted::Client(id, _) => machine.and_then(Machine::client) == Some(id),
+        Promoted::Client(id, _) | Promoted::UserTokens(id) => machine.and_then(Machine::client) == Some(id),
         Promoted::Principal(_) | Promoted::Members(_) | Promoted::Holders(_) => {
             promotion.by != Some(principal)
         }

@@ -144,7 +144,7 @@ impl PromotionSweep {
         let reaches = |promotion: &&Promotion| match &promotion.of {
             Promoted::Members(group) => groups.contains(*group),
             Promoted::Holders(role) => roles.contains(role),
-            Promoted::Principal(_) | Promoted::Client(..) => false,
+            Promoted::Principal(_) | Promoted::Client(..) | Promoted::UserTokens(_) => false,
         };
         Ok(self.promotions.iter().filter(reaches).collect())
     }

@@ -64,6 +64,7 @@ fn review_lines(text: &mut String) {
         Promoted::Client(ClientId::parse("wiki").unwrap(), ServiceId::new(ID)),
         Promoted::Members(group()),
         Promoted::Holders(role()),
+        Promoted::UserTokens(ClientId::parse("wiki").unwrap()),
     ];
     super::variants_of("Promoted", &promoted, text);
 

@@ -209,6 +209,8 @@ pub(super) fn lines(text: &mut String) {
         MAPPED_MEMBER(b"ids") = federation::identity().id;
         CREDENTIAL_AUTHORS(b"id") = guards::authors();
         MACHINE_AUTHORS(b"path") = guards::machine_authors();
+        NON_OPERATOR_AUTHORS(b"id") = guards::authors();
+        LINK_CO_AUTHORS(b"serial") = guards::machine_authors().of_tokens;
         PROMOTION_SWEEP(&[]) = guards::promotion_sweep();
         REVIEW_MANUAL_GRANTS(&[]) = true;
         MFA_FOR_RESOURCE_ROLES(&[]) = true;

@@ -24,12 +24,14 @@ use crate::webhook::WebhookCommand;
 use crate::{AccountId, Action, Reply};
 
 /// The records that a command writes for each credential that it adds or revokes on the way.
-const SIDE_EFFECTS: [&str; 5] = [
+const SIDE_EFFECTS: [&str; 7] = [
     "app-password.revoke",
     "identity.add",
     "identity.remove",
     "service-account.revoke-credentials",
     "credentials.warn",
+    "client.revoke-credentials",
+    "client.warn-credentials",
 ];
 
 const MEMBERSHIPS: [&str; 4] = ["role.assign", "role.unassign", "group.add-member", "group.remove-member"];

@@ -3,6 +3,7 @@
 //! ```text
 //! job-secret deploy s1, revoke-job-secret deploy s1, link-job deploy robot
 //! job-keys deploy a,b            a key set with these keys
+//! job-api deploy iam:*           `api_access.user`
 //! job-credentials deploy         -> keys,secret
 //! authorship svc:robot           -> api_key:hal,public_keys:unknown!    `!` marks a risk
 //! ```
@@ -13,10 +14,11 @@ use crate::credential::machine::MachineCredential;
 use crate::credential::{CredentialCommand, authorship};
 use crate::openid::OpenIdCommand;
 use crate::openid::client::{self, ClientId, ClientKeys, ClientSetting};
+use crate::openid::options::ClientOption;
 use crate::openid::secret::{self as secrets, ClientSecretId, NewClientSecret};
 use crate::purge::PurgeCommand;
 use crate::sign_in::SignInSetting;
-use crate::{AccountId, Action, Read, Timestamp};
+use crate::{AccountId, Action, Permission, Read, Timestamp};
 
 pub(super) fn action(words: &Words<'_>, labels: &mut Labels) -> Option<Action> {
     let client = || ClientId::parse(words.at(1)).unwrap();
@@ -36,6 +38,10 @@ pub(super) fn action(words: &Words<'_>, labels: &mut Labels) -> Option<Action> {
         "job-keys" => {
             let keys: Vec<_> = words.at(2).split(',').map(|key| format!("{key:_<43}")).collect();
             update(ClientSetting::Keys(ClientKeys::Inline(format!("{keys:?}"))))
+        }
+        "job-api" => {
+            let permissions = words.at(2).split(',').map(|text| Permission::parse(text).unwrap()).collect();
+            update(ClientSetting::Option(ClientOption::ApiUser(Some(permissions))))
         }
         "job-secret" => {
             let secret = NewClientSecret { id: secret_id(), hash: secret(words.at(2)) };
