@@ -27,6 +27,6 @@ pub(crate) fn exists(rows: &dyn Read, account: AccountId, key: &[u8]) -> bool {
     tables::TOMBSTONE.has(rows, account, key)
 }
 
-fn key(user: UserId, credential: &Uuid) -> Vec<u8> {
+pub(crate) fn key(user: UserId, credential: &Uuid) -> Vec<u8> {
     [*user.uuid().as_bytes(), *credential.as_bytes()].concat()
 }

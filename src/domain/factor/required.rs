@@ -62,7 +62,7 @@ fn predates_requirement(
 }
 
 /// Whether a user with these usable factors needs one to sign in, whatever the account requires.
-pub(super) fn turn_on_mfa(rows: &dyn Read, account: AccountId, factors: &[Factor]) -> bool {
+pub(crate) fn turn_on_mfa(rows: &dyn Read, account: AccountId, factors: &[Factor]) -> bool {
     factors.iter().any(Factor::is_always_asked)
         || (factors.iter().any(Factor::is_passkey) && sign_in::passkeys_enable_mfa(rows, account))
 }

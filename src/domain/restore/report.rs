@@ -191,7 +191,16 @@ impl Sides<'_> {
 
             let before = before.filter(|before| before.status != UserStatus::Deleted);
             let has_lost_login = saved.name.is_none() && after.email.is_none();
-            let why = if has_lost_login { "has no email address any more, and needs one" } else { "" };
+            let why = if has_lost_login {
+                "has no email address any more, and needs one"
+            } else if let Some(revoked) = &revoked
+                && !after.is_active()
+                && revoked.has_lost_mfa(saved.id)?
+            {
+                "has lost MFA factors; recover this user before you enable it"
+            } else {
+                ""
+            };
             let states = (before.as_ref().map(User::is_active), saved.is_active(), after.is_active());
             report.add_by_state(item.clone(), states, why);
 

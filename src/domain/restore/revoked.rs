@@ -1,7 +1,8 @@
 //! Corrects the merge where it would revive what was revoked, from [`GUARDS`](crate::level::GUARDS) on.
 //!
 //! A user is *marked* if the cluster has a newer [`LastingRevocation`] than the backup: somebody else may know the password of the
-//! backup, or own its email address. Such a user keeps both as they are in the cluster.
+//! backup, or own its email address. Such a user keeps both as they are in the cluster. So does an operator whose credentials in the
+//! backup have authors: operator rights are no part of a backup, and may be newer.
 //!
 //! # Why the revocation does not run again
 //! It would delete the credentials that the owner has set since.
@@ -21,7 +22,10 @@ use crate::openid::client::{Client, ClientKeys};
 use crate::rows::{encode, tables};
 use crate::service::ServiceAccount;
 use crate::user::{self, User, UserStatus};
-use crate::{AccountId, Email, GroupId, Principal, Read, Rejection, Timestamp, UserId, UserName, group};
+use crate::{
+    AccountId, Email, GroupId, Principal, Read, Rejection, Timestamp, UserId, UserName, factor, group, level,
+    operator,
+};
 
 macro_rules! tags {
     ($($table:ident),*) => { $(const $table: u8 = tables::$table.tag();)* };
@@ -30,7 +34,7 @@ macro_rules! tags {
 tags! {
     USER, USER_NAME, USER_EMAIL, PASSWORD, AWAITED_PASSWORD, CONFIRMED_EMAIL, VOUCHED_EMAIL, OWN_EMAIL, TRUSTED_EMAIL, FACTOR,
     FAILED_CODES, IDENTITY, OWN_IDENTITY, MAPPED_MEMBER, GROUP_MEMBER, MEMBER_GROUP, CREDENTIAL_AUTHORS, LASTING_REVOCATION,
-    LDAP_PASSWORD_VERSION, SERVICE, OPENID_CLIENT, DEAD_LETTER
+    LDAP_PASSWORD_VERSION, SERVICE, OPENID_CLIENT, DEAD_LETTER, NON_OPERATOR_AUTHORS
 }
 
 /// The account in the cluster and in the backup. Identities are merged before users, and users before all other tables here.
@@ -54,7 +58,7 @@ impl Revoked<'_> {
         let current = || row.current.clone();
         Ok(match table {
             OWN_IDENTITY => self.own_identity(rest, row),
-            CREDENTIAL_AUTHORS => self.authors(user_in(rest)?, row)?,
+            CREDENTIAL_AUTHORS | NON_OPERATOR_AUTHORS => self.authors(user_in(rest)?, row)?,
             LASTING_REVOCATION => newer_mark(row)?,
             // They name records of the other cluster's audit log.
             DEAD_LETTER if self.terms.is_foreign => None,
@@ -111,6 +115,9 @@ impl Revoked<'_> {
         if !self.is_known {
             return Ok(false);
         }
+        if self.is_operator_with_authors(user)? {
+            return self.is_saved(user);
+        }
         let Some(current) = last_lasting(self.now, self.account, user)? else { return Ok(false) };
 
         let saved = last_lasting(self.backup, self.account, user)?;
@@ -142,6 +149,29 @@ impl Revoked<'_> {
         Ok(Some(email))
     }
 
+    /// Whether the password of the backup would sign the user in alone, because the factors beside it were removed since.
+    pub(super) fn has_lost_mfa(&self, user: UserId) -> Result<bool, Rejection> {
+        let saved = factor::list(self.backup, self.account, user)?;
+        let has_removed = saved
+            .iter()
+            .any(|one| tombstone::exists(self.now, self.account, &tombstone::key(user, one.id.uuid())));
+        if !has_removed || self.is_marked(user)? {
+            return Ok(false);
+        }
+
+        let kept = factor::usable(self.now, self.account, user)?;
+        let had_mfa = factor::required::turn_on_mfa(self.backup, self.account, &saved);
+        Ok(kept.is_empty() || (had_mfa && !factor::required::turn_on_mfa(self.backup, self.account, &kept)))
+    }
+
+    fn is_operator_with_authors(&self, user: UserId) -> Result<bool, Rejection> {
+        let key = user.uuid().as_bytes();
+        Ok(operator::rights(self.now, self.account, &Principal::User(user))?.is_some()
+            && level::of(self.now)? >= level::CREDENTIAL_REVIEWS
+            && (tables::CREDENTIAL_AUTHORS.has(self.backup, self.account, key)
+                || tables::NON_OPERATOR_AUTHORS.has(self.backup, self.account, key)))
+    }
+
     /// A deleted root user keeps all rows, because the account may be reopened.
     fn is_saved(&self, user: UserId) -> Result<bool, Rejection> {
         let saved = user::find(self.backup, self.account, user)?;
@@ -154,7 +184,8 @@ impl Revoked<'_> {
         let mut user = before.clone();
 
         let was_active = current.as_ref().is_some_and(User::is_active);
-        if self.terms.keeps_disabled && user.is_active() && !user.is_root && !was_active {
+        let is_enabled_again = user.is_active() && !user.is_root && !was_active;
+        if is_enabled_again && (self.terms.keeps_disabled || self.has_lost_mfa(user.id)?) {
             user.status = UserStatus::Disabled;
         }
 

@@ -459,6 +459,9 @@ fn a_removed_factor_does_not_come_back_with_its_user() {
 
         assert_eq!(runner.restore(&saved).left_out.total, reported, "{removal}");
         runner.play(&format!("factors ann -> {factors}"));
+
+        // Her password must not be enough, even after a second restore.
+        assert_eq!(runner.restore(&saved).disabled.total, reported, "{removal}");
     }
 }
 
