@@ -64,8 +64,41 @@ async fn a_pipeline_that_promotes_a_group_revokes_the_passwords_that_nobody_has_
     account.ask(&world, 1, "POST", "/users/ben/confirm-credentials").await.is(204);
 
     let config = json!({"config": {"version": 1, "groups": {"Platform": {"roles": ["all"]}}}});
+    let plan = world.post(0, account.at("/config/plan")).by(&pipeline.token).json(&config).await.is(200);
+    assert!(plan.json["warnings"].to_string().contains("1 user will lose the credentials"), "{}", plan.json);
     world.post(0, account.at("/config/apply")).by(&pipeline.token).json(&config).await.is(200);
 
     account.sign_in(&world, 2, "ann", NEW_PASSWORD).await.is(401);
     account.sign_in(&world, 2, "ben", NEW_PASSWORD).await.is(200);
+}
+
+#[tokio::test]
+async fn a_plan_names_the_client_that_more_api_access_costs_its_keys() {
+    let world = World::new();
+    let account = world.account().await;
+    account.role(&world, "all", &["*"]).await;
+    account.role(&world, "apps", &["iam:clients:*"]).await;
+    let ada = account.user(&world, "ada", &["apps"]).await;
+    let pipeline = account.service(&world, "pipeline", &["all"]).await;
+    Application::of(&world, &account, json!({"id": "portal"})).await;
+    let jwks = json!({"keys": [Key::new().jwk]});
+    world
+        .ask(0, "PATCH", account.at("/clients/portal"))
+        .by(&ada.token)
+        .json(&json!({"jwks": jwks}))
+        .await
+        .is(200);
+
+    let portal = json!({
+        "name": "Portal",
+        "redirect_uris": ["https://portal.example/callback"],
+        "jwks": jwks,
+        "api_access": {"user": ["iam:users:read"]},
+    });
+    let config = json!({"config": {"version": 1, "clients": {"portal": portal}}});
+    let plan = world.post(0, account.at("/config/plan")).by(&pipeline.token).json(&config).await.is(200);
+    assert!(plan.json["warnings"].to_string().contains("has set will be revoked"), "{}", plan.json);
+
+    world.post(0, account.at("/config/apply")).by(&pipeline.token).json(&config).await.is(200);
+    assert!(account.ask(&world, 1, "GET", "/clients/portal").await.is(200).json["jwks"].is_null());
 }

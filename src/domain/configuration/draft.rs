@@ -3,9 +3,13 @@
 use super::MAX_ACTIONS;
 use crate::apply::dispatch;
 use crate::authority::{self, Caller};
+use crate::credential::machine;
+use crate::effective::Grantor;
 use crate::effective::preview::{self, Preview};
+use crate::openid::client::ClientId;
 use crate::rows::overlay::{Changes, Overlay};
-use crate::{AccountId, Action, Command, Context, Origin, Read, Rejection, Reply, Timestamp, level};
+use crate::rows::tables;
+use crate::{AccountId, Action, Command, Context, Origin, Read, Rejection, Reply, Timestamp, guard, level};
 
 /// What some actions would change.
 #[derive(Debug, Default)]
@@ -47,6 +51,46 @@ impl Draft {
             }
         }
         Ok((draft, denial))
+    }
+
+    /// Adds what the guards will do after the last action, and returns the changed clients that lose credentials by that. If the
+    /// guards reject the changes, it adds nothing: [`rehearse`] reports that.
+    pub fn run_guards(
+        &mut self,
+        base: &dyn Read,
+        (account, caller): (AccountId, &Caller),
+        at: Timestamp,
+    ) -> Result<Vec<ClientId>, Rejection> {
+        let mut changes = Changes::default();
+        let mut after = Overlay { base, changes: &mut changes, revision: REVISION };
+        let level = level::of(base)?;
+        let origin = &Origin::default();
+        let mut context =
+            Context { rows: &mut after, level, account, at, revision: REVISION, caller, origin };
+
+        let by = Grantor::of_caller(&context);
+        let guarded = guard::run(&mut context, &by, |context| {
+            self.changes.clone().commit(context.rows);
+            Ok(())
+        });
+        if guarded.is_err() {
+            return Ok(Vec::new());
+        }
+
+        let before = Overlay { base, changes: &self.changes, revision: REVISION };
+        let prefix = tables::OPENID_CLIENT.key(account, &[]);
+        let mut losing = Vec::new();
+        for (key, _) in self.changes.below(&prefix) {
+            let id = machine::client_in(key.get(prefix.len()..).unwrap_or_default())?;
+            if machine::count_of_client(&after, account, &id, at)?
+                < machine::count_of_client(&before, account, &id, at)?
+            {
+                losing.push(id);
+            }
+        }
+
+        self.changes = changes;
+        Ok(losing)
     }
 
     /// Who gains and who loses what by the changes. It stops once `has_time` returns `false`.

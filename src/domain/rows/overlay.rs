@@ -7,7 +7,7 @@ use std::ops::{Bound, ControlFlow};
 use super::{RawRow, Read, Rows};
 
 /// Written rows by key; `None` for a deleted row.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Changes(BTreeMap<Vec<u8>, Option<Vec<u8>>>);
 
 /// Rows that read as `base` with the changes.

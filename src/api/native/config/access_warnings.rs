@@ -4,9 +4,17 @@ use std::collections::BTreeMap;
 
 use super::document::path_of;
 use crate::domain::effective::preview::{Difference, Preview, Privilege, Tally};
+use crate::domain::openid::client::ClientId;
 
 const INCOMPLETE: &str = "This plan is too large to compare the access of everybody. More users may gain or lose access, \
                           also to things that are not listed.";
+
+const CREDENTIALS: &str = "the credentials that a lesser administrator has set";
+
+/// For a client that gets rights, and loses credentials by that.
+pub(super) fn describe_revocation(client: &ClientId) -> String {
+    format!("{}: {CREDENTIALS} will be revoked", path_of("clients", client.as_str()))
+}
 
 /// One warning for each application and role, and one for all permissions with the same numbers.
 pub(super) fn describe(preview: &Preview) -> Vec<String> {
@@ -19,7 +27,7 @@ pub(super) fn describe(preview: &Preview) -> Vec<String> {
             Privilege::Administration => {
                 warnings.push(format!("{}.", wording.join(difference, "administrator rights")));
             }
-            Privilege::Credentials => warnings.push(format!("{}.", wording.join(difference, "credentials"))),
+            Privilege::Credentials => warnings.push(format!("{}.", wording.join(difference, CREDENTIALS))),
             Privilege::Application { id, .. } => {
                 warnings.push(format!(
                     "{}: {}",
