@@ -4,9 +4,8 @@
 
 use std::process::ExitCode;
 
-#[cfg(feature = "jemalloc")]
 #[global_allocator]
-static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+static ALLOCATOR: conclave_heap::CountingAllocator = conclave_heap::CountingAllocator;
 
 fn main() -> ExitCode {
     conclave::run()

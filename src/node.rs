@@ -380,6 +380,8 @@ fn app_settings(
         outbound_proxy: config.outbound_proxy.clone(),
         max_feeds: config.max_feeds,
         max_import_bytes: config.max_import_bytes,
+        max_outbound_bytes: config.max_outbound_bytes,
+        max_read_bytes: config.max_read_bytes,
         ldap: config.ldap,
     }
 }

@@ -24,9 +24,8 @@ use criterion::{BatchSize, Criterion};
 use uuid::Uuid;
 
 /// As in the program.
-#[cfg(feature = "jemalloc")]
 #[global_allocator]
-static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+static ALLOCATOR: conclave_heap::CountingAllocator = conclave_heap::CountingAllocator;
 
 type Outcome<T = ()> = Result<T, Box<dyn Error>>;
 

@@ -12,6 +12,7 @@ use warp::reply::Response;
 use super::call::Call;
 use super::docs::{ResponseHeaders, Section, routes_of};
 use super::{Answer, Api, LimitClass, Route, in_class, route};
+use crate::app::read_budget::run_unmetered;
 use crate::handler::{Shown, Unstamped};
 use crate::http::json as body;
 use crate::http::problem::Problem;
@@ -120,7 +121,10 @@ async fn is_healthy(_: &Api, _: &Call) -> Answer {
 /// Figures for Prometheus.
 async fn metrics(api: &Api, _: &Call) -> Answer {
     api.app.cluster.measure_disk().await;
-    let mut response = Response::new(api.metrics.render().into());
+    // Collectors read rows under the lock of the registry, and a busy node needs its metrics most.
+    let text = run_unmetered(|| api.metrics.render());
+
+    let mut response = Response::new(text.into());
     let kind = HeaderValue::from_static(Metrics::CONTENT_TYPE);
     response.headers_mut().insert(CONTENT_TYPE, kind);
     Ok(response)

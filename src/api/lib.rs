@@ -10,6 +10,7 @@
 pub mod access;
 pub mod authzen;
 pub mod body;
+mod budget;
 mod cacheable;
 pub mod call;
 pub mod checked;

@@ -21,6 +21,7 @@ use warp::reply::{Reply, Response};
 
 use super::access::{Access, Authorized};
 use super::body::{BodyLimit, UploadMode};
+use super::budget::run_within_budget;
 use super::call::Call;
 use super::docs::Contract;
 use super::limits::LimitClass;
@@ -28,6 +29,7 @@ use super::seen::DenialRecorder;
 use super::typed::Trimming;
 use super::{Answer, Api, slugs};
 use crate::app::admit::Left;
+use crate::app::read_budget::BudgetClass;
 use crate::http::context::{Context, context};
 use crate::http::json::MAX_BODY_BYTES;
 use crate::http::metrics::Endpoint;
@@ -62,6 +64,7 @@ pub struct Route {
     pub handler: Handler,
     /// The general limit that it counts against.
     pub class: LimitClass,
+    pub budget: BudgetClass,
     pub body_limit: BodyLimit,
     pub upload: UploadMode,
     pub trimming: Trimming,
@@ -83,6 +86,7 @@ impl Route {
             access,
             handler,
             class: LimitClass::Native,
+            budget: if method == "GET" { BudgetClass::Read } else { BudgetClass::Write },
             body_limit: BodyLimit::DEFAULT,
             upload: UploadMode::None,
             trimming: Trimming::None,
@@ -97,9 +101,16 @@ impl Route {
         Self { body_limit, ..self }
     }
 
+    /// For a route whose method does not tell: a `POST` that only reads, or a `GET` that revokes or exports.
+    #[must_use]
+    pub const fn budget(self, budget: BudgetClass) -> Self {
+        Self { budget, ..self }
+    }
+
     #[must_use]
     pub const fn upload(self, upload: UploadMode) -> Self {
-        Self { upload, ..self }
+        let budget = if matches!(upload, UploadMode::Stream) { BudgetClass::Unlimited } else { self.budget };
+        Self { budget, upload, ..self }
     }
 
     #[must_use]
@@ -283,7 +294,17 @@ impl Routes {
                 };
                 let answer = match early {
                     Some(answer) => answer,
-                    None => (route.handler)(&api, &call).await,
+                    None => {
+                        let mut handler = (route.handler)(&api, &call);
+                        run_within_budget(
+                            &api,
+                            route.name,
+                            route.budget,
+                            call.context.deadline,
+                            handler.as_mut(),
+                        )
+                        .await
+                    }
                 };
                 let mut response = answer.unwrap_or_else(Reply::into_response);
                 recorder.record(&api.app, &response);

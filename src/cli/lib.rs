@@ -324,6 +324,8 @@ pub fn run(
         // are a tenth slower.
         tokio::runtime::Builder::new_multi_thread()
     };
+    // Long reads must leave Tokio's usual 512 threads to the disks.
+    builder.max_blocking_threads(512 + conclave_backend::app::read_budget::MAX_THREADS);
     let runtime = match builder.enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return failed(&error, 1),

@@ -36,6 +36,7 @@ use crate::api::call::{Call, bad_id};
 use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadClients;
+use crate::app::read_budget::BudgetClass;
 use crate::domain::authority::permission;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting};
@@ -69,7 +70,7 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/applications/{client}/enable", permission::READ_CLIENTS => set_enabled, true),
         page!(GET "/console/{account}/applications/{client}/revoke-tokens", permission::WRITE_CLIENTS => ask_to_revoke_tokens),
         page!(POST "/console/{account}/applications/{client}/revoke-tokens", permission::WRITE_CLIENTS => revoke_tokens),
-        page!(GET "/console/{account}/applications/{client}/delete", permission::WRITE_CLIENTS => ask_to_delete),
+        page!(GET "/console/{account}/applications/{client}/delete", permission::WRITE_CLIENTS => ask_to_delete).budget(BudgetClass::Write),
         page!(POST "/console/{account}/applications/{client}/delete", by_apply => delete),
         page!(GET "/console/{account}/applications/{client}/add-secret", permission::WRITE_CLIENTS => secrets::form),
         page!(POST "/console/{account}/applications/{client}/add-secret", permission::WRITE_CLIENTS => secrets::add),

@@ -21,6 +21,7 @@ pub(super) use crate::api::sentence::{Sentence, phrases};
 use crate::api::{Answer, Route};
 use crate::app::feed::{Listener, Position};
 use crate::app::permit::ReadAudit;
+use crate::app::read_budget::BudgetClass;
 use crate::app::{Failure, Permit};
 use crate::domain::audit::search::{By, Found, Order, Wanted};
 use crate::domain::audit::{self, AuditHead, Trail};
@@ -35,7 +36,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/audit", permission::READ_AUDIT => list),
         page!(GET "/console/{account}/audit/export", permission::READ_AUDIT => export::export),
-        page!(GET "/console/{account}/audit/verify", permission::READ_AUDIT => verify::verify),
+        page!(GET "/console/{account}/audit/verify", permission::READ_AUDIT => verify::verify)
+            .budget(BudgetClass::Unlimited),
         page!(GET "/console/{account}/audit/{sequence}", permission::READ_AUDIT => record::record, sequence),
         page!(GET "/console/{account}/events", permission::READ_AUDIT => follow),
     ]

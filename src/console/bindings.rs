@@ -13,8 +13,7 @@ use crate::api::Route;
 use crate::domain::authority::permission;
 use crate::domain::binding::{self, Binding, Filter, Grantee, Target};
 use crate::domain::decision::Facts;
-use crate::domain::effective::Grant;
-use crate::domain::group::nested;
+use crate::domain::effective::{self, Grant};
 use crate::domain::{GroupId, Permission, Rejection, RoleName, membership, role};
 use crate::http::problem::Problem;
 
@@ -92,16 +91,26 @@ pub(super) const MAX_GRANTEES: usize = 200;
 pub(super) const SHOWN: usize = membership::MAX_ROLES + 200;
 /// The number of permissions that are named for each role.
 const NAMED: usize = 3;
+/// The most groups that all assignments together name.
+const MAX_LINKS: usize = 200_000;
 
 impl Assignments {
     /// `path` is the page of the principal or group. Without it, nothing can be removed.
     pub(super) fn new(page: &Page<'_>, mut grants: Vec<Grant>, path: Option<&str>) -> Result<Self, Problem> {
-        let is_cut = grants.len() > SHOWN;
+        let mut is_cut = grants.len() > SHOWN;
         grants.truncate(SHOWN);
-        grants.sort_by(|one, other| one.binding.key.role.cmp(&other.binding.key.role));
         let may_assign = page.holds(permission::ASSIGN_ROLES)?;
         let mut list = Vec::new();
-        for Grant { binding, through } in grants {
+        let mut links_left = MAX_LINKS;
+        for grant in grants {
+            let through = grant.through();
+            let Some(left) = links_left.checked_sub(through.len()) else {
+                is_cut = true;
+                break;
+            };
+            links_left = left;
+
+            let binding = grant.binding;
             let key = &binding.key;
             let verb = if key.member().is_some() { "remove-role" } else { "unbind" };
             let remove = match path {
@@ -118,6 +127,8 @@ impl Assignments {
                 remove,
             });
         }
+
+        list.sort_by(|one, other| one.role.cmp(&other.role));
         Ok(Self { list, is_cut })
     }
 
@@ -190,15 +201,7 @@ impl Grantees {
 
 /// The first bindings of a group, and then those of the groups that contain it.
 pub(super) fn grants_of_group(page: &Page<'_>, group: GroupId) -> Result<Vec<Grant>, Problem> {
-    let above = nested::above(page.view, page.account, group)?;
-    let mut grants = Vec::new();
-    for one in std::iter::once(group).chain(above.ids().filter(|one| *one != group)) {
-        let (filter, room) = (Filter::of_grantee(Grantee::Group(one)), SHOWN + 1 - grants.len());
-        let through: Vec<GroupId> = above.path(one).into_iter().skip(1).collect();
-        let found = binding::list(page.view, page.account, &filter, None, room)?;
-        grants.extend(found.into_iter().map(|binding| Grant { binding, through: through.clone() }));
-    }
-    Ok(grants)
+    Ok(effective::grants_of_group(page.view, page.account, group, SHOWN + 1)?)
 }
 
 /// The first bindings of a role to groups and on resources. Its direct members are not among them.

@@ -23,6 +23,7 @@ use crate::api::{Answer, Route};
 use crate::app::Failure;
 use crate::app::console::bulk::{Change, Changed, Preview, Run, Whom};
 use crate::app::permit::ReadUsers;
+use crate::app::read_budget::BudgetClass;
 use crate::domain::audit::{self, Trail};
 use crate::domain::authority::permission;
 use crate::domain::{Action, Rejection, UserId, mail, user};
@@ -38,7 +39,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/bulk", signed_in => reopened),
         page!(POST "/console/{account}/bulk", permission::READ_USERS => preview),
         page!(GET "/console/{account}/bulk/run", signed_in => reopened),
-        page!(POST "/console/{account}/bulk/run", permission::READ_USERS => run),
+        page!(POST "/console/{account}/bulk/run", permission::READ_USERS => run)
+            .budget(BudgetClass::Unlimited),
     ]
 }
 

@@ -110,8 +110,8 @@ impl CheckResult {
 }
 
 impl Source {
-    fn new(page: &Page<'_>, role: RoleName, through: &[GroupId]) -> Result<Self, Problem> {
-        let group = through.last().map(|id| GroupLink::new(page, *id)).transpose()?;
+    fn new(page: &Page<'_>, role: RoleName, group: Option<GroupId>) -> Result<Self, Problem> {
+        let group = group.map(|id| GroupLink::new(page, id)).transpose()?;
         Ok(Self { role, group: group.map(|link| link.name), on: None })
     }
 }

@@ -8,6 +8,7 @@ use super::frame::{Frame, Section};
 use super::page::{Page, page};
 use crate::api::native::config::{ExportQuery, OwnedObject, export, in_background, list_owned};
 use crate::api::{Answer, Route};
+use crate::app::read_budget::BudgetClass;
 use crate::domain::authority::permission;
 use crate::domain::configuration::{self, Object};
 use crate::domain::federation::{ProviderId, provider};
@@ -18,7 +19,8 @@ use crate::domain::{Label, Rejection, RoleName};
 pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/config", permission::READ_SETTINGS => show),
-        page!(POST "/console/{account}/config/export", permission::READ_SETTINGS => download),
+        page!(POST "/console/{account}/config/export", permission::READ_SETTINGS => download)
+            .budget(BudgetClass::Unlimited),
     ]
 }
 

@@ -19,6 +19,7 @@ use crate::app::admit::reads::LongRead;
 use crate::app::console::export::{Found, RecordsOf};
 use crate::app::feed::SLOWEST;
 use crate::app::permit::{ReadAudit, ReadClients, ReadGroups, ReadSessions, ReadUsers};
+use crate::app::read_budget::BudgetClass;
 use crate::app::record::{Lost, LostLine, RecordView};
 use crate::app::{App, Caller, Failure};
 use crate::domain::audit::{AuditRecord, Trail};
@@ -29,7 +30,10 @@ use crate::http::problem::Problem;
 use crate::http::stream;
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![page!(GET "/console/{account}/users/{user}/export", by_handler => export)]
+    vec![
+        page!(GET "/console/{account}/users/{user}/export", by_handler => export)
+            .budget(BudgetClass::Unlimited),
+    ]
 }
 
 /// The start of the file. The records follow.

@@ -23,6 +23,7 @@ use super::time::Moment;
 use crate::api::call::{Call, bad_id};
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadGroups;
+use crate::app::read_budget::BudgetClass;
 use crate::app::{Failure, Permit};
 use crate::domain::authority::permission;
 use crate::domain::effective::Entitlement;
@@ -55,7 +56,7 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/groups/{group}/edit", permission::WRITE_GROUPS => form::edit_form),
         page!(POST "/console/{account}/groups/{group}/edit", permission::WRITE_GROUPS => form::update),
         page!(POST "/console/{account}/groups/{group}/restore", by_apply => form::restore),
-        page!(GET "/console/{account}/groups/{group}/delete", permission::WRITE_GROUPS => form::ask_to_delete),
+        page!(GET "/console/{account}/groups/{group}/delete", permission::WRITE_GROUPS => form::ask_to_delete).budget(BudgetClass::Write),
         page!(POST "/console/{account}/groups/{group}/delete", by_apply => form::delete),
     ]
 }

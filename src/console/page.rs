@@ -1,6 +1,7 @@
 //! The context of a console page: the request, the signed-in user, and what every handler does with them.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use askama::Template;
 use conclave_cluster::state::View;
@@ -85,6 +86,8 @@ pub(super) struct Page<'r> {
     pub(super) browser: &'r Browser,
     pub(super) caller: &'r Caller,
     signed: &'r SignedIn,
+    /// A page asks for each of its rows, and each decision walks all groups of the user.
+    known_permissions: Mutex<BTreeMap<String, bool>>,
 }
 
 /// The result of [`Page::save`].
@@ -105,7 +108,19 @@ impl<'r> Page<'r> {
     pub(super) fn new(api: &'r Api, call: &'r Call, signed: &'r SignedIn) -> Self {
         let SignedIn { view, account, issuer, browser, caller, .. } = signed;
         let (app, deadline) = (&api.app, call.context.deadline);
-        Self { api, app, call, deadline, view, account: *account, issuer, browser, caller, signed }
+        Self {
+            api,
+            app,
+            call,
+            deadline,
+            view,
+            account: *account,
+            issuer,
+            browser,
+            caller,
+            signed,
+            known_permissions: Mutex::default(),
+        }
     }
 
     pub(super) fn now(&self) -> Timestamp {
@@ -145,7 +160,14 @@ impl<'r> Page<'r> {
 impl Page<'_> {
     /// Whether the user has a permission of [`authority::permission`]. The navigation and the buttons depend on it.
     pub(super) fn holds(&self, permission: &str) -> Result<bool, Problem> {
-        Ok(self.caller.holds(self.view, permission)?)
+        let known = || self.known_permissions.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(holds) = known().get(permission) {
+            return Ok(*holds);
+        }
+
+        let holds = self.caller.holds(self.view, permission)?;
+        known().insert(permission.to_owned(), holds);
+        Ok(holds)
     }
 
     /// Rejects a user without this permission.

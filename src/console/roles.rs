@@ -20,6 +20,7 @@ use super::undo::{Irreversible, Reversible};
 use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadRoles;
+use crate::app::read_budget::BudgetClass;
 use crate::domain::authority::permission;
 use crate::domain::effective::Entitlement;
 use crate::domain::mail::invitation;
@@ -39,7 +40,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/roles/{role}/users", or_manager(permission::READ_ROLES) => all_users, role),
         page!(POST "/console/{account}/roles/{role}/add", or_manager(permission::ASSIGN_ROLES) => add, role),
         page!(POST "/console/{account}/roles/{role}/remove", or_manager(permission::ASSIGN_ROLES) => remove, role),
-        page!(GET "/console/{account}/roles/{role}/delete", permission::WRITE_ROLES => ask_to_delete, role),
+        page!(GET "/console/{account}/roles/{role}/delete", permission::WRITE_ROLES => ask_to_delete, role)
+            .budget(BudgetClass::Write),
         page!(POST "/console/{account}/roles/{role}/delete", by_apply => delete, role),
         page!(GET "/console/{account}/new-role", permission::WRITE_ROLES => form::new_form),
         page!(POST "/console/{account}/new-role", permission::WRITE_ROLES => form::create),

@@ -13,17 +13,20 @@ pub(super) mod administrators;
 mod grants;
 pub mod permission;
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
+use std::collections::BTreeSet;
 
 use crate::delegation::{self, Managed};
+use crate::group::nested::{self, Reached};
 use crate::openid::api_access::{self, Limit};
 use crate::rows::Read;
 use crate::rule::Callers;
 use crate::settings::{Registration, SettingsChanges};
 use crate::user::UserStatus;
 use crate::{
-    AccountId, Action, Actor, Context, Noun, Principal, Rejection, RoleName, SecretHash, SessionId,
-    Timestamp, UserId, account, directory, effective, holder, membership, self_service, session, sign_in,
+    AccountId, Action, Actor, Context, GroupId, Noun, Principal, Rejection, RoleName, SecretHash, SessionId,
+    Timestamp, UserId, account, directory, effective, holder, membership, role, self_service, session,
+    sign_in,
 };
 pub use grants::givable;
 pub(crate) use grants::is_allowed;
@@ -131,7 +134,7 @@ pub fn may(rows: &dyn Read, account: AccountId, caller: &Caller, action: &Action
             Caller::SignedIn { principal, is_root, session } => {
                 crate::operator::check_provider_session(rows, account, *session, action)?;
                 let limit = api_access::limit_of(rows, account, *session)?;
-                Me { rows, account, principal, is_root: *is_root, limit, managed: OnceCell::new() }
+                Me { rows, account, principal, is_root: *is_root, limit, known: KnownRights::default() }
                     .may(action)
             }
         },
@@ -207,14 +210,27 @@ pub(super) struct Me<'a> {
     principal: &'a Principal,
     is_root: bool,
     limit: Option<Limit>,
+    known: KnownRights,
+}
+
+/// What one decision has found out so far. Without it, outranking a user costs the product of the user's groups, their roles, the
+/// permissions of these, and the caller's groups: hours, for which every node would stand still.
+#[derive(Default)]
+struct KnownRights {
     managed: OnceCell<Managed>,
+    groups: OnceCell<Reached>,
+    group_roles: OnceCell<BTreeSet<RoleName>>,
+    /// The roles that the caller may give, each with whether that was as a part of a managed group.
+    givable_roles: RefCell<BTreeSet<(RoleName, bool)>>,
+    /// Likewise, the groups whose roles the caller may give, with those of all groups around them.
+    givable_groups: RefCell<BTreeSet<(GroupId, bool)>>,
 }
 
 impl<'a> Me<'a> {
     /// A principal outside of a session. Fails with [`Rejection::NotFound`] if it is disabled or deleted.
     pub(super) fn of(rows: &'a dyn Read, account: AccountId, who: &'a Principal) -> Result<Self, Rejection> {
         let is_root = who.standing(rows, account)?.is_root;
-        Ok(Self { rows, account, principal: who, is_root, limit: None, managed: OnceCell::new() })
+        Ok(Self { rows, account, principal: who, is_root, limit: None, known: KnownRights::default() })
     }
 
     /// The caller of a command, if it is signed in.
@@ -226,7 +242,7 @@ impl<'a> Me<'a> {
 
     /// The same principal with the limit of an application's token.
     pub(super) fn limited(self, limit: Option<Limit>) -> Self {
-        Self { limit, managed: OnceCell::new(), ..self }
+        Self { limit, known: KnownRights::default(), ..self }
     }
 
     pub(super) fn rows(&self) -> &dyn Read {
@@ -346,7 +362,7 @@ impl<'a> Me<'a> {
     }
 
     pub(super) fn managed(&self) -> Result<&Managed, Rejection> {
-        if let Some(managed) = self.managed.get() {
+        if let Some(managed) = self.known.managed.get() {
             return Ok(managed);
         }
         let managed = if self.uses_own_rights() {
@@ -354,12 +370,31 @@ impl<'a> Me<'a> {
         } else {
             Managed::default()
         };
-        Ok(self.managed.get_or_init(|| managed))
+        Ok(self.known.managed.get_or_init(|| managed))
     }
 
     pub(super) fn holds(&self, permission: &str) -> Result<bool, Rejection> {
         Ok(self.limit.as_ref().is_none_or(|limit| limit.covers(permission))
-            && (self.is_root || effective::give(self.rows, self.account, self.principal, permission)?))
+            && (self.is_root
+                || membership::give(self.rows, self.account, self.principal, permission)?
+                || role::any_grants(self.rows, self.account, self.group_roles()?, permission)?))
+    }
+
+    fn groups(&self) -> Result<&Reached, Rejection> {
+        if let Some(groups) = self.known.groups.get() {
+            return Ok(groups);
+        }
+        let groups = nested::all_groups_of(self.rows, self.account, self.principal)?;
+        Ok(self.known.groups.get_or_init(|| groups))
+    }
+
+    /// Those on `*`.
+    fn group_roles(&self) -> Result<&BTreeSet<RoleName>, Rejection> {
+        if let Some(roles) = self.known.group_roles.get() {
+            return Ok(roles);
+        }
+        let roles = effective::through_groups(self.rows, self.account, self.principal)?;
+        Ok(self.known.group_roles.get_or_init(|| roles))
     }
 
     /// Rejects callers without this permission.

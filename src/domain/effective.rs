@@ -249,7 +249,7 @@ pub(crate) fn give(
         return Ok(true);
     }
     let roles = through_groups(rows, account, principal)?;
-    Ok(roles.iter().any(|role| role::grants(rows, account, role, permission)))
+    role::any_grants(rows, account, &roles, permission)
 }
 
 /// Whether a role on `*` or on one of `targets` grants `permission` to the principal at `now`.

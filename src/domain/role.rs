@@ -114,6 +114,30 @@ pub fn grants(rows: &dyn Read, account: AccountId, role: &RoleName, permission: 
     Permission::covering(permission).any(|held| has(rows, account, role, &held))
 }
 
+/// Whether one of the roles grants the permission. It skips all roles up to the next that has it.
+pub(crate) fn any_grants(
+    rows: &dyn Read,
+    account: AccountId,
+    roles: &BTreeSet<RoleName>,
+    permission: &str,
+) -> Result<bool, Rejection> {
+    const FEW_ROLES: usize = 8;
+    if roles.len() <= FEW_ROLES {
+        return Ok(roles.iter().any(|role| grants(rows, account, role, permission)));
+    }
+
+    for held in Permission::covering(permission) {
+        let mut candidate = roles.first();
+        while let Some(role) = candidate {
+            if has(rows, account, role, &held) {
+                return Ok(true);
+            }
+            candidate = next_with(rows, account, &held, role)?.and_then(|next| roles.range(next..).next());
+        }
+    }
+    Ok(false)
+}
+
 /// Whether the role has an administrative permission, or manages others.
 pub(crate) fn is_administrative(
     rows: &dyn Read,

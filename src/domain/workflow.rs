@@ -97,11 +97,20 @@ impl Steps {
     }
 
     /// The principals who can do every step at `now`, at most [`MAX_RUNNERS`]. The root user, who may do everything
-    /// without a role, is not listed.
-    pub fn runners(&self, rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Runners, Rejection> {
+    /// without a role, is not listed. The list is cut once `has_room` returns `false`.
+    pub fn runners(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        now: Timestamp,
+        has_room: fn() -> bool,
+    ) -> Result<Runners, Rejection> {
         let candidates = self.candidates(rows, account)?;
         let mut runners = Runners { is_cut: candidates.len() > MAX_CANDIDATES, ..Runners::default() };
         for principal in candidates.iter().take(MAX_CANDIDATES) {
+            if !has_room() {
+                return Ok(Runners { is_cut: true, ..runners });
+            }
             if self.stop(rows, account, principal, now)?.is_some() {
                 continue;
             }
@@ -213,10 +222,10 @@ mod tests {
     fn lists_are_bounded_and_say_so() {
         let mut rows = MemoryRows::default();
         crowd(&mut rows, "all", MAX_RUNNERS);
-        let found = steps(&["all"]).runners(&rows, account(), NOW).unwrap();
+        let found = steps(&["all"]).runners(&rows, account(), NOW, || true).unwrap();
         assert_eq!((found.principals.len(), found.is_cut), (MAX_RUNNERS, false));
         crowd(&mut rows, "all", MAX_RUNNERS + 1);
-        let found = steps(&["all"]).runners(&rows, account(), NOW).unwrap();
+        let found = steps(&["all"]).runners(&rows, account(), NOW, || true).unwrap();
         assert_eq!((found.principals.len(), found.is_cut), (MAX_RUNNERS, true));
     }
 
@@ -226,22 +235,22 @@ mod tests {
         crowd(&mut rows, "all", MAX_CANDIDATES + 2);
         crowd(&mut rows, "few", 3);
         for order in [["all", "few"], ["few", "all"]] {
-            let found = steps(&order).runners(&rows, account(), NOW).unwrap();
+            let found = steps(&order).runners(&rows, account(), NOW, || true).unwrap();
             assert_eq!((found.principals.len(), found.is_cut), (3, false), "{order:?}");
         }
         // If too many principals can do every step, only some are checked, and the result is marked as incomplete.
         crowd(&mut rows, "most", MAX_CANDIDATES + 1);
-        let found = steps(&["all", "most"]).runners(&rows, account(), NOW).unwrap();
+        let found = steps(&["all", "most"]).runners(&rows, account(), NOW, || true).unwrap();
         assert!(found.is_cut);
         // The same applies if none of the checked principals can do all steps.
         for (count, is_cut) in [(MAX_CANDIDATES, false), (MAX_CANDIDATES + 1, true)] {
             let role = format!("others-{count}");
             crowd_of(&mut rows, &role, "v", count);
-            let found = steps(&["all", &role]).runners(&rows, account(), NOW).unwrap();
+            let found = steps(&["all", &role]).runners(&rows, account(), NOW, || true).unwrap();
             assert_eq!((found.principals.len(), found.is_cut), (0, is_cut));
         }
         // No principal can do a step if no role holds its permission.
-        let found = steps(&["all", "nothing"]).runners(&rows, account(), NOW).unwrap();
+        let found = steps(&["all", "nothing"]).runners(&rows, account(), NOW, || true).unwrap();
         assert_eq!(found, Runners::default());
     }
 }

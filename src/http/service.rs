@@ -215,7 +215,7 @@ impl Edge {
         let mut request = Request::from_parts(parts, Full::new(body));
         request.extensions_mut().insert(context);
         timeout_at(deadline, surface.call(request)).await.map_err(|_| {
-            let detail = "The request timed out; its outcome is unknown.";
+            let detail = "The request timed out (`request_timeout`); its outcome is unknown.";
             Problem::unavailable("timed_out", detail, 1).with("outcome_unknown", true)
         })
     }

@@ -32,6 +32,7 @@ mod outbound_proxy;
 mod passkeys;
 mod passwords;
 mod races;
+mod read_budget;
 mod recipe_pages;
 mod reference;
 mod requests;

@@ -42,7 +42,10 @@ fn each_route_has_the_body_limit_trimming_and_upload_of_the_table() {
             UploadMode::Form(_) => ", form with a file",
         };
         let websocket = if route.is_websocket { ", WebSocket" } else { "" };
-        let needs = format!("{} bytes, trimming {:?}", route.body_limit.bytes, route.trimming);
+        let needs = format!(
+            "{} bytes, trimming {:?}, budget {:?}",
+            route.body_limit.bytes, route.trimming, route.budget
+        );
         writeln!(table, "{} {}: {needs}{upload}{websocket}", route.method, route.pattern).unwrap();
     }
 

@@ -40,7 +40,7 @@ const BANNED: [(&str, Option<&str>, &str); 7] = [
 const PINNED: [&str; 4] = ["openraft", "openraft-rt", "openraft-rt-tokio", "sled"];
 
 /// The crates of this workspace. The last replaces one of the registry: see cluster/histogram.
-const OURS: [&str; 18] = [
+const OURS: [&str; 19] = [
     "conclave",
     "conclave-api",
     "conclave-backend",
@@ -50,6 +50,7 @@ const OURS: [&str; 18] = [
     "conclave-cluster",
     "conclave-console",
     "conclave-domain",
+    "conclave-heap",
     "conclave-http",
     "conclave-import",
     "conclave-ldap",

@@ -45,3 +45,6 @@ pub mod sms_gateway;
 pub mod status_lists;
 pub mod tls;
 pub mod tokens;
+
+#[global_allocator]
+static ALLOCATOR: conclave_heap::CountingAllocator = conclave_heap::CountingAllocator;

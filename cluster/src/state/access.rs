@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use conclave_rows::{Block, RawRow, Read, Rows};
 
 use super::leaf::Leaf;
+use super::meter::count_read;
 use super::row::RowRef;
 use super::transaction::Transaction;
 use super::view::View;
@@ -27,7 +28,9 @@ fn visit_each<'r>(
 
 impl Read for View {
     fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
-        self.get(key).map(raw)
+        let row = self.get(key).map(raw);
+        count_read(key, row.map_or(0, |row| row.value.len()));
+        row
     }
 
     fn scan(
@@ -36,10 +39,13 @@ impl Read for View {
         after: Option<&[u8]>,
         visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
     ) {
-        visit_each(Self::scan(self, prefix, after), visit);
+        count_read(prefix, 0);
+        let rows = Self::scan(self, prefix, after);
+        visit_each(rows.inspect(|row| count_read(row.key(), row.value().len())), visit);
     }
 
     fn count(&self, prefix: &[u8], most: usize) -> usize {
+        count_read(prefix, 0);
         Self::count(self, prefix, most)
     }
 

@@ -38,6 +38,7 @@ mod media;
 mod memory;
 mod merge;
 pub(crate) mod meta;
+mod meter;
 pub(crate) mod packs;
 mod pair;
 mod parallel;
@@ -68,6 +69,7 @@ pub use key_set::KeySet;
 #[cfg(any(test, feature = "testing"))]
 pub use memory::MemoryDisk;
 pub use meta::{LogPosition, Meta};
+pub use meter::{ReadMeter, set_read_meter};
 pub use reads::{Reads, Recorder};
 pub(crate) use record::Record;
 pub use record::Space;

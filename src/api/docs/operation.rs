@@ -10,6 +10,7 @@ use warp::http::StatusCode;
 
 use super::contract::{Contract, ResponseHeaders, SuccessResponse};
 use crate::access::{Access, Need};
+use crate::app::read_budget::BudgetClass;
 use crate::body::UploadMode;
 use crate::routes::Route;
 
@@ -54,7 +55,8 @@ pub(crate) struct Section {
 impl Route {
     /// An operation that reads. Generated clients use `id` as its name.
     pub(crate) fn read(self, id: &'static str, summary: &'static str) -> Operation {
-        Operation::new(Kind::Read, self, id, summary)
+        let route = if self.budget == BudgetClass::Write { self.budget(BudgetClass::Read) } else { self };
+        Operation::new(Kind::Read, route, id, summary)
     }
 
     /// An operation that changes something.

@@ -8,6 +8,8 @@ pub mod configuration;
 mod forwarded;
 mod response;
 
+use std::pin::pin;
+
 use bytes::Bytes;
 use conclave_cluster::state::View;
 use warp::Filter;
@@ -16,6 +18,7 @@ use warp::http::{HeaderMap, Method};
 use warp::path::FullPath;
 use warp::reply::{Reply, Response};
 
+use super::budget::run_within_budget;
 use super::call::Call;
 use super::openid::visit::cookie_name;
 use super::openid::with_query;
@@ -23,6 +26,7 @@ use super::{Answer, Api};
 use crate::app::admit::Left;
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::proxy::{Identity, NoSite, Site, Start, new_nonce};
+use crate::app::read_budget::BudgetClass;
 use crate::domain::Principal;
 use crate::domain::openid::proxy::{CALLBACK, SIGN_OUT, allows_preflights};
 use crate::domain::session::Session;
@@ -63,7 +67,7 @@ pub(super) fn filter(api: Api) -> BoxedFilter<(Response,)> {
                         Call::new(context, ROUTE, Left::default(), Vec::new(), headers, None, Bytes::new());
                     let answer =
                         match Forwarded::parse(&method, path.as_str(), query.as_deref(), call.headers()) {
-                            Ok(request) => answer(&api, &call, &request).await,
+                            Ok(request) => answer_within_budget(&api, &call, &request).await,
                             Err(problem) => Err(problem),
                         };
                     let mut response = answer.unwrap_or_else(Reply::into_response);
@@ -73,6 +77,12 @@ pub(super) fn filter(api: Api) -> BoxedFilter<(Response,)> {
             },
         )
         .boxed()
+}
+
+async fn answer_within_budget(api: &Api, call: &Call, request: &Forwarded) -> Answer {
+    // The request may be a sign-out.
+    let class = BudgetClass::Write;
+    run_within_budget(api, ROUTE, class, call.context.deadline, pin!(answer(api, call, request))).await
 }
 
 async fn answer(api: &Api, call: &Call, request: &Forwarded) -> Answer {

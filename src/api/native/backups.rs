@@ -7,6 +7,7 @@ use warp::http::header::HeaderValue;
 use super::{Api, Call, Operation, route};
 use crate::access::Operator;
 use crate::app::backups::{NotRestored, RestoreLimits, Restored};
+use crate::app::read_budget::BudgetClass;
 use crate::body::UploadMode;
 use crate::call::REVISION;
 use crate::domain::federation::ProviderId;
@@ -19,7 +20,7 @@ use crate::signed::account_id;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/cluster/backup" => save)
+        route!(GET "/v1/cluster/backup" => save).budget(BudgetClass::Unlimited)
             .local("saveBackup", "Saves a backup of everything, or of one account")
             .about(
                 "All data at the revision in the header `Conclave-Revision`, encrypted with the cluster's key. A \

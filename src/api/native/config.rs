@@ -34,6 +34,7 @@ use super::export::begin_long_read;
 use super::{Api, Operation, route};
 use crate::access::Anonymous;
 use crate::app::permit::ReadSettings;
+use crate::app::read_budget::BudgetClass;
 use crate::app::{App, Caller, Failure, Request};
 use crate::body::UploadMode;
 use crate::docs::{BodySchema, Contract};
@@ -56,7 +57,7 @@ pub(super) fn operations() -> Vec<Operation> {
     let example =
         json!({"config": {"version": 1, "roles": {"engineer": {"permissions": ["deploy:staging"]}}}});
     vec![
-        route!(GET "/v1/accounts/{account}/config" => show)
+        route!(GET "/v1/accounts/{account}/config" => show).budget(BudgetClass::Unlimited)
             .read("exportConfig", "Exports the account's configuration")
             .about(
                 "It is sorted, and has no users, IDs, times, defaults or secrets. It also requires the permissions to \

@@ -194,5 +194,5 @@ async fn explain(
 }
 
 fn list_groups(grant: &Grant) -> Vec<String> {
-    grant.through.iter().map(|group| path_of(Grantee::Group(*group))).collect()
+    grant.through().iter().map(|group| path_of(Grantee::Group(*group))).collect()
 }

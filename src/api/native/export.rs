@@ -12,6 +12,7 @@ use super::{Api, Call, Operation, client_json, route};
 use crate::app::admit::reads::{LongRead, TooManyReads};
 use crate::app::exports::Export;
 use crate::app::permit::ReadUsers;
+use crate::app::read_budget::BudgetClass;
 use crate::app::{App, Caller, Failure, Request};
 use crate::call::REVISION;
 use crate::domain::{Rejection, slug};
@@ -22,7 +23,7 @@ use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(GET "/v1/accounts/{account}/export" => export)
+        route!(GET "/v1/accounts/{account}/export" => export).budget(BudgetClass::Unlimited)
             .read("exportAccount", "Exports users, groups, roles and clients as a file")
             .about(
                 "The file shows the revision in the header `Conclave-Revision`, and is streamed. If the export fails, \

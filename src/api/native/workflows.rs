@@ -8,6 +8,7 @@ use super::checks::about;
 use super::memberships::PrincipalView;
 use super::{Api, Call, Operation, route};
 use crate::app::permit::Check;
+use crate::app::read_budget::has_room;
 use crate::domain::Permission;
 use crate::domain::workflow::Steps;
 use crate::fields::PermissionText;
@@ -83,8 +84,10 @@ async fn who(
     let now = api.app.now(&signed.rows);
     let shown = steps.shown();
     let permit = permit.clone();
-    let scanning =
-        api.app.scans.run(permit.account(), move || steps.runners(permit.rows(), permit.account(), now));
+    let scanning = api
+        .app
+        .scans
+        .run(permit.account(), move || steps.runners(permit.rows(), permit.account(), now, has_room));
     let found = scanning.await??;
     let items: Vec<_> = found.principals.iter().map(PrincipalView::new).collect();
     api.saw(call, signed.caller.asks(), "check.workflow-who", shown, !items.is_empty());

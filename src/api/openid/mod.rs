@@ -51,6 +51,7 @@ use super::ui::encoding::Encoding;
 use super::{Answer, Api, LimitClass, Route, in_class, route};
 use crate::app::Failure;
 use crate::app::openid::IssuerUrls;
+use crate::app::read_budget::BudgetClass;
 use crate::domain::AccountId;
 use crate::http::problem::{Asked, Problem};
 use crate::http::query::encode;
@@ -87,7 +88,8 @@ pub fn routes() -> Vec<Route> {
         route!(GET "/oidc/{account}/authorize", open => authorize::authorize, account),
         route!(POST "/oidc/{account}/authorize", open => authorize::authorize_by_form, account),
         route!(GET "/oidc/{account}/saml", open => saml::resume, account),
-        route!(GET "/oidc/{account}/saml-logout", open => saml::logout::resume, account),
+        route!(GET "/oidc/{account}/saml-logout", open => saml::logout::resume, account)
+            .budget(BudgetClass::Write),
         route!(GET "/oidc/{account}/forward-auth", open => proxy::start, account),
         route!(GET "/oidc/{account}/no-cookies", open => proxy::no_cookies, account),
         route!(GET "/oidc/{account}/sign-in", open => sign_in::show_sign_in, account),
@@ -120,7 +122,7 @@ pub fn routes() -> Vec<Route> {
         route!(POST "/oidc/{account}/factors", open => factors::change_factors, account),
         route!(GET "/oidc/{account}/device", open => devices::device, account),
         route!(POST "/oidc/{account}/device", open => devices::decide, account),
-        route!(GET "/oidc/{account}/logout", open => logout::logout, account),
+        route!(GET "/oidc/{account}/logout", open => logout::logout, account).budget(BudgetClass::Write),
         route!(POST "/oidc/{account}/logout", open => logout::confirm, account),
     ];
     in_class(LimitClass::Exempt, [untrimmed, with_trimming(Trimming::HostedPage, trimmed)].concat())

@@ -10,6 +10,7 @@ use super::seen::Seen;
 use super::{Answer, Api, Call, Operation, route};
 use crate::app::Failure;
 use crate::app::holders::Absent;
+use crate::app::read_budget::BudgetClass;
 use crate::app::scans::run_unqueued;
 use crate::auth::client_key::ClientKey;
 use crate::auth::token;
@@ -22,6 +23,7 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         wraps::<Rotated>(
             route!(POST "/api/keys/rotate", Writer => rotate)
+                .budget(BudgetClass::Unlimited)
                 .write("authzRotateKey", "Rotates the client key"),
         )
         .about(

@@ -13,6 +13,7 @@ use super::envelope::{envelope, wraps};
 use super::memberships::{MembershipView, NOT_KEY_BACKED, name_of};
 use super::seen::Seen;
 use super::{Answer, Api, Call, Operation, names, route};
+use crate::app::read_budget::has_room;
 use crate::domain::workflow::Steps;
 use crate::domain::{Principal, subject};
 use crate::http::problem::Problem;
@@ -116,7 +117,7 @@ async fn users_of_all(api: &Api, call: &Call, reader: &Reader) -> Answer {
     let seen = Seen::new("list.memberships", format!("workflow:{}", steps.shown()));
     let now = reader.now;
     let scanning = reader.scan(api, move |rows, account| {
-        let found = steps.runners(rows, account, now)?;
+        let found = steps.runners(rows, account, now, has_room)?;
         let mut names = Vec::with_capacity(found.principals.len());
         for principal in &found.principals {
             names.push(name_of(rows, account, principal)?);

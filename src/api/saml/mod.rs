@@ -10,6 +10,7 @@ use super::body::BodyLimit;
 use super::openid::{self, saml};
 use super::routes::{RouteConflict, Routes};
 use super::{Api, LimitClass, Route, in_class, route};
+use crate::app::read_budget::BudgetClass;
 use crate::http::router::Surface;
 
 /// All routes below `/saml`.
@@ -19,7 +20,8 @@ pub fn routes() -> Vec<Route> {
         route!(GET "/saml/{account}/idp/{client}/sso", open => saml::sso, account, client),
         route!(POST "/saml/{account}/idp/{client}/sso", open => saml::sso, account, client),
         route!(GET "/saml/{account}/idp/{client}/start", open => saml::start, account, client),
-        route!(GET "/saml/{account}/idp/{client}/logout", open => saml::logout::receive, account, client),
+        route!(GET "/saml/{account}/idp/{client}/logout", open => saml::logout::receive, account, client)
+            .budget(BudgetClass::Write),
         route!(POST "/saml/{account}/idp/{client}/logout", open => saml::logout::receive, account, client),
         route!(GET "/saml/{account}/sp/{provider}/metadata", open => sp::metadata, account, provider),
         route!(POST "/saml/{account}/sp/{provider}/acs", open => sp::acs, account, provider)

@@ -21,6 +21,7 @@ use super::limits::LimitClass;
 use super::routes::{Route, RouteConflict, Routes, in_class, route};
 use super::{Answer, Api};
 use crate::app::App;
+use crate::app::read_budget::BudgetClass;
 use crate::app::scim::ScimClient;
 use crate::http::json;
 use crate::http::problem::Problem;
@@ -52,17 +53,17 @@ pub fn routes() -> Vec<Route> {
         scim!(GET "/scim/v2/ResourceTypes/{id}" => discovery::get, conclave_scim::discovery::resource_types),
         scim!(GET "/scim/v2/Schemas" => discovery::list, conclave_scim::discovery::schemas),
         scim!(GET "/scim/v2/Schemas/{id}" => discovery::get, conclave_scim::discovery::schemas),
-        scim!(POST "/scim/v2/.search" => resources::search, &ResourceType::ALL),
+        scim!(POST "/scim/v2/.search" => resources::search, &ResourceType::ALL).budget(BudgetClass::Read),
         scim!(GET "/scim/v2/Users" => resources::list, User),
         scim!(POST "/scim/v2/Users" => resources::create, User),
-        scim!(POST "/scim/v2/Users/.search" => resources::search, &[User]),
+        scim!(POST "/scim/v2/Users/.search" => resources::search, &[User]).budget(BudgetClass::Read),
         scim!(GET "/scim/v2/Users/{id}" => resources::get, User),
         scim!(PUT "/scim/v2/Users/{id}" => resources::replace, User),
         scim!(PATCH "/scim/v2/Users/{id}" => resources::patch, User),
         scim!(DELETE "/scim/v2/Users/{id}" => resources::delete, User),
         scim!(GET "/scim/v2/Groups" => resources::list, Group),
         scim!(POST "/scim/v2/Groups" => resources::create, Group),
-        scim!(POST "/scim/v2/Groups/.search" => resources::search, &[Group]),
+        scim!(POST "/scim/v2/Groups/.search" => resources::search, &[Group]).budget(BudgetClass::Read),
         scim!(GET "/scim/v2/Groups/{id}" => resources::get, Group),
         scim!(PUT "/scim/v2/Groups/{id}" => resources::replace, Group),
         scim!(PATCH "/scim/v2/Groups/{id}" => resources::patch, Group),

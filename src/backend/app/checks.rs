@@ -6,6 +6,7 @@ mod search;
 use conclave_cluster::state::View;
 
 use super::permit::{Check, Permit};
+use super::read_budget::has_room;
 use super::{App, Failure};
 use crate::domain::decision::{self, Decision, Facts, Question};
 use crate::domain::group::nested;
@@ -88,18 +89,31 @@ fn facts(permit: &Permit<Check>, now: Timestamp) -> Facts<'_> {
 fn who_can(permit: &Permit<Check>, permission: &Permission, most: usize) -> Result<Holders, Rejection> {
     let (rows, account) = (permit.rows(), permit.account());
     let (mut holders, mut is_cut) = (Vec::new(), false);
+    let mut listed_groups = 0;
     for name in role::which_hold(rows, account, permission.as_str())? {
+        if !has_room() {
+            return Ok(Holders { holders, is_cut: true });
+        }
+
         let room = most.saturating_sub(holders.len());
         let members = effective::holders_of(rows, account, &name, room + 1)?;
         is_cut |= members.len() > room;
         let active = members.into_iter().take(room).filter(|(one, _)| one.standing(rows, account).is_ok());
         for (principal, group) in active {
+            if listed_groups > MAX_LISTED_GROUPS || !has_room() {
+                return Ok(Holders { holders, is_cut: true });
+            }
+
             let through = match group {
                 Some(group) => nested::all_groups_of(rows, account, &principal)?.path(group),
                 None => Vec::new(),
             };
+            listed_groups += through.len();
             holders.push(Holder { principal, role: name.clone(), through });
         }
     }
     Ok(Holders { holders, is_cut })
 }
+
+/// In the chains of all holders together. As texts and as JSON, they take about 100 MB.
+const MAX_LISTED_GROUPS: usize = 750_000;

@@ -24,6 +24,31 @@ use crate::domain::{AccountId, Rejection};
 /// The view of a download keeps replaced rows in memory, so a client may not read forever.
 const LONGEST: Duration = Duration::from_hours(1);
 const WAITING_PARTS: usize = 2;
+const PART_BYTES: usize = 64 * 1024;
+
+/// Collects the lines of a download into parts. Blocks while the client is behind.
+#[derive(Debug)]
+pub struct TextParts {
+    to: mpsc::Sender<Bytes>,
+    part: String,
+}
+
+impl TextParts {
+    pub const fn new(to: mpsc::Sender<Bytes>) -> Self {
+        Self { to, part: String::new() }
+    }
+
+    pub fn push(&mut self, text: &str) -> io::Result<()> {
+        self.part.push_str(text);
+        if self.part.len() < PART_BYTES { Ok(()) } else { self.flush() }
+    }
+
+    pub fn flush(&mut self) -> io::Result<()> {
+        self.to
+            .blocking_send(std::mem::take(&mut self.part).into())
+            .map_err(|_| io::ErrorKind::BrokenPipe.into())
+    }
+}
 
 impl App {
     /// Runs `write` on a thread of its own, and returns the parts that it sends. They end with an error if the file is incomplete.

@@ -28,10 +28,11 @@ use conclave_cluster::state::View;
 use super::dates::Ahead;
 use super::indexes::Indexes;
 use super::permit::ReadUsers;
+use super::read_budget::has_room;
 use super::scans::Scans;
 use super::user_list::Wanted;
 use super::{App, Caller, Failure, Permit};
-use crate::domain::effective::{self, Audience, Entitlement, Roster};
+use crate::domain::effective::{self, Audience, Entitlement, MAX_LISTED_STEPS, PathGoal, Roster, Tracer};
 use crate::domain::openid::client;
 use crate::domain::user::{self, User};
 use crate::domain::{AccountId, Noun, Rejection, Timestamp, UserId, group, role};
@@ -58,7 +59,7 @@ pub struct AccessReader {
 #[derive(Clone, Debug, Default)]
 pub struct UserPage {
     pub users: Vec<ListedUser>,
-    /// The next page starts after this ID. With a filter, a page can be short or empty and still have one.
+    /// The next page starts after this ID. A page can be short or empty and still have one.
     pub next: Option<UserId>,
 }
 
@@ -68,6 +69,8 @@ pub struct ListedUser {
     pub profile: Profile,
     /// Never empty. The shortest comes first.
     pub paths: Vec<Path>,
+    /// The user has too many paths for a page, so only one is listed.
+    pub are_paths_cut: bool,
 }
 
 /// The most users that a page with a filter examines.
@@ -111,7 +114,7 @@ impl AccessReader {
     ) -> Result<UserPage, Failure> {
         let (audience, filter) = (audience.clone(), filter.clone());
         self.read_in_background(move |reader| match reader.open_roster(&audience)? {
-            Some(roster) => reader.read_page(&roster, (&audience, &filter), after, limit),
+            Some(roster) => reader.read_page(&roster, (&audience, &filter), after, limit, MAX_LISTED_STEPS),
             None => Ok(UserPage::default()),
         })
         .await
@@ -174,6 +177,7 @@ impl AccessReader {
         (audience, filter): (&Audience, &Wanted),
         after: Option<UserId>,
         limit: usize,
+        mut steps_left: usize,
     ) -> Result<UserPage, Rejection> {
         // One user more than the page holds shows whether another page follows.
         let most = if filter.is_empty() { limit + 1 } else { MAX_EXAMINED.max(limit + 1) };
@@ -187,10 +191,15 @@ impl AccessReader {
         };
         let has_more = candidates.len() == most;
 
+        let goal = PathGoal::Audience(audience.clone());
         let mut page = UserPage::default();
         for id in candidates {
-            if let Some(user) = self.describe_match(id, audience, filter)? {
-                if page.users.len() == limit {
+            if page.next.is_some() && !has_room() {
+                return Ok(page);
+            }
+            if let Some(user) = self.describe_match(id, &goal, filter, &mut steps_left)? {
+                // A page of its own may have room for all paths.
+                if page.users.len() == limit || (user.are_paths_cut && !page.users.is_empty()) {
                     return Ok(page);
                 }
                 page.users.push(user);
@@ -204,8 +213,9 @@ impl AccessReader {
     fn describe_match(
         &self,
         id: UserId,
-        audience: &Audience,
+        goal: &PathGoal,
         filter: &Wanted,
+        steps_left: &mut usize,
     ) -> Result<Option<ListedUser>, Rejection> {
         let (rows, account) = (self.rows(), self.account());
         let Some(user) = self.find_user(id)? else { return Ok(None) };
@@ -213,11 +223,17 @@ impl AccessReader {
             return Ok(None);
         }
 
-        let paths = self.name_paths(effective::paths_to(rows, account, id, audience)?)?;
+        let tracer = Tracer::new(rows, account, id)?;
+        let all = tracer.list_paths(goal, steps_left)?;
+        let are_paths_cut = all.is_none();
+        let paths = self.name_paths(match all {
+            Some(all) => all,
+            None => Vec::from_iter(tracer.find_path(goal)?),
+        })?;
         if paths.is_empty() {
             return Ok(None);
         }
-        Ok(Some(ListedUser { profile: Profile::read(rows, account, user, self.now)?, paths }))
+        Ok(Some(ListedUser { profile: Profile::read(rows, account, user, self.now)?, paths, are_paths_cut }))
     }
 
     /// `None` for a user who is deleted for good.

@@ -14,6 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use super::App;
+use super::read_budget::run_unmetered;
 use super::scans::start_unqueued;
 use crate::domain::directory::listing::{Counts, Listed};
 use crate::domain::summaries::Summaries;
@@ -115,12 +116,15 @@ impl<T: Clone> PerAccount<T> {
             Arc::clone(&kept.latest)
         };
 
-        let mut latest = lock(&latest);
-        let updated = Arc::new(update(&latest)?);
-        if updated.are_reusable() {
-            *latest = Arc::clone(&updated);
-        }
-        Ok(updated)
+        // A large index would never be finished if it ended with its request.
+        run_unmetered(|| {
+            let mut latest = lock(&latest);
+            let updated = Arc::new(update(&latest)?);
+            if updated.are_reusable() {
+                *latest = Arc::clone(&updated);
+            }
+            Ok(updated)
+        })
     }
 
     fn drop_idle(&self) {

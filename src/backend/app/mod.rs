@@ -25,7 +25,7 @@ pub mod console;
 pub mod counts;
 mod dates;
 pub mod directories;
-mod download;
+pub mod download;
 pub mod effective_access;
 mod end_dates;
 pub mod exports;
@@ -58,6 +58,7 @@ pub mod passwords;
 pub mod permit;
 mod provider_secrets;
 pub mod provisioning;
+pub mod read_budget;
 pub mod record;
 pub mod recovery;
 pub mod refresh;
@@ -152,6 +153,10 @@ pub struct Settings {
     pub max_feeds: usize,
     /// The maximum size of the files of one import.
     pub max_import_bytes: usize,
+    /// The memory for the responses of other servers.
+    pub max_outbound_bytes: usize,
+    /// The memory for the reads of one request, and the shared limit of all.
+    pub max_read_bytes: usize,
     /// Where this node serves LDAP, for the console.
     pub ldap: LdapPorts,
 }
@@ -189,6 +194,7 @@ pub struct App {
     mails: mail::Mailer,
     feeds: feed::Feeds,
     pub long_reads: admit::reads::LongReads,
+    pub read_budgets: Arc<read_budget::ReadBudgets>,
     /// The queues of the API and the console.
     pub scans: scans::Scans,
     indexes: Arc<indexes::Indexes>,
@@ -238,6 +244,7 @@ impl App {
             SigningKey::new(SHARED_KEY, KeyAlgorithm::Hs256, secret)
         });
         let outbound = outbound::Outbound::new(settings.outbound_allow.clone())
+            .with_memory(settings.max_outbound_bytes)
             .with_proxy(settings.outbound_proxy.clone());
         Ok(Self {
             cluster,
@@ -245,6 +252,7 @@ impl App {
             leader,
             verifier: Verifier::new(REMEMBERED_TOKENS),
             keyring,
+            read_budgets: Arc::new(read_budget::ReadBudgets::new(settings.max_read_bytes)),
             settings,
             clock,
             keys: keys::KeyCache::default(),
@@ -308,6 +316,7 @@ impl App {
             let proposed = request.proposed();
             let hosted = self.with_page(command, request)?;
             let sent = hosted.as_ref().unwrap_or(command);
+            read_budget::record_command();
             let decided =
                 self.leader.submit(sent, proposed.id, proposed.fingerprint, request.deadline).await?;
             if decided.replayed {

@@ -6,6 +6,7 @@
 //! - A scan waits in its account's queue before it joins that of the node. So an account has only a few places there, however
 //!   many requests it sends.
 //! - SCIM and LDAP have queues of their own, so that their clients cannot keep an administrator waiting.
+//! - Requests that only read wait apart from writes and jobs, so that they hold back no revocation.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -14,23 +15,32 @@ use std::thread;
 use tokio::sync::{Semaphore, oneshot};
 
 use super::Failure;
+use super::read_budget::{current_budget, stop_request};
 use crate::domain::AccountId;
 
 /// The queues of scans. Clones share them.
 #[derive(Clone, Debug)]
 pub struct Scans {
+    reads: ScanQueues,
+    others: ScanQueues,
+}
+
+#[derive(Clone, Debug)]
+struct ScanQueues {
     per_account: usize,
     accounts: Arc<Mutex<BTreeMap<AccountId, Weak<Semaphore>>>>,
     node: Arc<Semaphore>,
 }
 
 impl Scans {
-    /// Queues that let this many scans run at the same time.
+    /// Queues that let this many scans of reads run at the same time, and as many others.
     pub fn new(per_account: usize, per_node: usize) -> Self {
-        Self { per_account, accounts: Arc::default(), node: Arc::new(Semaphore::new(per_node)) }
+        let create =
+            || ScanQueues { per_account, accounts: Arc::default(), node: Arc::new(Semaphore::new(per_node)) };
+        Self { reads: create(), others: create() }
     }
 
-    /// Waits for a turn, and runs `scan`. Dropping the future leaves the queue, but does not stop a scan that has begun.
+    /// Waits for a turn, and runs `scan` within the [budget](super::read_budget) of the current request, if there is one.
     ///
     /// # Errors
     /// [`Failure::Internal`] if the scan panics.
@@ -39,16 +49,21 @@ impl Scans {
         account: AccountId,
         scan: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Failure> {
+        let is_read = current_budget().is_some_and(|budget| budget.is_read());
+        let queues = if is_read { &self.reads } else { &self.others };
+
         // Nothing closes the semaphores.
-        let account_turn = self.queue_of(account).acquire_owned().await;
-        let node_turn = Arc::clone(&self.node).acquire_owned().await;
+        let account_turn = queues.queue_of(account).acquire_owned().await;
+        let node_turn = Arc::clone(&queues.node).acquire_owned().await;
         run_unqueued(move || {
             let _turns = (account_turn, node_turn);
             scan()
         })
         .await
     }
+}
 
+impl ScanQueues {
     fn queue_of(&self, account: AccountId) -> Arc<Semaphore> {
         let mut accounts = self.accounts.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(queue) = accounts.get(&account).and_then(Weak::upgrade) {
@@ -69,10 +84,17 @@ impl Scans {
 pub async fn run_unqueued<T: Send + 'static>(
     scan: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Failure> {
-    start_unqueued(scan).await.map_err(|_| Failure::Internal("a scan failed"))
+    let budget = current_budget();
+    let running = start_unqueued(move || match budget {
+        Some(budget) => budget.run_scan(scan),
+        None => Ok(scan()),
+    });
+
+    let result = running.await.map_err(|_| Failure::Internal("a scan failed"))?;
+    Ok(result.unwrap_or_else(|exceeded| stop_request(exceeded)))
 }
 
-/// Starts a scan that something else limits, such as a download, which would keep its turn while it waits for the client. The
+/// Starts a scan without a budget, such as a download, which would keep its turn while it waits for the client. The
 /// receiver gets an error if the scan panics or cannot start.
 pub(super) fn start_unqueued<T: Send + 'static>(
     scan: impl FnOnce() -> T + Send + 'static,
@@ -123,7 +145,7 @@ mod tests {
         // The scan keeps its turn after its request has ended.
         drop(running);
         assert!(waiting.as_mut().now_or_never().is_none());
-        assert_eq!(scans.node.available_permits(), 1);
+        assert_eq!(scans.others.node.available_permits(), 1);
 
         finish.send(()).unwrap();
         assert_eq!(waiting.await.unwrap(), 2);

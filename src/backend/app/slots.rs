@@ -72,6 +72,15 @@ impl<K: Copy + Ord> Slot<K> {
         amount <= self.amount || self.add(amount - self.amount, |_, counted| counted <= limit)
     }
 
+    /// Like [`Slot::grow_to`], but it also shrinks, and `limit` also holds for the account that has the most.
+    pub(super) fn resize(&mut self, amount: usize, limit: usize) -> bool {
+        if amount < self.amount {
+            drop(Self { usage: Arc::clone(&self.usage), key: self.key, amount: self.amount - amount });
+            self.amount = amount;
+        }
+        amount == self.amount || self.add(amount - self.amount, |own, counted| own.max(counted) <= limit)
+    }
+
     fn empty(usage: &Usage<K>, key: K) -> Self {
         Self { usage: Arc::clone(usage), key, amount: 0 }
     }

@@ -14,6 +14,7 @@
 
 mod address;
 mod log_level;
+mod memory;
 mod network;
 mod older;
 mod outbound_proxy;
@@ -33,6 +34,7 @@ use crate::rate::Rate;
 use crate::secret::Secret;
 
 pub use address::host_of;
+pub use memory::MIN_OUTBOUND_BYTES;
 pub use network::{Destination, Network};
 pub use older::unused_variables;
 pub use outbound_proxy::OutboundProxy;
@@ -141,6 +143,10 @@ pub struct Config {
     pub max_feeds: usize,
     /// The maximum size of the files of one import.
     pub max_import_bytes: usize,
+    /// The memory for the responses of other servers.
+    pub max_outbound_bytes: usize,
+    /// The memory for the reads of one request, and the shared limit of all.
+    pub max_read_bytes: usize,
     /// The time after which a request is answered, even if it is not finished.
     pub request_timeout: Duration,
     /// How long a stopping node still accepts requests.

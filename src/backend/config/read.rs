@@ -14,6 +14,7 @@ use hyper::http::Uri;
 use zeroize::Zeroizing;
 
 use super::address::{advertised, allowed_host, base_url, listening, localhost_for, origin, peer};
+use super::memory::{MIN_OUTBOUND_BYTES, default_outbound_bytes, default_read_bytes};
 use super::older::truth;
 use super::outbound_proxy::{parse_credentials, parse_url};
 use super::sources::{RawValue, Values};
@@ -92,6 +93,12 @@ pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, Con
         max_connections_per_address: read.required("max_connections_per_address", number(1..=1_000_000))?,
         max_feeds: read.required("max_feeds", number(1..=1_000_000))?,
         max_import_bytes: read.required("max_import_bytes", number(1024..=4 << 30))?,
+        max_outbound_bytes: read
+            .optional("max_outbound_bytes", number(MIN_OUTBOUND_BYTES..=1 << 40))?
+            .unwrap_or_else(default_outbound_bytes),
+        max_read_bytes: read
+            .optional("max_read_bytes", number(1 << 20..=1 << 40))?
+            .unwrap_or_else(default_read_bytes),
         shutdown_grace: read.required("shutdown_grace", duration(ms(0)..=ms(4000)))?,
         request_timeout: read.required("request_timeout", duration(ms(100)..=MINUTE))?,
         data_dir,

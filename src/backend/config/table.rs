@@ -61,7 +61,7 @@ const fn secret(name: &'static str, help: &'static str) -> Setting {
 }
 
 /// All settings.
-pub const SETTINGS: [Setting; 81] = [
+pub const SETTINGS: [Setting; 83] = [
     setting("data_dir", "conclave-data", "directory for the node's data"),
     setting(
         "http_listen",
@@ -338,6 +338,18 @@ pub const SETTINGS: [Setting; 81] = [
     ),
     setting("max_feeds", "2000", "maximum number of open event feeds"),
     setting("max_import_bytes", "268435456", "maximum size of the files of one import"),
+    setting(
+        "max_outbound_bytes",
+        "",
+        "maximum memory for the responses of applications, identity providers and LDAP servers, at least 268435456; \
+         default: a quarter of the memory of the machine or container",
+    ),
+    setting(
+        "max_read_bytes",
+        "",
+        "memory for the reads of one request, and of one account's concurrent requests; default: an eighth of the memory \
+         of the machine or container, at least 160 MiB",
+    ),
     setting("request_timeout", "5s", "time after which a request gets a response, finished or not"),
     setting(
         "shutdown_grace",

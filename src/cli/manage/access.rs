@@ -134,7 +134,7 @@ pub(super) async fn show_user_access(api: &mut Connection, args: UserAccessArgs)
     print_table(ACCESS_COLUMNS, &rows)?;
 
     if text(&access, "truncated") == "true" {
-        note("Some roles are missing: the user has too many bindings.");
+        note("Some roles or paths are missing: the user has too many. --csv lists all paths.");
     }
     Ok(())
 }
@@ -157,13 +157,14 @@ pub(super) async fn has_inherited_members(
 
 fn rows_of_user(listed: &Value) -> Vec<Value> {
     let user = listed.get("user").unwrap_or(&Value::Null);
+    let more = if text(listed, "truncated") == "true" { " (and more: see --csv)" } else { "" };
     let row = |path: &Value| {
         json!({
             "user": users::name(user),
             "status": text(user, "status"),
             "mfa": text(user, "mfa"),
             "last_sign_in": date(user, "last_sign_in_at").unwrap_or("never"),
-            "path": describe_path(path),
+            "path": describe_path(path) + more,
             "granted_by": describe_grants(path),
         })
     };
@@ -176,7 +177,10 @@ fn rows_of_entry(kind: &str, entry: &Value) -> Vec<Value> {
     let name = [text(entry, "name"), on.unwrap_or_default(), until.unwrap_or_default()].concat();
 
     let row = |path: &Value| json!({"type": kind, "name": name, "path": describe_path(path), "granted_by": describe_grants(path)});
-    list(entry, "paths").iter().map(row).collect()
+    match list(entry, "paths") {
+        [] => vec![row(&Value::Null)],
+        paths => paths.iter().map(row).collect(),
+    }
 }
 
 /// Only the first step, the user's own membership, can have an end date.

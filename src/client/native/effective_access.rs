@@ -48,6 +48,9 @@ pub struct UserWithAccess {
     pub user: AccessProfile,
     /// Each way in which the user has the access, the shortest first.
     pub paths: Vec<AccessPath>,
+    /// Whether only one path is listed, because the user has too many.
+    #[serde(default)]
+    pub truncated: bool,
 }
 
 /// Everything that a user has, as far as the caller may read it.
@@ -62,7 +65,7 @@ pub struct UserAccess {
     pub groups: Vec<AccessEntry>,
     /// The user's roles, including those of groups and those on resources.
     pub roles: Vec<AccessEntry>,
-    /// Whether roles are missing, because the user has more than 10,000 bindings.
+    /// Whether roles or paths are missing, because the user has too many.
     #[serde(default)]
     pub truncated: bool,
 }

@@ -13,6 +13,7 @@ use super::detail::Context;
 use super::{existing, page_of};
 use crate::api::{Answer, Route};
 use crate::app::provisioning::settings::SettingsUpdate;
+use crate::app::read_budget::BudgetClass;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{Client, ClientId};
 use crate::domain::provisioning::{
@@ -34,7 +35,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/applications/{client}/provisioning/edit", permission::WRITE_CLIENTS => form::show),
         page!(POST "/console/{account}/applications/{client}/provisioning/edit", permission::WRITE_CLIENTS => form::save),
-        page!(POST "/console/{account}/applications/{client}/provisioning/preview", permission::WRITE_CLIENTS => preview::show),
+        page!(POST "/console/{account}/applications/{client}/provisioning/preview", permission::WRITE_CLIENTS => preview::show).budget(BudgetClass::Read),
         page!(POST "/console/{account}/applications/{client}/provisioning/start", permission::WRITE_CLIENTS => set_active, true),
         page!(POST "/console/{account}/applications/{client}/provisioning/pause", permission::WRITE_CLIENTS => set_active, false),
         page!(POST "/console/{account}/applications/{client}/provisioning/sync", permission::WRITE_CLIENTS => sync),

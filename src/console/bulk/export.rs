@@ -44,6 +44,8 @@ const COLUMNS: [&str; 11] = [
 const GROUP_COLUMNS: [&str; 2] = ["groups", "inherited_groups"];
 /// The number of users in one part. Each part reads a new view, so that old rows are not kept for long.
 const PART: usize = 500;
+/// A part ends early at this size: one line can name 11,000 groups.
+const PART_BYTES: usize = 1024 * 1024;
 /// How long a part may wait for the leader.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -109,10 +111,13 @@ async fn send(
         let filter = filter.clone();
         let reading = app.scans.run(caller.account(), move || -> Result<_, Rejection> {
             let (users, reached) = filter.by_id(&permit, after, PART, now)?;
-            let lines = users
-                .iter()
-                .map(|user| line(&permit, user, has_groups, now))
-                .collect::<Result<String, _>>()?;
+            let mut lines = String::new();
+            for user in &users {
+                lines.push_str(&line(&permit, user, has_groups, now)?);
+                if lines.len() > PART_BYTES {
+                    return Ok((lines, Some(user.id)));
+                }
+            }
             Ok((lines, reached))
         });
         let (lines, reached) = reading.await??;

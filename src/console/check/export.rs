@@ -10,6 +10,7 @@ use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 use super::input::{read, read_resource};
 use crate::api::Answer;
 use crate::api::checked::Checked;
+use crate::app::download::TextParts;
 use crate::app::permit::Check;
 use crate::app::{App, Caller, Permit};
 use crate::csv;
@@ -38,16 +39,9 @@ struct Table {
     names_groups: bool,
 }
 
-/// Collects lines, and sends them in parts. It blocks while the client is behind.
-struct Output {
-    text: String,
-    to: mpsc::Sender<Bytes>,
-}
-
 const COLUMNS: [&str; 7] = ["type", "id", "name", "login", "role", "on", "through"];
 /// The number of bindings, or of a group's members, that are read at once.
 const PAGE: usize = 500;
-const PART_BYTES: usize = 64 * 1024;
 
 pub(super) async fn export(page: &Page<'_>) -> Answer {
     let Question { permission: text, resource } = page.call.query()?;
@@ -91,18 +85,6 @@ fn authorize(app: &App, caller: &Caller, permissions: &[&str]) -> Result<(), Rej
     Ok(())
 }
 
-impl Output {
-    fn push(&mut self, line: &str) -> io::Result<()> {
-        self.text.push_str(line);
-        if self.text.len() < PART_BYTES { Ok(()) } else { self.flush() }
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        let part = Bytes::from(std::mem::take(&mut self.text));
-        self.to.blocking_send(part).map_err(|_| io::ErrorKind::BrokenPipe.into())
-    }
-}
-
 impl Table {
     fn list_used_permissions(&self) -> Vec<&'static str> {
         let all = [
@@ -126,7 +108,8 @@ impl Table {
         let targets = reach.targets_for(requested).iter();
         let within_reach = targets.map(|target| Filter { on: Some(target.clone()), ..Filter::default() });
 
-        let mut output = Output { text: format!("{}{}", csv::BEGINNING, csv::line(COLUMNS)), to };
+        let mut output = TextParts::new(to);
+        output.push(&format!("{}{}", csv::BEGINNING, csv::line(COLUMNS)))?;
         for filter in everywhere.chain(within_reach) {
             let mut after: Option<BindingKey> = None;
             loop {
@@ -145,7 +128,7 @@ impl Table {
         output.flush()
     }
 
-    fn write_binding(&self, key: &BindingKey, output: &mut Output) -> io::Result<()> {
+    fn write_binding(&self, key: &BindingKey, output: &mut TextParts) -> io::Result<()> {
         let (rows, account) = (self.permit.rows(), self.permit.account());
         let mut after: Option<Principal> = None;
         loop {

@@ -28,7 +28,8 @@ pub(super) async fn list(
     let found = page.app.list_holders(permit, requested, MOST).await?;
     let mut holders: BTreeMap<Principal, Vec<Source>> = BTreeMap::new();
     for holder in found.holders {
-        holders.entry(holder.principal).or_default().push(Source::new(page, holder.role, &holder.through)?);
+        let group = holder.through.last().copied();
+        holders.entry(holder.principal).or_default().push(Source::new(page, holder.role, group)?);
     }
     let rows = list_rows(page, holders)?;
 

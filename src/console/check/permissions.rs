@@ -15,6 +15,11 @@ use crate::members::{Names, quoted};
 use crate::page::Page;
 use crate::resources::NO_INHERITANCE;
 
+type GrantedPermissions = (Grant, Vec<Permission>);
+
+/// Each permission of each binding is a tag on the page.
+const MAX_SOURCES: usize = 200_000;
+
 pub(super) async fn list(
     page: &Page<'_>,
     permit: &Permit<Check>,
@@ -45,13 +50,14 @@ pub(super) async fn list(
     let within = reach.clone();
     let scan =
         page.app.scan_facts((permit, page.view), move |facts| list_granted(facts, &principal, &within));
-    let granted = scan.await?;
+    let (granted, is_cut) = scan.await?;
 
     let mut held: BTreeMap<Permission, Vec<Source>> = BTreeMap::new();
-    for (Grant { binding, through }, permissions) in granted {
-        let key = binding.key;
+    for (grant, permissions) in granted {
+        let group = grant.group();
+        let key = grant.binding.key;
         let bound_on = (!key.on.is_all()).then_some(key.on);
-        let source = Source { on: bound_on, ..Source::new(page, key.role, &through)? };
+        let source = Source { on: bound_on, ..Source::new(page, key.role, group)? };
         for one in permissions {
             held.entry(one).or_default().push(source.clone());
         }
@@ -59,6 +65,7 @@ pub(super) async fn list(
 
     let is_partial = held.get(&everything).is_some_and(|all| all.iter().all(|source| source.on.is_some()));
     let notes = [
+        is_cut.then_some("There are more than this page can show. Enter a permission to check it."),
         reach.has_too_many_ancestors.then_some(NO_INHERITANCE),
         is_partial.then_some("On a resource, * never grants an administrative permission."),
     ];
@@ -73,21 +80,27 @@ pub(super) async fn list(
     Ok(CheckResult { rows, note, ..result("", format!("{name} has these permissions{place}.")) })
 }
 
-/// Each binding that reaches the principal here, with the permissions that it grants.
+/// Each binding that reaches the principal here, with the permissions that it grants, and whether there are more.
 fn list_granted(
     facts: Facts<'_>,
     who: &Principal,
     reach: &Reach,
-) -> Result<Vec<(Grant, Vec<Permission>)>, Rejection> {
+) -> Result<(Vec<GrantedPermissions>, bool), Rejection> {
     let mut grants = decision::list_reaching(facts, who, reach)?;
     grants.retain(|grant| !grant.binding.validity.has_expired(facts.now));
 
     let mut granted = Vec::new();
+    let mut sources = 0;
     for grant in grants {
+        if sources >= MAX_SOURCES {
+            return Ok((granted, true));
+        }
+
         let found = role::find(facts.rows, facts.account, &grant.binding.key.role)?;
         let all = found.into_iter().flat_map(|row| row.value.permissions);
-        let permissions = all.filter_map(|one| reach.narrow(&grant.binding.key.on, one)).collect();
+        let permissions: Vec<_> = all.filter_map(|one| reach.narrow(&grant.binding.key.on, one)).collect();
+        sources += permissions.len();
         granted.push((grant, permissions));
     }
-    Ok(granted)
+    Ok((granted, false))
 }

@@ -13,6 +13,8 @@ pub(crate) struct Paths {
     paths: Vec<ShownPath>,
     /// The number of paths that are not shown.
     more: usize,
+    /// There are too many to count.
+    pub(super) is_cut: bool,
 }
 
 impl HtmlSafe for Paths {}
@@ -70,14 +72,19 @@ impl Paths {
             let previous = std::iter::once(None).chain(path.steps.iter().map(Some));
             let mut steps = path.steps.iter().zip(previous);
             let grant = |(step, previous): (&Step, Option<&Step>)| Grant::new(page, step, previous);
+            let latest = path.latest_step();
             ShownPath {
                 tags: tags(&path.steps),
                 grants: steps.clone().map(grant).collect(),
-                newest: steps.find(|(step, _)| Some(*step) == path.latest_step()).map(grant),
+                newest: steps.find(|(step, _)| Some(*step) == latest).map(grant),
                 end: path.steps.iter().find_map(|step| step.expires_at).map(Moment::with_zone),
             }
         };
-        Self { paths: paths.iter().take(most).map(show).collect(), more: paths.len().saturating_sub(most) }
+        Self {
+            paths: paths.iter().take(most).map(show).collect(),
+            more: paths.len().saturating_sub(most),
+            is_cut: false,
+        }
     }
 }
 

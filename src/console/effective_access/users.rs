@@ -147,14 +147,17 @@ impl Row {
         let profile = &listed.profile;
         let name = called(&profile.user);
         let login = email_or_login(&profile.user);
+        let mut paths = match audience {
+            Audience::Of(_) => Paths::to_one(page, &listed.paths, PATHS),
+            Audience::Administrators => Paths::to_several(page, &listed.paths, PATHS),
+        };
+        paths.is_cut = listed.are_paths_cut;
+
         Self {
             id: profile.user.id,
             login: if login == name { String::new() } else { login },
             name,
-            paths: match audience {
-                Audience::Of(_) => Paths::to_one(page, &listed.paths, PATHS),
-                Audience::Administrators => Paths::to_several(page, &listed.paths, PATHS),
-            },
+            paths,
             status: match profile.status {
                 Status::Active => ("good", "Active"),
                 Status::Locked => ("bad", "Locked"),

@@ -22,6 +22,7 @@ use crate::api::call::bad_id;
 use crate::api::openid::texts::Texts;
 use crate::api::routes::caller;
 use crate::api::{Answer, Route};
+use crate::app::read_budget::BudgetClass;
 use crate::domain::user::{self, User};
 use crate::domain::{Label, Principal, Stored, Timestamp};
 use crate::http::problem::Problem;
@@ -61,7 +62,7 @@ pub(super) fn routes() -> Vec<Route> {
         me!(POST "/me/{account}/revoke-app-password" => app_passwords::revoke),
         me!(GET "/me/{account}/activity" => activity::show),
         me!(GET "/me/{account}/data" => data::show),
-        me!(GET "/me/{account}/export" => data::export),
+        me!(GET "/me/{account}/export" => data::export).budget(BudgetClass::Unlimited),
         me!(GET "/me/{account}/delete" => data::confirm_deletion),
         me!(POST "/me/{account}/delete" => data::delete),
         me!(GET "/me/{account}/stay" => data::offer_to_stay),

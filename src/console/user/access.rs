@@ -15,6 +15,7 @@ pub(super) struct Access {
     pub(super) roles: Vec<Held>,
     /// Whether there are more roles than the page shows.
     pub(super) has_more_roles: bool,
+    pub(super) are_paths_cut: bool,
     pub(super) groups: Vec<Held>,
     pub(super) applications: Vec<Held>,
 }
@@ -46,6 +47,7 @@ impl Access {
         Ok(Self {
             roles: held(&found.roles, SHOWN),
             has_more_roles: found.is_cut || found.roles.len() > SHOWN,
+            are_paths_cut: found.are_paths_cut,
             groups: held(&found.groups, usize::MAX),
             applications: held(&found.applications, usize::MAX),
         })
@@ -91,5 +93,6 @@ const fn label(protocol: Protocol) -> &'static str {
         Protocol::ForwardAuth => "Forward auth",
         Protocol::Ldap => "LDAP",
         Protocol::Api => "API",
+        Protocol::Scim => "SCIM",
     }
 }

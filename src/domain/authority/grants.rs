@@ -13,14 +13,13 @@ use std::collections::BTreeSet;
 use super::{Me, permission};
 use crate::binding::{self, Grantee};
 use crate::delegation::{self, Manages};
-use crate::effective::RoleScope;
 use crate::group::{self, nested};
 use crate::openid::api_access;
 use crate::openid::{access, options};
 use crate::user::{self, UserStatus, attributes};
 use crate::{
     AccountId, GroupId, Noun, Permission, Principal, Read, Rejection, RoleName, SessionId, directory,
-    effective, membership, role,
+    membership, role,
 };
 use crate::{UserId, level};
 
@@ -83,8 +82,17 @@ impl Me<'_> {
         self.give_role(name, false)
     }
 
-    /// Only the root user may assign a role that does not exist yet, because that role could later get any permission.
     fn give_role(&self, name: &RoleName, is_in_managed_group: bool) -> Result<(), Rejection> {
+        let role = (name.clone(), is_in_managed_group);
+        if !self.known.givable_roles.borrow().contains(&role) {
+            self.check_role(name, is_in_managed_group)?;
+            self.known.givable_roles.borrow_mut().insert(role);
+        }
+        Ok(())
+    }
+
+    /// Only the root user may assign a role that does not exist yet, because that role could later get any permission.
+    fn check_role(&self, name: &RoleName, is_in_managed_group: bool) -> Result<(), Rejection> {
         if self.is_unlimited_root() {
             return Ok(());
         }
@@ -98,7 +106,8 @@ impl Me<'_> {
             return Ok(());
         }
         if self.uses_own_rights()
-            && effective::has_role(self.rows, self.account, self.principal, name, RoleScope::Everywhere)?
+            && (membership::is_member(self.rows, self.account, self.principal, name)
+                || self.group_roles()?.contains(name))
         {
             return Ok(());
         }
@@ -195,9 +204,7 @@ impl Me<'_> {
         if self.managed()?.has_group(group) || !self.is_bound_by_strict()? {
             return Ok(());
         }
-        if self.uses_own_rights()
-            && nested::all_groups_of(self.rows, self.account, self.principal)?.contains(group)
-        {
+        if self.uses_own_rights() && self.groups()?.contains(group) {
             return Ok(());
         }
         Err(Rejection::Forbidden(format!("being in or managing the group {group} (`strict_delegation`)")))
@@ -209,9 +216,16 @@ impl Me<'_> {
             return Ok(());
         }
         let is_managed = self.managed()?.has_group(group);
-        let above = nested::above(self.rows, self.account, group)?;
+        let above = nested::walk(vec![group], |inner| {
+            let mut parents = nested::parents_of(self.rows, self.account, inner)?;
+            parents.retain(|parent| !self.known.givable_groups.borrow().contains(&(*parent, is_managed)));
+            Ok(parents)
+        })?;
         let roles = self.bound_roles(above.ids().map(Grantee::Group))?;
-        roles.iter().try_for_each(|role| self.give_role(role, is_managed))
+        roles.iter().try_for_each(|role| self.give_role(role, is_managed))?;
+
+        self.known.givable_groups.borrow_mut().extend(above.ids().map(|one| (one, is_managed)));
+        Ok(())
     }
 
     fn bound_roles(&self, grantees: impl Iterator<Item = Grantee>) -> Result<BTreeSet<RoleName>, Rejection> {

@@ -1,6 +1,7 @@
 //! Why a question has its decision: the bindings that grant the permission, or those that nearly do.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::{Decision, Facts, Question, Reach, decide};
 use crate::binding::{self, Filter, Grantee, Target};
@@ -89,16 +90,16 @@ pub fn list_reaching(
     principal: &Principal,
     reach: &Reach,
 ) -> Result<Vec<Grant>, Rejection> {
-    let groups = nested::all_groups_of(facts.rows, facts.account, principal)?;
-    let own = (Grantee::Principal(*principal), Vec::new());
-    let inherited = groups.ids().map(|group| (Grantee::Group(group), groups.path(group)));
+    let groups = Arc::new(nested::all_groups_of(facts.rows, facts.account, principal)?);
+    let inherited =
+        groups.ids().map(Grantee::Group).filter(|group| binding::has_any(facts.rows, facts.account, group));
 
     let mut grants = Vec::new();
-    for (grantee, through) in std::iter::once(own).chain(inherited) {
+    for grantee in std::iter::once(Grantee::Principal(*principal)).chain(inherited) {
         for on in reach.targets.iter().cloned().chain([Target::all()]) {
             let filter = Filter { grantee: Some(grantee), role: None, on: Some(on) };
             let found = binding::list(facts.rows, facts.account, &filter, None, usize::MAX)?;
-            grants.extend(found.into_iter().map(|binding| Grant { binding, through: through.clone() }));
+            grants.extend(found.into_iter().map(|binding| Grant { binding, groups: Arc::clone(&groups) }));
         }
     }
     Ok(grants)

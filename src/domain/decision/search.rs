@@ -20,7 +20,7 @@ use crate::{Permission, Principal, Rejection, ServiceId, UserId, resource};
 pub const MAX_CANDIDATES: usize = 10_000;
 
 /// Which page a search returns.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Paging {
     /// The `next` of the previous page; empty for the first.
     pub after: String,
@@ -28,11 +28,13 @@ pub struct Paging {
     pub limit: usize,
     /// The most candidates; at least 1.
     pub budget: usize,
+    /// The page ends early once this returns `false`. The cost of a candidate varies by a factor of 10,000.
+    pub has_room: fn() -> bool,
 }
 
 impl Paging {
     pub const fn new(after: String, limit: usize) -> Self {
-        Self { after, limit, budget: MAX_CANDIDATES }
+        Self { after, limit, budget: MAX_CANDIDATES, has_room: || true }
     }
 }
 
@@ -156,7 +158,7 @@ fn fill_page<T>(
     let mut position = paging.after.clone();
     let mut tried = 0;
     while let Some(candidate) = find_next(&position)? {
-        if tried == paging.budget {
+        if tried == paging.budget || (tried > 0 && !(paging.has_room)()) {
             return Ok(Found { results, next: Some(position) });
         }
         if let Some(result) = confirm(&candidate)? {

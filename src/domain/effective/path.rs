@@ -2,14 +2,17 @@
 //!
 //! There is one path for each of the user's own groups and each grant that the group leads to. If nested groups offer several ways
 //! between these two, the path takes a shortest one.
+//!
+//! Groups, nestings and bindings multiply: within all limits, one user can have billions of steps. So paths are visited one by one.
 
-use std::collections::BTreeSet;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 
 use super::grantor::{Edge, Grantor};
+use super::group_graph::GroupGraph;
 use super::{Audience, Entitlement, roles_of};
 use crate::binding::{self, BindingKey, Grantee, Target};
-use crate::group::groups_of;
-use crate::group::nested::{self, Reached};
 use crate::openid::access::{self, Access, Match};
 use crate::openid::client::ClientId;
 use crate::{
@@ -34,7 +37,43 @@ pub struct Step {
 /// From the user outwards, such as: the group Platform, the group Engineering, the application Vault.
 pub type Path = Vec<Step>;
 
+/// Where paths lead.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PathGoal {
+    Audience(Audience),
+    /// A role on any target, by these bindings of the user or the user's groups.
+    Bindings(Vec<BindingKey>),
+}
+
+/// Finds the paths of one user, who must exist.
+pub struct Tracer<'r> {
+    pub(super) rows: &'r dyn Read,
+    pub(super) account: AccountId,
+    pub(super) user: UserId,
+    graph: GroupGraph,
+    /// Those on `*` of the roles that were traced. Many applications name the same roles.
+    bindings: RefCell<BTreeMap<RoleName, Vec<BindingKey>>>,
+}
+
+/// Gets the last steps of some paths, and the group to which their first steps lead. Without a group, it is a whole path.
+type VisitEnding<'v> = &'v mut dyn FnMut(Option<GroupId>, &[Step]) -> Result<(), Interruption>;
+
+enum Interruption {
+    Enough,
+    Rejected(Rejection),
+}
+
+impl From<Rejection> for Interruption {
+    fn from(rejection: Rejection) -> Self {
+        Self::Rejected(rejection)
+    }
+}
+
+/// The most steps of all paths in a response. With their names and as JSON, they take about 100 MB.
+pub const MAX_LISTED_STEPS: usize = 250_000;
+
 /// All paths by which a user is in the audience, the shortest first. Empty if the user is not.
+#[cfg(any(test, feature = "testing"))]
 pub fn paths_to(
     rows: &dyn Read,
     account: AccountId,
@@ -45,156 +84,201 @@ pub fn paths_to(
         return Ok(Vec::new());
     }
 
-    let tracer = Tracer::new(rows, account, user)?;
-    match audience {
-        Audience::Of(entitlement) => tracer.trace(entitlement),
-        Audience::Administrators => tracer.trace_administration(),
-    }
-}
-
-/// Finds the paths of one user.
-pub(super) struct Tracer<'r> {
-    rows: &'r dyn Read,
-    account: AccountId,
-    user: UserId,
-    /// For each group of the user, the groups that contain it.
-    walks: Vec<Reached>,
+    let mut steps_left = usize::MAX;
+    let paths = Tracer::new(rows, account, user)?
+        .list_paths(&PathGoal::Audience(audience.clone()), &mut steps_left)?;
+    Ok(paths.unwrap_or_default())
 }
 
 impl<'r> Tracer<'r> {
-    pub(super) fn new(rows: &'r dyn Read, account: AccountId, user: UserId) -> Result<Self, Rejection> {
-        let own = groups_of(rows, account, &Principal::User(user))?;
-        let walks =
-            own.into_iter().map(|group| nested::above(rows, account, group)).collect::<Result<_, _>>()?;
-        Ok(Self { rows, account, user, walks })
+    pub fn new(rows: &'r dyn Read, account: AccountId, user: UserId) -> Result<Self, Rejection> {
+        let graph = GroupGraph::read(rows, account, &Principal::User(user))?;
+        Ok(Self { rows, account, user, graph, bindings: RefCell::default() })
     }
 
-    /// The groups of the user, also through nesting.
-    pub(super) fn groups(&self) -> BTreeSet<GroupId> {
-        self.walks.iter().flat_map(Reached::ids).collect()
+    /// All paths, for an audience the shortest first. `None` if they have more steps than are left.
+    pub fn list_paths(
+        &self,
+        goal: &PathGoal,
+        steps_left: &mut usize,
+    ) -> Result<Option<Vec<Path>>, Rejection> {
+        let mut paths = Vec::new();
+        let is_whole = self.visit_paths(goal, &mut |path| {
+            let Some(left) = steps_left.checked_sub(path.len()) else { return ControlFlow::Break(()) };
+            *steps_left = left;
+            paths.push(path);
+            ControlFlow::Continue(())
+        })?;
+
+        if matches!(goal, PathGoal::Audience(_)) {
+            paths.sort_by_key(Vec::len);
+        }
+        Ok(is_whole.then_some(paths))
     }
 
-    pub(super) fn trace(&self, entitlement: &Entitlement) -> Result<Vec<Path>, Rejection> {
-        let mut paths = match entitlement {
-            Entitlement::Application(client) => self.trace_application(client)?,
-            Entitlement::Group(group) => self.trace_group(*group)?,
-            Entitlement::Role(role) => self.trace_role(role)?,
-            Entitlement::Root => self.trace_root()?,
-            Entitlement::Operator => self.trace_operator()?,
-        };
-        paths.sort_by_key(Vec::len);
-        Ok(paths)
+    /// The shortest path to the first grant, which is the user's own if there is one.
+    pub fn find_path(&self, goal: &PathGoal) -> Result<Option<Path>, Rejection> {
+        let mut path = None;
+        self.visit_endings(goal, &mut |group, ending| {
+            let chain = group.map(|group| self.graph.reached.path(group)).unwrap_or_default();
+            path = Some(self.read_path(&chain, ending)?);
+            Err(Interruption::Enough)
+        })?;
+        Ok(path)
     }
 
-    /// The paths through one binding, on any target.
-    pub(super) fn trace_binding(&self, key: &BindingKey) -> Result<Vec<Path>, Rejection> {
-        let paths = match key.grantee {
-            Grantee::Group(group) => self.trace_group(group)?,
-            Grantee::Principal(_) => vec![Path::new()],
-        };
-        self.extend(paths, &Edge::Binding(key), &Entitlement::Role(key.role.clone()))
+    /// Returns whether all paths were visited.
+    pub fn visit_paths(
+        &self,
+        goal: &PathGoal,
+        visit: &mut dyn FnMut(Path) -> ControlFlow<()>,
+    ) -> Result<bool, Rejection> {
+        self.visit_endings(goal, &mut |group, ending| {
+            let mut visit_chain = |chain: Vec<GroupId>| {
+                visit(self.read_path(&chain, ending)?).continue_value().ok_or(Interruption::Enough)
+            };
+            match group {
+                Some(group) => self.graph.list_chains(group).try_for_each(visit_chain),
+                None => visit_chain(Vec::new()),
+            }
+        })
+    }
+
+    /// The groups of the user, also through nesting, ordered by ID.
+    pub(super) fn groups(&self) -> impl Iterator<Item = GroupId> + '_ {
+        self.graph.reached.ids()
+    }
+
+    pub(super) fn is_own_group(&self, goal: &PathGoal) -> bool {
+        matches!(goal, PathGoal::Audience(Audience::Of(Entitlement::Group(group))) if self.graph.own.contains(group))
     }
 
     const fn principal(&self) -> Principal {
         Principal::User(self.user)
     }
 
-    fn trace_application(&self, client: &ClientId) -> Result<Vec<Path>, Rejection> {
-        let rule = access::of(self.rows, self.account, client)?.unwrap_or_else(Access::open);
-        let entries = match rule.admits(self.rows, self.account, &self.principal())? {
-            None => return Ok(Vec::new()),
-            // The lists decide nothing then.
-            Some(Match::Everyone) => vec![Match::Everyone],
-            Some(Match::User(_) | Match::Group(_) | Match::Role(_)) => rule.entries().collect(),
+    fn visit_endings(&self, goal: &PathGoal, visit: VisitEnding<'_>) -> Result<bool, Rejection> {
+        let traced = match goal {
+            PathGoal::Bindings(keys) => keys.iter().try_for_each(|key| self.trace_binding(key, &[], visit)),
+            PathGoal::Audience(Audience::Administrators) => self.trace_administration(visit),
+            PathGoal::Audience(Audience::Of(entitlement)) => match entitlement {
+                Entitlement::Application(client) => self.trace_application(client, visit),
+                Entitlement::Group(group) => self.trace_group(*group, &[], visit),
+                Entitlement::Role(role) => self.trace_role(role, &[], visit),
+                Entitlement::Root => self.trace_root(visit),
+                Entitlement::Operator => self.trace_operator(visit),
+            },
         };
+        match traced {
+            Ok(()) => Ok(true),
+            Err(Interruption::Enough) => Ok(false),
+            Err(Interruption::Rejected(rejection)) => Err(rejection),
+        }
+    }
+
+    fn trace_application(&self, client: &ClientId, visit: VisitEnding<'_>) -> Result<(), Interruption> {
+        let rule = access::of(self.rows, self.account, client)?.unwrap_or_else(Access::open);
+        // If all users are allowed, the lists decide nothing.
+        let entries = if rule.everyone { vec![Match::Everyone] } else { rule.entries().collect() };
 
         let application = Entitlement::Application(client.clone());
-        let mut paths = Vec::new();
         for entry in &entries {
-            let beginnings = match entry {
-                Match::Everyone => vec![Path::new()],
-                Match::User(user) if *user == self.user => vec![Path::new()],
-                Match::User(_) => Vec::new(),
-                Match::Group(group) => self.trace_group(*group)?,
-                Match::Role(role) => self.trace_role(role)?,
-            };
-            paths.extend(self.extend(beginnings, &Edge::Rule(client, entry), &application)?);
-        }
-        Ok(paths)
-    }
-
-    fn trace_group(&self, group: GroupId) -> Result<Vec<Path>, Rejection> {
-        let mut paths = Vec::new();
-        for walk in self.walks.iter().filter(|walk| walk.contains(group)) {
-            let mut path = Path::new();
-            let mut inner = None;
-            for outer in walk.path(group) {
-                let edge = match inner {
-                    None => Edge::Member(outer, self.principal()),
-                    Some(inner) => Edge::Nesting(outer, inner),
-                };
-                path.push(self.read_step(&edge, &Entitlement::Group(outer))?);
-                inner = Some(outer);
+            let read_last = || self.read_step(&Edge::Rule(client, entry), &application);
+            match entry {
+                Match::Everyone => visit(None, &[read_last()?])?,
+                Match::User(user) if *user == self.user => visit(None, &[read_last()?])?,
+                Match::Group(group) if self.graph.reached.contains(*group) => {
+                    visit(Some(*group), &[read_last()?])?
+                }
+                Match::Role(role) => self.trace_role(role, &[read_last()?], visit)?,
+                Match::User(_) | Match::Group(_) => {}
             }
-            paths.push(path);
         }
-        Ok(paths)
+        Ok(())
     }
 
-    fn trace_role(&self, role: &RoleName) -> Result<Vec<Path>, Rejection> {
+    fn trace_group(
+        &self,
+        group: GroupId,
+        ending: &[Step],
+        visit: VisitEnding<'_>,
+    ) -> Result<(), Interruption> {
+        if self.graph.reached.contains(group) { visit(Some(group), ending) } else { Ok(()) }
+    }
+
+    fn trace_role(
+        &self,
+        role: &RoleName,
+        ending: &[Step],
+        visit: VisitEnding<'_>,
+    ) -> Result<(), Interruption> {
+        self.list_bindings(role)?.iter().try_for_each(|key| self.trace_binding(key, ending, visit))
+    }
+
+    fn list_bindings(&self, role: &RoleName) -> Result<Vec<BindingKey>, Rejection> {
+        if let Some(known) = self.bindings.borrow().get(role) {
+            return Ok(known.clone());
+        }
+
         let own = Grantee::Principal(self.principal());
-        let mut paths = Vec::new();
-        for grantee in std::iter::once(own).chain(self.groups().into_iter().map(Grantee::Group)) {
+        let mut keys = Vec::new();
+        for grantee in std::iter::once(own).chain(self.groups().map(Grantee::Group)) {
             let key = BindingKey { grantee, on: Target::all(), role: role.clone() };
-            if binding::find(self.rows, self.account, &key)?.is_some() {
-                paths.extend(self.trace_binding(&key)?);
-            }
+            keys.extend(binding::find(self.rows, self.account, &key)?.map(|found| found.key));
         }
-        Ok(paths)
+        self.bindings.borrow_mut().insert(role.clone(), keys.clone());
+        Ok(keys)
     }
 
-    fn trace_root(&self) -> Result<Vec<Path>, Rejection> {
+    fn trace_binding(
+        &self,
+        key: &BindingKey,
+        ending: &[Step],
+        visit: VisitEnding<'_>,
+    ) -> Result<(), Interruption> {
+        let mut steps = vec![self.read_step(&Edge::Binding(key), &Entitlement::Role(key.role.clone()))?];
+        steps.extend_from_slice(ending);
+        match key.grantee {
+            Grantee::Group(group) => self.trace_group(group, &steps, visit),
+            Grantee::Principal(_) => visit(None, &steps),
+        }
+    }
+
+    fn trace_root(&self, visit: VisitEnding<'_>) -> Result<(), Interruption> {
         let root = user::find(self.rows, self.account, self.user)?.filter(|row| row.value.is_root);
-        Ok(root
-            .map(|row| without_grantor(Entitlement::Root, Some(row.value.created_at)))
-            .into_iter()
-            .collect())
+        root.map_or(Ok(()), |row| {
+            visit(None, &without_grantor(Entitlement::Root, Some(row.value.created_at)))
+        })
     }
 
-    fn trace_operator(&self) -> Result<Vec<Path>, Rejection> {
+    fn trace_operator(&self, visit: VisitEnding<'_>) -> Result<(), Interruption> {
         let rights = operator::rights(self.rows, self.account, &self.principal())?;
-        Ok(rights.map(|_| without_grantor(Entitlement::Operator, None)).into_iter().collect())
+        rights.map_or(Ok(()), |_| visit(None, &without_grantor(Entitlement::Operator, None)))
     }
 
-    fn trace_administration(&self) -> Result<Vec<Path>, Rejection> {
-        let mut paths = self.trace_root()?;
+    fn trace_administration(&self, visit: VisitEnding<'_>) -> Result<(), Interruption> {
+        self.trace_root(visit)?;
         for role in roles_of(self.rows, self.account, &self.principal())? {
             if role::is_administrative(self.rows, self.account, &role)? {
-                paths.extend(self.trace_role(&role)?);
+                self.trace_role(&role, &[], visit)?;
             }
         }
-        paths.extend(self.trace_operator()?);
-
-        paths.sort_by_key(Vec::len);
-        Ok(paths)
+        self.trace_operator(visit)
     }
 
-    /// Adds one step to each path.
-    fn extend(
-        &self,
-        mut paths: Vec<Path>,
-        edge: &Edge<'_>,
-        to: &Entitlement,
-    ) -> Result<Vec<Path>, Rejection> {
-        if paths.is_empty() {
-            return Ok(paths);
+    fn read_path(&self, chain: &[GroupId], ending: &[Step]) -> Result<Path, Rejection> {
+        let mut path = Path::with_capacity(chain.len() + ending.len());
+        let mut inner = None;
+        for &outer in chain {
+            let edge = match inner {
+                None => Edge::Member(outer, self.principal()),
+                Some(inner) => Edge::Nesting(outer, inner),
+            };
+            path.push(self.read_step(&edge, &Entitlement::Group(outer))?);
+            inner = Some(outer);
         }
-
-        let step = self.read_step(edge, to)?;
-        for path in &mut paths {
-            path.push(step.clone());
-        }
-        Ok(paths)
+        path.extend_from_slice(ending);
+        Ok(path)
     }
 
     fn read_step(&self, edge: &Edge<'_>, to: &Entitlement) -> Result<Step, Rejection> {

@@ -1,6 +1,6 @@
 //! Which clients are applications, and how users reach them.
 
-use crate::openid::access::{self, Access};
+use crate::openid::access::{self, Access, Applicant};
 use crate::openid::client::{self, Client};
 use crate::openid::{keycloak, proxy};
 use crate::{AccountId, Principal, Read, Rejection, UserId, ldap, provisioning, saml};
@@ -58,10 +58,11 @@ pub(super) fn list_applications(
     account: AccountId,
     user: UserId,
 ) -> Result<Vec<(Client, Vec<Protocol>)>, Rejection> {
+    let mut applicant = Applicant::new(rows, account, Principal::User(user));
     let mut applications = Vec::new();
     for (client, protocols) in list_reached(rows, account)? {
         let rule = access::of(rows, account, &client.id)?.unwrap_or_else(Access::open);
-        if rule.admits(rows, account, &Principal::User(user))?.is_some() {
+        if applicant.find_match(&rule)?.is_some() {
             applications.push((client, protocols));
         }
     }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::path::{Path, Tracer};
-use super::{Entitlement, Protocol, grants_of, protocols_of};
-use crate::binding::Target;
+use super::path::{MAX_LISTED_STEPS, Path, PathGoal, Tracer};
+use super::protocol::list_applications;
+use super::{Audience, Entitlement, Protocol, grants_of};
+use crate::binding::{BindingKey, Target};
 use crate::openid::access;
 use crate::openid::assurance::Assurance;
 use crate::openid::client::Client;
@@ -12,7 +13,7 @@ use crate::{AccountId, GroupId, Principal, Read, Rejection, RoleName, Timestamp,
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserAccess {
-    /// The enabled applications that allow the user, ordered by name.
+    /// The applications that the user reaches, ordered by name.
     pub applications: Vec<ApplicationAccess>,
     /// Also through nesting, ordered by ID.
     pub groups: Vec<GroupAccess>,
@@ -20,6 +21,8 @@ pub struct UserAccess {
     pub roles: Vec<RoleAccess>,
     /// The user has more than [`MAX_LISTED_BINDINGS`], so roles are missing.
     pub is_cut: bool,
+    /// All paths have more than [`MAX_LISTED_STEPS`], so each item has at most one.
+    pub are_paths_cut: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,11 +46,14 @@ pub struct RoleAccess {
     pub on: Target,
     /// When the last of its paths ends.
     pub expires_at: Option<Timestamp>,
+    pub bindings: Vec<BindingKey>,
     pub paths: Vec<Path>,
 }
 
 /// The most bindings of one user that are listed.
 pub const MAX_LISTED_BINDINGS: usize = 10_000;
+/// The steps of a response that is cut anyway.
+const STEPS_IF_CUT: usize = 50_000;
 
 pub fn access_of(
     rows: &dyn Read,
@@ -56,21 +62,24 @@ pub fn access_of(
     now: Timestamp,
 ) -> Result<UserAccess, Rejection> {
     let tracer = Tracer::new(rows, account, user)?;
+    let mut access = list_holdings(&tracer, now)?;
+    if !access.add_all_paths(&tracer)? {
+        access.keep_one_path_each(&tracer)?;
+    }
+    Ok(access)
+}
+
+/// Like [`access_of`], without any paths.
+pub fn list_holdings(tracer: &Tracer<'_>, now: Timestamp) -> Result<UserAccess, Rejection> {
+    let Tracer { rows, account, user, .. } = *tracer;
 
     let mut applications = Vec::new();
-    for client in access::clients_admitting(rows, account, user)?.into_iter().map(|row| row.value) {
-        let protocols = protocols_of(rows, account, &client)?;
-        if !protocols.is_empty() {
-            let assurance = access::of(rows, account, &client.id)?.unwrap_or_default().assurance;
-            let paths = tracer.trace(&Entitlement::Application(client.id.clone()))?;
-            applications.push(ApplicationAccess { client, protocols, assurance, paths });
-        }
+    for (client, protocols) in list_applications(rows, account, user)? {
+        let assurance = access::of(rows, account, &client.id)?.unwrap_or_default().assurance;
+        applications.push(ApplicationAccess { client, protocols, assurance, paths: Vec::new() });
     }
 
-    let mut groups = Vec::new();
-    for group in tracer.groups() {
-        groups.push(GroupAccess { group, paths: tracer.trace(&Entitlement::Group(group))? });
-    }
+    let groups = tracer.groups().map(|group| GroupAccess { group, paths: Vec::new() }).collect();
 
     let grants = grants_of(rows, account, &Principal::User(user), MAX_LISTED_BINDINGS + 1)?;
     let is_cut = grants.len() > MAX_LISTED_BINDINGS;
@@ -78,15 +87,77 @@ pub fn access_of(
 
     let mut roles = BTreeMap::new();
     for binding in bindings.filter(|binding| !binding.validity.has_expired(now)) {
-        let paths = tracer.trace_binding(&binding.key)?;
         let expires_at = binding.validity.expires_at;
-        let held = roles.entry((binding.key.role, binding.key.on)).or_insert_with_key(|(role, on)| {
-            RoleAccess { role: role.clone(), on: on.clone(), expires_at, paths: Vec::new() }
-        });
+        let held = roles.entry((binding.key.role.clone(), binding.key.on.clone())).or_insert_with_key(
+            |(role, on)| RoleAccess {
+                role: role.clone(),
+                on: on.clone(),
+                expires_at,
+                bindings: Vec::new(),
+                paths: Vec::new(),
+            },
+        );
 
         held.expires_at = held.expires_at.zip(expires_at).map(|(one, other)| one.max(other));
-        held.paths.extend(paths);
+        held.bindings.push(binding.key);
     }
 
-    Ok(UserAccess { applications, groups, roles: roles.into_values().collect(), is_cut })
+    Ok(UserAccess {
+        applications,
+        groups,
+        roles: roles.into_values().collect(),
+        is_cut,
+        are_paths_cut: false,
+    })
+}
+
+impl UserAccess {
+    /// Returns whether they all fit.
+    fn add_all_paths(&mut self, tracer: &Tracer<'_>) -> Result<bool, Rejection> {
+        let mut steps_left = MAX_LISTED_STEPS;
+        for (goal, paths) in self.list_goals() {
+            let Some(all) = tracer.list_paths(&goal, &mut steps_left)? else { return Ok(false) };
+            *paths = all;
+        }
+        Ok(true)
+    }
+
+    fn keep_one_path_each(&mut self, tracer: &Tracer<'_>) -> Result<(), Rejection> {
+        self.are_paths_cut = true;
+
+        let mut steps = 0;
+        for (goal, paths) in self.list_goals() {
+            // The console offers to remove a membership by its path.
+            let is_listed = steps < STEPS_IF_CUT || tracer.is_own_group(&goal);
+            let path = if is_listed { tracer.find_path(&goal)? } else { None };
+            steps += path.as_ref().map_or(0, Vec::len);
+            *paths = Vec::from_iter(path);
+        }
+        Ok(())
+    }
+
+    fn list_goals(&mut self) -> impl Iterator<Item = (PathGoal, &mut Vec<Path>)> {
+        let applications = self.applications.iter_mut().map(|held| (held.goal(), &mut held.paths));
+        let roles = self.roles.iter_mut().map(|held| (held.goal(), &mut held.paths));
+        let groups = self.groups.iter_mut().map(|held| (held.goal(), &mut held.paths));
+        applications.chain(roles).chain(groups)
+    }
+}
+
+impl ApplicationAccess {
+    pub fn goal(&self) -> PathGoal {
+        PathGoal::Audience(Audience::Of(Entitlement::Application(self.client.id.clone())))
+    }
+}
+
+impl GroupAccess {
+    pub const fn goal(&self) -> PathGoal {
+        PathGoal::Audience(Audience::Of(Entitlement::Group(self.group)))
+    }
+}
+
+impl RoleAccess {
+    pub fn goal(&self) -> PathGoal {
+        PathGoal::Bindings(self.bindings.clone())
+    }
 }

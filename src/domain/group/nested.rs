@@ -56,6 +56,11 @@ pub fn above(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Reac
     walk(vec![group], |group| parents_of(rows, account, group))
 }
 
+/// All groups that contain the group.
+pub fn around(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Reached, Rejection> {
+    walk(parents_of(rows, account, group)?, |group| parents_of(rows, account, group))
+}
+
 /// The group, and all groups inside it.
 pub fn below(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Reached, Rejection> {
     walk(vec![group], |group| children_of(rows, account, group))
@@ -139,9 +144,9 @@ fn unlink(context: &mut Context<'_>, group: GroupId, child: GroupId) {
 }
 
 /// Breadth first, so that paths are shortest.
-fn walk(
+pub(crate) fn walk(
     start: Vec<GroupId>,
-    next: impl Fn(GroupId) -> Result<Vec<GroupId>, Rejection>,
+    mut next: impl FnMut(GroupId) -> Result<Vec<GroupId>, Rejection>,
 ) -> Result<Reached, Rejection> {
     let mut reached: BTreeMap<_, _> = start.iter().map(|group| (*group, None)).collect();
     let mut queue = VecDeque::from(start);

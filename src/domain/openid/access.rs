@@ -3,6 +3,8 @@
 //! [`denial`] decides at the sign-in and again at each use of a session. So leaving a group invalidates tokens and cookies at once,
 //! on every node. The root user is no exception.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::assurance::Assurance;
@@ -11,7 +13,9 @@ use super::keycloak;
 use super::resource::{self, ResourceOwner};
 use crate::group::nested;
 use crate::rows::tables;
-use crate::{AccountId, GroupId, Label, Principal, Read, Rejection, RoleName, Stored, UserId, effective};
+use crate::{
+    AccountId, GroupId, Label, Principal, Read, Rejection, RoleName, Stored, UserId, effective, membership,
+};
 
 /// One match admits. Empty lists admit nobody; a client without a rule admits everyone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,6 +55,50 @@ pub enum Denial {
     Assurance(ClientId, Assurance),
 }
 
+/// A principal for which any number of rules are tried. Its groups and their roles are read at most once.
+pub struct Applicant<'r> {
+    rows: &'r dyn Read,
+    account: AccountId,
+    who: Principal,
+    groups: Option<nested::Reached>,
+    group_roles: Option<BTreeSet<RoleName>>,
+}
+
+impl<'r> Applicant<'r> {
+    pub const fn new(rows: &'r dyn Read, account: AccountId, who: Principal) -> Self {
+        Self { rows, account, who, groups: None, group_roles: None }
+    }
+
+    /// The first entry of the rule that admits the principal. Only roles on `*` count.
+    pub fn find_match(&mut self, rule: &Access) -> Result<Option<Match>, Rejection> {
+        let Self { rows, account, who, .. } = *self;
+        if rule.everyone {
+            return Ok(Some(Match::Everyone));
+        }
+        if let Some(user) = rule.users.iter().find(|user| Principal::User(**user) == who) {
+            return Ok(Some(Match::User(*user)));
+        }
+
+        if !rule.groups.is_empty() {
+            let known = self.groups.take().map_or_else(|| nested::all_groups_of(rows, account, &who), Ok)?;
+            let groups = self.groups.insert(known);
+            if let Some(group) = rule.groups.iter().find(|group| groups.contains(**group)) {
+                return Ok(Some(Match::Group(*group)));
+            }
+        }
+
+        let direct = rule.roles.iter().find(|role| membership::is_member(rows, account, &who, role));
+        if direct.is_some() || rule.roles.is_empty() {
+            return Ok(direct.cloned().map(Match::Role));
+        }
+
+        let known =
+            self.group_roles.take().map_or_else(|| effective::through_groups(rows, account, &who), Ok)?;
+        let roles = self.group_roles.insert(known);
+        Ok(rule.roles.iter().find(|role| roles.contains(*role)).cloned().map(Match::Role))
+    }
+}
+
 impl Access {
     /// Decides without regard to assurance.
     pub fn admits(
@@ -59,21 +107,7 @@ impl Access {
         account: AccountId,
         who: &Principal,
     ) -> Result<Option<Match>, Rejection> {
-        if self.everyone {
-            return Ok(Some(Match::Everyone));
-        }
-        if let Some(user) = self.users.iter().find(|user| Principal::User(**user) == *who) {
-            return Ok(Some(Match::User(*user)));
-        }
-        if !self.groups.is_empty() {
-            let groups = nested::all_groups_of(rows, account, who)?;
-            if let Some(group) = self.groups.iter().find(|group| groups.contains(**group)) {
-                return Ok(Some(Match::Group(*group)));
-            }
-        }
-        Ok(effective::any_of(rows, account, who, &self.roles, effective::RoleScope::Everywhere)?
-            .cloned()
-            .map(Match::Role))
+        Applicant::new(rows, account, *who).find_match(self)
     }
 
     /// All entries, in the order in which they are tried.
@@ -144,10 +178,11 @@ pub fn clients_admitting(
     account: AccountId,
     user: UserId,
 ) -> Result<Vec<Stored<Client>>, Rejection> {
+    let mut applicant = Applicant::new(rows, account, Principal::User(user));
     let mut admitting = Vec::new();
     for row in client::list(rows, account, None, usize::MAX)?.into_iter().filter(|row| row.value.is_enabled) {
         let rule = of(rows, account, &row.value.id)?.unwrap_or_else(Access::open);
-        if rule.admits(rows, account, &Principal::User(user))?.is_some() {
+        if applicant.find_match(&rule)?.is_some() {
             admitting.push(row);
         }
     }

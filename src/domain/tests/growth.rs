@@ -8,6 +8,7 @@ mod applications;
 mod ballast;
 mod end_dates;
 mod heavy;
+mod products;
 mod purges;
 mod restores;
 mod trial;

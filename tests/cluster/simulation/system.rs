@@ -81,6 +81,8 @@ impl System {
             outbound_proxy: None,
             max_feeds: config.max_feeds,
             max_import_bytes: config.max_import_bytes,
+            max_outbound_bytes: config.max_outbound_bytes,
+            max_read_bytes: config.max_read_bytes,
             ldap: config.ldap,
         };
         let key = Secret::new("MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=".to_owned());

@@ -16,10 +16,12 @@ use super::kind::{Kind, Scope, Steps};
 use super::kinds::KINDS;
 use super::{ConfigRequest, PlanView, access_warnings};
 use crate::app::access_preview::{keep_readable, start_timer};
+use crate::app::read_budget::run_optional;
 use crate::app::{App, Caller, Request, passkeys};
 use crate::domain::configuration::{
     self, ConfigurationCommand, Draft, MAX_ACTIONS, MAX_OBJECTS, Object, Plan,
 };
+use crate::domain::effective::preview::Preview;
 use crate::domain::{Action, Command, Rejection, authority};
 use crate::http::problem::Problem;
 use crate::replica::{MAX_COMMAND_BYTES, encode_command};
@@ -90,8 +92,10 @@ pub(super) fn plan(
         return Err(invalid(planner.mistakes));
     }
     let comparison = planner.compare(&parts)?;
-    let Planner { draft, mut warnings, denials, .. } = planner;
+    let Planner { mut draft, mut warnings, denials, caller: by, .. } = planner;
     warnings.extend(comparison.warnings());
+    let revoked = run_optional(|| draft.run_guards(rows, (account, &by), now)).transpose()?;
+    warnings.extend(revoked.iter().flatten().map(access_warnings::describe_revocation));
     warnings.extend(warn_of_access(live, caller, current, &draft, request.deadline)?);
     let Comparison { changes, listed, .. } = comparison;
     let denials = denials.iter().map(|(reason, paths)| denial_warning(reason, paths)).collect();
@@ -122,7 +126,8 @@ fn warn_of_access(
     let timer = start_timer();
     let has_time = || timer() && started.elapsed() < half;
 
-    let preview = draft.preview(live.rows, live.account, live.now, &has_time)?;
+    let compare = || draft.preview(live.rows, live.account, live.now, &has_time);
+    let preview = run_optional(compare).unwrap_or(Ok(Preview::UNKNOWN))?;
     Ok(access_warnings::describe(&keep_readable(preview, caller, current)?))
 }
 

@@ -15,6 +15,10 @@ pub(super) struct ListedUserView {
     user: ProfileView,
     /// Each way in which the user has the access, the shortest first. The access ends only when all of them are gone.
     paths: Vec<PathView>,
+    /// Only if the paths have more than 250,000 steps: then one is listed. The CSV file has all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    truncated: Option<bool>,
 }
 
 /// Everything that a user has.
@@ -23,13 +27,14 @@ pub(super) struct ListedUserView {
 pub(super) struct UserAccessView {
     /// Who it is, with status, MFA and last sign-in.
     user: ProfileView,
-    /// The enabled applications of any protocol that allow the user, ordered by name.
+    /// The applications of any protocol that allow the user, ordered by name. A disabled one is listed only as `api` or `scim`.
     applications: Vec<HoldingView>,
     /// The user's groups and the groups that contain them, ordered by name.
     groups: Vec<HoldingView>,
     /// The user's roles, including those of groups and those on resources, ordered by name.
     roles: Vec<HoldingView>,
-    /// Whether roles are missing, because the user has more than 10,000 bindings.
+    /// Whether something is missing: roles above 10,000 bindings, or paths. If all paths have more than 250,000 steps, each item
+    /// has at most one.
     truncated: bool,
 }
 
@@ -77,7 +82,7 @@ struct HoldingView {
     id: Option<String>,
     /// Its name.
     name: String,
-    /// For an application that the caller may read: `oidc`, `saml`, `forward_auth`, `ldap` or `api`.
+    /// For an application that the caller may read: `oidc`, `saml`, `forward_auth`, `ldap`, `api` or `scim`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     protocols: Option<Vec<&'static str>>,
@@ -170,7 +175,11 @@ struct GrantorView {
 
 impl From<ListedUser> for ListedUserView {
     fn from(listed: ListedUser) -> Self {
-        Self { user: listed.profile.into(), paths: convert(listed.paths) }
+        Self {
+            user: listed.profile.into(),
+            paths: convert(listed.paths),
+            truncated: listed.are_paths_cut.then_some(true),
+        }
     }
 }
 
@@ -181,7 +190,7 @@ impl From<UserAccess> for UserAccessView {
             applications: convert(access.applications),
             groups: convert(access.groups),
             roles: convert(access.roles),
-            truncated: access.is_cut,
+            truncated: access.is_cut || access.are_paths_cut,
         }
     }
 }
@@ -204,7 +213,7 @@ impl From<Profile> for ProfileView {
 
 impl From<Holding> for HoldingView {
     fn from(holding: Holding) -> Self {
-        let Holding { item, paths, application, on, expires_at } = holding;
+        let Holding { item, paths, application, on, expires_at, .. } = holding;
         Self {
             id: item.id,
             name: item.name.unwrap_or_default(),
@@ -256,5 +265,6 @@ const fn name_protocol(protocol: Protocol) -> &'static str {
         Protocol::ForwardAuth => "forward_auth",
         Protocol::Ldap => "ldap",
         Protocol::Api => "api",
+        Protocol::Scim => "scim",
     }
 }

@@ -117,7 +117,7 @@ impl Narrator<'_> {
     /// The start of a sentence, such as: The role editor of the group “Legal” on “folder/7”.
     fn describe_grant(&self, grant: &Grant) -> Result<String, Rejection> {
         let key = &grant.binding.key;
-        let group = grant.through.last().map(|id| self.name_group(*id)).transpose()?;
+        let group = grant.group().map(|id| self.name_group(id)).transpose()?;
         let holder = group.map(|name| format!(" of the group “{name}”")).unwrap_or_default();
         let place = if key.on.is_all() { String::new() } else { format!(" on “{}”", key.on) };
         Ok(format!("The role {}{holder}{place}", key.role))

@@ -3,6 +3,7 @@
 use conclave_cluster::state::View;
 
 use crate::app::permit::{Check, Permit};
+use crate::app::read_budget::has_room;
 use crate::app::{App, Failure};
 use crate::domain::binding::Target;
 use crate::domain::decision::search::{self, Found, Paging, SubjectKind};
@@ -19,7 +20,12 @@ impl App {
     ) -> Result<Found<Principal>, Failure> {
         let found = self
             .scan_facts((permit, current), move |facts| {
-                search::subjects(facts, kind, (&permission, resource.as_ref()), &paging)
+                search::subjects(
+                    facts,
+                    kind,
+                    (&permission, resource.as_ref()),
+                    &Paging { has_room, ..paging },
+                )
             })
             .await?;
 
@@ -39,7 +45,7 @@ impl App {
     ) -> Result<Found<Target>, Failure> {
         self.check_end_date(current, permit.account(), &principal)?;
         self.scan_facts((permit, current), move |facts| {
-            search::resources(facts, (&principal, &permission), &kind, &paging)
+            search::resources(facts, (&principal, &permission), &kind, &Paging { has_room, ..paging })
         })
         .await
     }
@@ -54,7 +60,7 @@ impl App {
     ) -> Result<Found<Permission>, Failure> {
         self.check_end_date(current, permit.account(), &principal)?;
         self.scan_facts((permit, current), move |facts| {
-            search::actions(facts, &principal, (&kind, resource.as_ref()), &paging)
+            search::actions(facts, &principal, (&kind, resource.as_ref()), &Paging { has_room, ..paging })
         })
         .await
     }

@@ -1,6 +1,7 @@
 //! Access reports as CSV. Each row is one path of one user, and says enough to be read without the others.
 
 use std::io;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -11,12 +12,13 @@ use super::visibility::Visibility;
 use super::{AccessReader, GrantedBy, Holding, Path, Profile, Step};
 use crate::app::admit::reads::LongRead;
 use crate::app::backups::Outgoing;
+use crate::app::download::TextParts;
 use crate::app::user_list::Wanted;
 use crate::app::{App, Failure};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::binding::Target;
-use crate::domain::effective::{Audience, Entitlement, MAX_LISTED_BINDINGS};
+use crate::domain::effective::{self, Audience, Entitlement, MAX_LISTED_BINDINGS, PathGoal, Tracer};
 use crate::domain::{Noun, Origin, Rejection, Resource, Timestamp, UserId, end_date};
 
 #[derive(Clone, Debug)]
@@ -46,8 +48,9 @@ const COLUMNS: [&str; 16] = [
     "grants",
 ];
 const UNKNOWN: &str = "unknown";
-/// The number of users in one part of the file.
-const PART: usize = 2_000;
+/// What an export reads at once. More paths of one user are written as they are found, and not the shortest first.
+const USERS_AT_ONCE: usize = 2_000;
+const STEPS_AT_ONCE: usize = 20_000;
 
 impl App {
     /// Audits an export and starts it. `reading` counts it among the node's long reads until it ends.
@@ -89,7 +92,7 @@ impl App {
             }
             Visibility::of(&caller, &newest)?.must_cover(&visibility)
         };
-        let write = move |to: mpsc::Sender<Bytes>| reader.write_report(&report, &to);
+        let write = move |to: mpsc::Sender<Bytes>| reader.write_report(&report, TextParts::new(to));
         Ok(Outgoing { revision, parts: self.start_download(account, reading, write, authorize) })
     }
 }
@@ -119,26 +122,38 @@ impl Report {
 }
 
 impl AccessReader {
-    /// Blocks while `to` is full.
-    fn write_report(&self, report: &Report, to: &mpsc::Sender<Bytes>) -> io::Result<()> {
-        send(to, format!("{}{}", spreadsheet::BEGINNING, spreadsheet::line(COLUMNS)))?;
+    fn write_report(&self, report: &Report, mut file: TextParts) -> io::Result<()> {
+        file.push(spreadsheet::BEGINNING)?;
+        file.push(&spreadsheet::line(COLUMNS))?;
+        file.flush()?;
+
         match report {
-            Report::Users { audience, filter } => self.write_users(audience, filter, to),
-            Report::User(id) => send(to, self.format_user_access(*id).map_err(io::Error::other)?),
+            Report::Users { audience, filter } => self.write_users(audience, filter, &mut file)?,
+            Report::User(id) => self.write_user_access(*id, &mut file)?,
         }
+        file.flush()
     }
 
-    fn write_users(&self, audience: &Audience, filter: &Wanted, to: &mpsc::Sender<Bytes>) -> io::Result<()> {
+    fn write_users(&self, audience: &Audience, filter: &Wanted, file: &mut TextParts) -> io::Result<()> {
         let Some(roster) = self.open_roster(audience).map_err(io::Error::other)? else { return Ok(()) };
         let mut after = None;
         loop {
-            let page = self.read_page(&roster, (audience, filter), after, PART).map_err(io::Error::other)?;
-            let mut part = String::new();
+            let page = self
+                .read_page(&roster, (audience, filter), after, USERS_AT_ONCE, STEPS_AT_ONCE)
+                .map_err(io::Error::other)?;
             for user in &page.users {
-                let end = self.read_end_date(user.profile.user.id).map_err(io::Error::other)?;
-                part.extend(user.paths.iter().map(|path| format_row(&user.profile, end, path, None)));
+                let id = user.profile.user.id;
+                let end = self.read_end_date(id).map_err(io::Error::other)?;
+                let mut write = |path: &Path| file.push(&format_row(&user.profile, end, path, None));
+                if user.are_paths_cut {
+                    let tracer = Tracer::new(self.rows(), self.account(), id).map_err(io::Error::other)?;
+                    self.write_paths(&tracer, &PathGoal::Audience(audience.clone()), &mut write)?;
+                } else {
+                    user.paths.iter().try_for_each(write)?;
+                }
             }
-            send(to, part)?;
+            // Notices a client that has left, also if the filter matches nobody.
+            file.flush()?;
 
             after = page.next;
             if after.is_none() {
@@ -147,32 +162,49 @@ impl AccessReader {
         }
     }
 
-    fn format_user_access(&self, id: UserId) -> Result<String, Rejection> {
-        let access = self.read_user_access(id)?;
-        let end = self.read_end_date(id)?;
-        let mut text = String::new();
+    fn write_user_access(&self, id: UserId, file: &mut TextParts) -> io::Result<()> {
+        let tracer = Tracer::new(self.rows(), self.account(), id).map_err(io::Error::other)?;
+        let holdings = effective::list_holdings(&tracer, self.now).map_err(io::Error::other)?;
+        let access = self.name_access(id, holdings).map_err(io::Error::other)?;
+        let end = self.read_end_date(id).map_err(io::Error::other)?;
+
         for holding in access.applications.iter().chain(&access.groups).chain(&access.roles) {
-            text.extend(
-                holding.paths.iter().map(|path| format_row(&access.profile, end, path, Some(holding))),
-            );
+            let mut write = |path: &Path| file.push(&format_row(&access.profile, end, path, Some(holding)));
+            self.write_paths(&tracer, &holding.goal, &mut write)?;
         }
 
         if access.is_cut {
             let warning = format!("Incomplete: the user has more than {MAX_LISTED_BINDINGS} role bindings");
-            text.push_str(&spreadsheet::line(
+            file.push(&spreadsheet::line(
                 COLUMNS.map(|column| if column == "name" { warning.as_str() } else { "" }),
-            ));
+            ))?;
         }
-        Ok(text)
+        Ok(())
+    }
+
+    fn write_paths(
+        &self,
+        tracer: &Tracer<'_>,
+        goal: &PathGoal,
+        write: &mut dyn FnMut(&Path) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let mut write_path = |path: effective::Path| write(&self.name_path(&path).map_err(io::Error::other)?);
+        let mut steps_left = STEPS_AT_ONCE;
+        if let Some(paths) = tracer.list_paths(goal, &mut steps_left).map_err(io::Error::other)? {
+            return paths.into_iter().try_for_each(write_path);
+        }
+
+        let mut written = Ok(());
+        let visited = tracer.visit_paths(goal, &mut |path| {
+            written = write_path(path);
+            if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        });
+        visited.map_err(io::Error::other).and(written)
     }
 
     fn read_end_date(&self, id: UserId) -> Result<Option<Timestamp>, Rejection> {
         Ok(end_date::of_user(self.rows(), self.account(), id)?.map(|end| self.ahead.date(end)))
     }
-}
-
-fn send(to: &mpsc::Sender<Bytes>, part: String) -> io::Result<()> {
-    to.blocking_send(part.into()).map_err(|_| io::ErrorKind::BrokenPipe.into())
 }
 
 fn format_row(

@@ -10,11 +10,16 @@ use crate::domain::{Principal, Rejection, directory, group, readable, service};
 
 impl AccessReader {
     pub(super) fn name_paths(&self, paths: Vec<effective::Path>) -> Result<Vec<Path>, Rejection> {
-        let name_path = |path: effective::Path| {
-            let steps = path.iter().map(|step| self.name_step(step)).collect::<Result<_, _>>();
-            steps.map(|steps| Path { steps })
-        };
-        paths.into_iter().map(name_path).collect()
+        paths.into_iter().map(|path| self.name_path(&path)).collect()
+    }
+
+    pub(super) fn name_path(&self, path: &effective::Path) -> Result<Path, Rejection> {
+        // `collect` would reserve up to four times as much.
+        let mut steps = Vec::with_capacity(path.len());
+        for step in path {
+            steps.push(self.name_step(step)?);
+        }
+        Ok(Path { steps })
     }
 
     pub(super) fn name_item(&self, entitlement: &Entitlement) -> Result<Item, Rejection> {

@@ -2,7 +2,7 @@
 
 use super::{AccessReader, Item, Path, Profile};
 use crate::domain::binding::Target;
-use crate::domain::effective::{self, Entitlement, Protocol};
+use crate::domain::effective::{self, Entitlement, PathGoal, Protocol};
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::{Noun, Rejection, Timestamp, UserId};
 
@@ -10,18 +10,21 @@ use crate::domain::{Noun, Rejection, Timestamp, UserId};
 #[derive(Clone, Debug)]
 pub struct UserAccess {
     pub profile: Profile,
-    /// The enabled applications that allow the user.
+    /// The applications that the user reaches.
     pub applications: Vec<Holding>,
     pub groups: Vec<Holding>,
     pub roles: Vec<Holding>,
     /// The user has more than [`effective::MAX_LISTED_BINDINGS`], so roles are missing.
     pub is_cut: bool,
+    /// All paths have more than [`effective::MAX_LISTED_STEPS`], so each item has at most one.
+    pub are_paths_cut: bool,
 }
 
 /// An application, group or role of a user.
 #[derive(Clone, Debug)]
 pub struct Holding {
     pub item: Item,
+    pub(super) goal: PathGoal,
     pub paths: Vec<Path>,
     /// Only for an application that the caller may read.
     pub application: Option<ApplicationDetails>,
@@ -40,47 +43,64 @@ pub struct ApplicationDetails {
 
 impl AccessReader {
     pub(super) fn read_user_access(&self, id: UserId) -> Result<UserAccess, Rejection> {
-        let (rows, account) = (self.rows(), self.account());
+        self.name_access(id, effective::access_of(self.rows(), self.account(), id, self.now)?)
+    }
+
+    pub(super) fn name_access(
+        &self,
+        id: UserId,
+        access: effective::UserAccess,
+    ) -> Result<UserAccess, Rejection> {
         let user = self.find_user(id)?.ok_or(Rejection::NotFound(Noun::User))?;
-        let access = effective::access_of(rows, account, id, self.now)?;
 
         let mut applications = Vec::new();
         for held in access.applications {
+            let goal = held.goal();
             let entitlement = Entitlement::Application(held.client.id);
             let details = ApplicationDetails { protocols: held.protocols, assurance: held.assurance };
             let application = self.visibility.may_read(&entitlement).then_some(details);
-            applications.push(Holding { application, ..self.name_holding(&entitlement, held.paths)? });
+            applications.push(Holding { application, ..self.name_holding(&entitlement, goal, held.paths)? });
         }
 
         let mut groups = Vec::new();
         for held in access.groups {
+            let goal = held.goal();
             let entitlement = Entitlement::Group(held.group);
             if self.visibility.may_read(&entitlement) {
-                groups.push(self.name_holding(&entitlement, held.paths)?);
+                groups.push(self.name_holding(&entitlement, goal, held.paths)?);
             }
         }
         groups.sort_by_cached_key(|group| group.item.name.as_deref().map(str::to_lowercase));
 
         let mut roles = Vec::new();
         for held in access.roles {
+            let goal = held.goal();
             let entitlement = Entitlement::Role(held.role);
             if self.visibility.may_read(&entitlement) {
                 let on = Some(held.on).filter(|on| !on.is_all());
                 let expires_at = held.expires_at.map(|end| self.ahead.date(end));
-                roles.push(Holding { on, expires_at, ..self.name_holding(&entitlement, held.paths)? });
+                roles.push(Holding { on, expires_at, ..self.name_holding(&entitlement, goal, held.paths)? });
             }
         }
 
-        let profile = Profile::read(rows, account, user, self.now)?;
-        Ok(UserAccess { profile, applications, groups, roles, is_cut: access.is_cut })
+        let profile = Profile::read(self.rows(), self.account(), user, self.now)?;
+        Ok(UserAccess {
+            profile,
+            applications,
+            groups,
+            roles,
+            is_cut: access.is_cut,
+            are_paths_cut: access.are_paths_cut,
+        })
     }
 
     fn name_holding(
         &self,
         entitlement: &Entitlement,
+        goal: PathGoal,
         paths: Vec<effective::Path>,
     ) -> Result<Holding, Rejection> {
         let (item, paths) = (self.name_item(entitlement)?, self.name_paths(paths)?);
-        Ok(Holding { item, paths, application: None, on: None, expires_at: None })
+        Ok(Holding { item, goal, paths, application: None, on: None, expires_at: None })
     }
 }

@@ -1,6 +1,7 @@
 //! One connection: reads its requests, and responds to each before it reads the next.
 
 use std::net::IpAddr;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,6 +21,7 @@ use super::schema::Attribute;
 use super::search::{self, Running};
 use super::tree::{Key, Tree};
 use crate::app::App;
+use crate::app::read_budget::{BudgetClass, ReadBudget};
 use crate::replica::Consistency;
 
 /// The protection of a connection.
@@ -56,6 +58,8 @@ const UNTIL_BIND: Duration = Duration::from_secs(10);
 const IDLE: Duration = Duration::from_mins(15);
 /// The time in which a client must accept each step of a response.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
+/// For each further step of a search. It includes the wait for a scan.
+const STEP_TIMEOUT: Duration = Duration::from_mins(1);
 /// What an idle connection keeps of each buffer.
 const USUAL_BYTES: usize = 4 * 1024;
 
@@ -129,19 +133,26 @@ impl Connection {
     async fn respond(&mut self, message: Message<Request>, is_last: bool) -> Next {
         let Message { id, operation, controls } = message;
         let known = check_controls(&controls, matches!(operation, Request::Search(_)));
+        let budget = self.open_budget(self.deadline());
         let mut next = Next::Request;
         let response = match operation {
             Request::Unbind => return Next::Close,
             // The request that it names has been answered.
             Request::Abandon(_) => return Next::Request,
-            Request::Bind(bind) => Response::Bind(outcome(self.bind(known, &bind).await)),
-            Request::Search(search) => match self.search(known, id, &search, &controls).await {
-                Ok(next) => return next,
-                Err(Error(result)) => Response::SearchDone(result),
-            },
-            Request::Compare(compare) => {
-                Response::Compare(self.compare(known, &compare).await.unwrap_or_else(|Error(result)| result))
+            Request::Bind(bind) => {
+                Response::Bind(outcome(run_within(&budget, self.bind(known, &bind)).await))
             }
+            Request::Search(search) => {
+                match run_within(&budget, self.search(known, id, &search, &controls)).await {
+                    Ok(next) => return next,
+                    Err(Error(result)) => Response::SearchDone(result),
+                }
+            }
+            Request::Compare(compare) => Response::Compare(
+                run_within(&budget, self.compare(known, &compare))
+                    .await
+                    .unwrap_or_else(|Error(result)| result),
+            ),
             Request::Extended { oid, .. } if oid == oid::START_TLS => {
                 let started = known.and_then(|()| self.start_tls(is_last));
                 if started.is_ok() {
@@ -149,7 +160,7 @@ impl Connection {
                 }
                 Response::Extended { result: outcome(started), oid: Some(oid), value: None }
             }
-            Request::Extended { oid, .. } => match self.extended(known, &oid).await {
+            Request::Extended { oid, .. } => match run_within(&budget, self.extended(known, &oid)).await {
                 Ok(value) => {
                     Response::Extended { result: LdapResult::SUCCESS, oid: None, value: Some(value) }
                 }
@@ -258,7 +269,13 @@ impl Connection {
         // A page of no entries abandons the search.
         let end = match page {
             Some(Page { size: 0, .. }) => Some(search::End::Complete),
-            Some(_) | None => running.first_step(&mut self.out)?,
+            Some(_) | None => {
+                // The budget may stop the step in the middle of an entry, which must not be sent then.
+                let mut out = std::mem::take(&mut self.out);
+                let end = running.first_step(&mut out)?;
+                self.out = out;
+                end
+            }
         };
         let Some(end) = end else { return Ok(Next::Search(Box::new(running))) };
         self.finish_search(&running, end)?;
@@ -272,10 +289,11 @@ impl Connection {
             if !self.flush(stream).await {
                 return false;
             }
+            let budget = self.open_budget(Instant::now() + STEP_TIMEOUT);
             let end;
-            (running, self.out, end) = match running.next_step(&self.app).await {
+            (running, self.out, end) = match run_within(&budget, running.next_step(&self.app)).await {
                 Ok(step) => step,
-                Err(failure) => break Err(failure.into()),
+                Err(error) => break Err(error),
             };
             if let Some(end) = end {
                 break self.finish_search(&running, end);
@@ -317,6 +335,10 @@ impl Connection {
         Ok(tree)
     }
 
+    fn open_budget(&self, deadline: Instant) -> Arc<ReadBudget> {
+        self.app.read_budgets.open(BudgetClass::Read, deadline)
+    }
+
     fn deadline(&self) -> Instant {
         Instant::now() + self.request_timeout
     }
@@ -342,6 +364,13 @@ impl Connection {
 pub trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
+
+async fn run_within<T, E: Into<Error>>(
+    budget: &Arc<ReadBudget>,
+    operation: impl Future<Output = Result<T, E>> + Send,
+) -> Result<T, Error> {
+    budget.run(pin!(operation)).await?.map_err(Into::into)
+}
 
 fn check_controls(controls: &[Control], is_search: bool) -> Result<(), Error> {
     let is_known = |oid: &str| oid == oid::MANAGE_DSA_IT || (is_search && oid == oid::PAGED_RESULTS);

@@ -32,6 +32,7 @@ use conclave_ldap::{LdapResult, ResultCode};
 pub(super) use filter::parse_time;
 
 use super::Failure;
+use super::read_budget::BudgetExceeded;
 use super::scans::Scans;
 use crate::domain::Rejection;
 pub use app_passwords::MintedAppPassword;
@@ -79,6 +80,17 @@ impl From<Failure> for Error {
             tracing::debug!(%failure, "an LDAP request cannot be served now");
             Self::new(ResultCode::UNAVAILABLE, "Temporarily unavailable. Try again, or try another node.")
         }
+    }
+}
+
+impl From<BudgetExceeded> for Error {
+    fn from(exceeded: BudgetExceeded) -> Self {
+        let code = match exceeded {
+            BudgetExceeded::Rows(_) | BudgetExceeded::Memory(_) => ResultCode::ADMIN_LIMIT_EXCEEDED,
+            BudgetExceeded::SharedMemory | BudgetExceeded::SharedThreads => ResultCode::BUSY,
+            BudgetExceeded::Time => ResultCode::TIME_LIMIT_EXCEEDED,
+        };
+        Self::new(code, exceeded.to_string())
     }
 }
 

@@ -5,6 +5,7 @@ use conclave_scim::{MemberChange, Object};
 use super::reader::Reader;
 use super::writes::{Change, Update};
 use super::{ScimClient, ScimFailure, Target, invalid, members, text};
+use crate::app::read_budget::lift_limits;
 use crate::app::{App, Request};
 use crate::domain::directory::groups::GroupView;
 use crate::domain::directory::{ExternalName, GroupChanges, Provision};
@@ -48,6 +49,9 @@ impl App {
             Change::Removal { members, .. } => (shown.clone(), members.as_slice()),
             Change::Disable => return Ok(None),
         };
+
+        // A removal of members is a revocation.
+        let _unlimited = lift_limits();
         let mut reader = Reader::new(client.clone(), request.deadline);
         let reads_members = listed.iter().any(|change| matches!(change, MemberChange::RemoveMatching(_)));
         let members = if reads_members {

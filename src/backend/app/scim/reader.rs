@@ -7,6 +7,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{ScimClient, ScimFailure, groups, user_state};
+use crate::app::read_budget::count_as_rows;
 use crate::app::{App, Request};
 use crate::clock::rfc3339;
 use crate::domain::{GroupId, Principal, Rejection, Timestamp, UserId, account, group};
@@ -158,7 +159,14 @@ impl Reader {
                     )?
                 }
             };
-            return Ok(members.into_iter().map(|user| self.member(user).into()).collect());
+
+            // An item takes fifty times the memory of its ID.
+            let mut items = Vec::with_capacity(members.len());
+            for part in members.chunks(1_000) {
+                items.extend(part.iter().map(|user| Value::Object(self.member(*user))));
+                count_as_rows(account, part.len());
+            }
+            return Ok(items);
         }
         let mut groups = Vec::new();
         for group in group::groups_of(view, account, &Principal::User(UserId::new(id)))? {

@@ -28,6 +28,8 @@ pub(crate) struct PromotionSweep {
 
 /// A sweep with so many promotions takes no more, because every request reads it.
 const MAX_PENDING: usize = 1_000;
+/// A page ends once its principals are in so many groups together.
+const MAX_PAGE_GROUPS: usize = 20_000;
 
 pub(crate) fn is_sweeping(rows: &dyn Read, account: AccountId) -> bool {
     tables::PROMOTION_SWEEP.has(rows, account, &[])
@@ -83,16 +85,30 @@ pub(super) fn begin(context: &mut Context<'_>, mut promotions: BTreeSet<Promotio
     purge::note_work(context)
 }
 
+fn count_affordable(rows: &dyn Read, account: AccountId, page: &[Principal]) -> Result<usize, Rejection> {
+    let mut groups = 0;
+    for (count, principal) in page.iter().enumerate() {
+        if groups >= MAX_PAGE_GROUPS {
+            return Ok(count);
+        }
+        groups += nested::all_groups_of(rows, account, principal)?.ids().count();
+    }
+    Ok(page.len())
+}
+
 impl PromotionSweep {
     fn advance(self, context: &mut Context<'_>) -> Result<(), Rejection> {
         let limit = purge::page_size().max(1);
-        let page = self.read_page(context.rows, context.account, limit)?;
+        let mut page = self.read_page(context.rows, context.account, limit)?;
+        let affordable = count_affordable(context.rows, context.account, &page)?;
+        let has_more = page.len() == limit || affordable < page.len();
+        page.truncate(affordable);
 
         for verdict in self.judge_page(context, &page)? {
             enforce(context, verdict)?;
         }
 
-        let rest = (page.len() == limit).then(|| Self { after: page.last().copied(), ..self });
+        let rest = has_more.then(|| Self { after: page.last().copied(), ..self });
         tables::PROMOTION_SWEEP.set(context.rows, context.account, &[], rest.as_ref())
     }
 

@@ -197,7 +197,7 @@ fn check_explanation(facts: Facts<'_>, oracle: &Oracle<'_>, question: Question<'
     let missed = explanation.closest.iter().filter_map(decision::NearMiss::grant);
     for grant in explanation.allowed_by.iter().chain(missed) {
         let mut holder = Grantee::Principal(*question.principal);
-        for group in &grant.through {
+        for group in &grant.through() {
             assert!(oracle.is_member(*group, &holder), "{grant:?}");
             holder = Grantee::Group(*group);
         }
@@ -216,7 +216,7 @@ fn check_pages<T: PartialEq + Debug>(
     assert_eq!((empty.results.len(), empty.next.is_none()), (0, expected.is_empty()), "{what:?}");
 
     for budget in [budget, MAX_CANDIDATES] {
-        let mut paging = Paging { after: String::new(), limit, budget };
+        let mut paging = Paging { budget, ..Paging::new(String::new(), limit) };
         let mut results = Vec::new();
         loop {
             let page = search(&paging).unwrap();
@@ -317,7 +317,7 @@ fn a_page_tries_only_the_children_that_it_needs() {
     }
     let world = build_world(history);
 
-    let paging = Paging { after: String::new(), limit: 3, budget: 5 };
+    let paging = Paging { budget: 5, ..Paging::new(String::new(), 3) };
     let page = search::resources(facts_of(&world), (&principal, &permission), "record", &paging).unwrap();
 
     let found: Vec<_> = page.results.iter().map(Target::as_str).collect();
@@ -356,7 +356,7 @@ fn histories_reach_every_situation() {
                 if !on.is_all() && on.kind() != question.resource.and_then(Target::kind) {
                     missing.remove(if on.is_single() { "inherited" } else { "inherited from a type" });
                 }
-                if grant.through.len() > 1 {
+                if grant.through().len() > 1 {
                     missing.remove("nested group");
                 }
             }

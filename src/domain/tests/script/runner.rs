@@ -419,7 +419,7 @@ impl Runner {
                 stop.map_or("nowhere".to_owned(), ToString::to_string)
             }
             "runners" => {
-                let found = words.steps(1).runners(rows, account, at).unwrap().principals;
+                let found = words.steps(1).runners(rows, account, at, || true).unwrap().principals;
                 listed(found.iter().map(|found| found.standing(rows, account).unwrap().name))
             }
             "holdings" => {

@@ -1,4 +1,4 @@
-//! The default of `max_outbound_bytes`. It grows with the machine, because an LDAP sync holds a whole directory.
+//! The defaults of the memory limits. They grow with the machine, as its accounts and directories do.
 
 use std::fs::read_to_string;
 use std::path::Path;
@@ -6,10 +6,20 @@ use std::path::Path;
 /// The least with which two accounts can each read the largest group at the same time.
 pub const MIN_OUTBOUND_BYTES: usize = 256 << 20;
 
-/// A quarter of the memory of the machine, or of the cgroup if that has less.
+/// Enough for the largest list of paths.
+const MIN_DEFAULT_READ_BYTES: usize = 160 << 20;
+
 pub(super) fn default_outbound_bytes() -> usize {
-    let memory = find_memory_bytes(|path| read_to_string(path).ok());
-    MIN_OUTBOUND_BYTES.max(memory.unwrap_or_default() / 4)
+    MIN_OUTBOUND_BYTES.max(read_memory_bytes() / 4)
+}
+
+pub(super) fn default_read_bytes() -> usize {
+    MIN_DEFAULT_READ_BYTES.max(read_memory_bytes() / 8)
+}
+
+/// The memory of the machine, or of the cgroup if that has less; 0 if it is unknown.
+fn read_memory_bytes() -> usize {
+    find_memory_bytes(|path| read_to_string(path).ok()).unwrap_or_default()
 }
 
 fn find_memory_bytes(read: impl Fn(&Path) -> Option<String>) -> Option<usize> {

@@ -1,0 +1,96 @@
+//! Groups, nestings and roles each have a limit. A decision must not cost their product.
+
+use std::cell::Cell;
+use std::ops::ControlFlow;
+
+use super::ballast::{self, Kind, WORLD, id, label};
+use crate::apply::dispatch;
+use crate::authority::Me;
+use crate::binding::{BindingCommand, BindingKey, Grantee, Target};
+use crate::group::{GroupCommand, NewGroup};
+use crate::role::{self, NewRole};
+use crate::rows::RawRow;
+use crate::rows::overlay::Changes;
+use crate::{Action, Context, GroupId, Permission, Principal, Read, RoleName, UserId};
+
+struct CountedLookups<'r>(&'r dyn Read, Cell<usize>);
+
+impl Read for CountedLookups<'_> {
+    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
+        self.1.set(self.1.get() + 1);
+        self.0.get(key)
+    }
+
+    fn scan(
+        &self,
+        prefix: &[u8],
+        after: Option<&[u8]>,
+        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
+    ) {
+        self.1.set(self.1.get() + 1);
+        self.0.scan(prefix, after, visit);
+    }
+}
+
+fn group(number: usize) -> GroupId {
+    GroupId::new(id(Kind::Team, number))
+}
+
+fn user(number: usize) -> Principal {
+    Principal::User(UserId::new(id(Kind::User, number)))
+}
+
+/// Two users are in `size` teams, at the bottom of a chain of `size` groups. Each of these has a role.
+fn add_company(context: &mut Context<'_>, size: usize) {
+    let mut actions = Vec::new();
+    for number in 0..2 {
+        actions
+            .push(Action::CreateUser(ballast::new_user(id(Kind::User, number), &format!("peer-{number}"))));
+    }
+
+    for number in 0..2 * size {
+        let new = NewGroup { id: group(number), name: label(&format!("nested-{number}")), description: None };
+        actions.push(Action::Group(GroupCommand::Create(new)));
+        if number > 0 {
+            let outer = group(number.min(size) - 1);
+            actions.push(Action::Group(GroupCommand::AddGroup { group: outer, member: group(number) }));
+        }
+    }
+
+    for number in 0..size {
+        let name = RoleName::parse(&format!("nested-{number}")).unwrap();
+        let permissions = [Permission::parse(&format!("record:{number}")).unwrap()].into();
+        role::create(context, &NewRole { name: name.clone(), description: None, permissions }).unwrap();
+
+        let key = BindingKey { grantee: Grantee::Group(group(number)), on: Target::all(), role: name };
+        actions.push(Action::Binding(BindingCommand::Create { key, expires_at: None }));
+        actions
+            .extend([user(0), user(1)].map(|member| {
+                Action::Group(GroupCommand::AddMember { group: group(size + number), member })
+            }));
+    }
+
+    for action in &actions {
+        dispatch(context, action).unwrap();
+    }
+}
+
+#[test]
+fn outranking_a_user_costs_the_sum_of_groups_and_roles() {
+    let [few, many] = [20, 40].map(|size| {
+        let mut lookups = 0;
+        ballast::write(&WORLD.stage, &mut Changes::default(), |context| {
+            add_company(context, size);
+
+            let rows = CountedLookups(context.rows, Cell::new(0));
+            let caller = user(0);
+            let me = Me::of(&rows, context.account, &caller).unwrap();
+            me.outrank(&user(1)).unwrap();
+            lookups = rows.1.get();
+
+            assert!(me.need(&format!("record:{size}")).is_err());
+        });
+        lookups
+    });
+    assert!(many < few * 5 / 2, "{few} and {many} lookups");
+}

@@ -1,0 +1,138 @@
+"""Builds accounts that are at several limits at once.
+
+Their names are those in the examples of the OpenAPI specification, so that each example asks about the worst case.
+"""
+
+import os
+import uuid
+from collections.abc import Iterable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from itertools import pairwise
+from typing import Any
+
+from wire import Headers, bearer, call, sign_in
+
+PASSWORD = os.environ["PASSWORD"]
+MEMBER = "dev@example.com"
+ANCESTORS = 64
+TEAM_BINDINGS = 5
+
+
+@dataclass(frozen=True)
+class Shape:
+    """One member is in all teams, and the colleagues through one group. The teams are at the bottom of a chain of groups."""
+
+    name: str
+    teams: int
+    depth: int
+    colleagues: int
+    # Of the top group, on records.
+    bindings: int
+    # Of the top group, each with 1,000 permissions.
+    roles: int
+    applications: int
+
+
+class Account:
+    def __init__(self, url: str) -> None:
+        self.url = url
+        root = {"email": f"{uuid.uuid4()}@example.com", "password": PASSWORD}
+        self.id = call(url, "POST", "/iam/v1/SignUpAsRootUser", {}, root)["accountId"]
+        self.api = f"/v1/accounts/{self.id}"
+        self.root = sign_in(url, self.id, root["email"], PASSWORD)
+
+    def call(self, method: str, path: str, body: Any = None) -> Any:
+        return call(self.url, method, self.api + path, self.root, body)
+
+    def create_all(self, path: str, bodies: Iterable[Any]) -> list[Any]:
+        with ThreadPoolExecutor(8) as pool:
+            return list(pool.map(lambda body: self.call("POST", path, body), bodies))
+
+    def run_actions(self, actions: list[Any]) -> None:
+        for first in range(0, len(actions), 100):
+            self.call("POST", "/transactions", {"actions": actions[first : first + 100]})
+
+
+class LargeAccount(Account):
+    def __init__(self, url: str, shape: Shape) -> None:
+        super().__init__(url)
+        self.shape = shape
+        self.teams = [f"team-{number}" for number in range(shape.teams)]
+        self.chain = [f"level-{number}" for number in range(shape.depth)]
+        self.roles = [f"role-{number}" for number in range(shape.roles)]
+        # The values of the routes' parameters.
+        self.names = {"account": self.id, "role": self.roles[0], "client": "app-0", "permission": "orders:read"}
+
+        self.create_groups()
+        self.create_roles()
+        self.create_resources()
+        self.create_members()
+        self.nest_groups()
+        self.create_applications()
+
+        self.member = sign_in(url, self.id, MEMBER, PASSWORD)
+        self.scim = self.create_scim_key()
+
+    def create_groups(self) -> None:
+        groups = self.create_all("/groups", ({"name": name} for name in ["crowd", *self.teams, *self.chain]))
+        self.inner_group = groups[0]["id"]
+        self.names["group"] = groups[-1]["id"]
+
+    def create_roles(self) -> None:
+        permissions = ["orders:read", *(f"record:action-{number}" for number in range(999))]
+        self.create_all("/roles", ({"name": name, "permissions": permissions} for name in self.roles))
+        self.call("POST", "/roles", {"name": "reader", "permissions": ["record:read"]})
+        chief = {"name": "chief", "permissions": ["iam:*", "admin:users", "admin:clients"], "manages": {"roles": ["reader"]}}
+        self.call("POST", "/roles", chief)
+
+        top = self.chain[-1]
+        self.run_actions([bind(top, role, "*") for role in ["chief", *self.roles]])
+        self.run_actions([bind(top, "reader", f"record/r{number}") for number in range(self.shape.bindings)])
+        self.run_actions([bind(team, "reader", f"record/t{number}") for team in self.teams for number in range(TEAM_BINDINGS)])
+
+    def create_resources(self) -> None:
+        """No binding reaches `record/42`, so a check must try all."""
+        line = [{"type": f"folder{number}", "id": "1"} for number in range(ANCESTORS)] + [{"type": "record", "id": "42"}]
+        self.run_actions([{"action": "set_resource", **child, "parents": [parent]} for parent, child in pairwise(line)])
+
+    def create_members(self) -> None:
+        self.names["user"] = self.call("POST", "/users", {"name": "dev", "email": MEMBER, "password": PASSWORD})["id"]
+        self.names["service"] = self.call("POST", "/service-accounts", {"name": "payment-service"})["id"]
+        self.run_actions([add("users/dev", team) for team in self.teams] + [add("service-accounts/payment-service", "crowd")])
+
+        emails = (f"colleague-{number}@example.com" for number in range(self.shape.colleagues))
+        self.create_all("/users", ({"email": email, "passwordless": True, "groups": ["crowd"]} for email in emails))
+
+    def nest_groups(self) -> None:
+        self.run_actions([add("groups/crowd", team) for team in self.teams])
+        self.run_actions([add(f"groups/{team}", self.chain[0]) for team in self.teams])
+        self.run_actions([add(f"groups/{inner}", outer) for inner, outer in pairwise(self.chain)])
+
+    def create_applications(self) -> None:
+        access = {"groups": [*self.teams, *self.chain][-50:], "roles": self.roles[:50]}
+        client = {"redirect_uris": ["https://app.example.com/callback"], "access": access}
+        for number in range(self.shape.applications):
+            self.call("POST", "/clients", {"id": f"app-{number}", "name": f"App {number}", **client})
+
+    def create_scim_key(self) -> Headers:
+        directory = self.call("POST", "/directories", {"name": "hr"})
+        self.names["directory"] = directory["id"]
+        return bearer(directory["api_key"])
+
+
+def create_key_account(url: str, roles: int) -> Headers:
+    """An account of `/api`, whose user `dev` has that many roles."""
+    key = bearer(str(uuid.uuid4()))
+    for number in range(roles):
+        for path in (f"role/role-{number}", f"permission/role-{number}/read", f"membership/dev/role-{number}"):
+            call(url, "POST", f"/api/{path}", key)
+    return key
+
+
+def bind(group: str, role: str, on: str) -> Any:
+    return {"action": "create_binding", "principal": f"groups/{group}", "role": role, "on": on}
+
+
+def add(member: str, group: str) -> Any:
+    return {"action": "add_group_member", "group": group, "member": member}
