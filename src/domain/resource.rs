@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
 use crate::binding::{self, Target};
+use crate::rows::void::Range;
 use crate::rows::{joined, tables};
 use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::user::attributes::Attributes;
@@ -301,11 +302,18 @@ fn delete(context: &mut Context<'_>, resource: &Target) -> Result<Reply, Rejecti
 }
 
 fn delete_with_bindings(context: &mut Context<'_>, resource: &Target) -> Result<Reply, Rejection> {
-    let reply = delete(context, resource)?;
+    kind_of(resource, "id")?;
+
+    // Bindings require no registration.
+    let has_bindings =
+        Range::TargetBindings(resource.clone()).count_stored(context.rows, context.account, 1) > 0;
+    if !has_bindings || find(context.rows, context.account, resource)?.is_some() {
+        delete(context, resource)?;
+    }
 
     binding::forget_target(context, resource)?;
     audit::append_beside(context, "resource.delete-bindings", resource.escaped(), "")?;
-    Ok(reply)
+    Ok(Reply::Done)
 }
 
 fn link(context: &mut Context<'_>, parent: &Target, child: &Target) -> Result<(), Rejection> {

@@ -45,7 +45,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("deleteResource", "Deletes a registered resource")
             .about(
                 "It also requires all permissions of its type, such as `record:*`. Its role bindings stay, unless \
-                 `delete_bindings` is set. The status is \
+                 `delete_bindings` is set, which also works for an unregistered resource with bindings. The status is \
                  409 with `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`), \
                  use the action `delete_resource` of a transaction.",
             )

@@ -321,3 +321,16 @@ async fn a_successor_has_the_bindings_of_a_deleted_resource_unless_they_went_wit
     admin.commit(&[deletion]).await.is(200);
     assert!(!admin.ann_reads(2, "record/1").await);
 }
+
+#[tokio::test]
+async fn the_bindings_of_an_unregistered_resource_are_deleted_too() {
+    let world = World::new();
+    let account = world.account().await;
+    let admin = Admin(&world, &account);
+    admin.share("record/1").await;
+
+    admin.ask("DELETE", "/resources/record/1").await.is(404);
+    admin.ask("DELETE", "/resources/record/1?delete_bindings=true").await.is(204);
+    assert!(!admin.ann_reads(1, "record/1").await);
+    admin.ask("DELETE", "/resources/record/1?delete_bindings=true").await.is(404);
+}
