@@ -295,8 +295,9 @@ impl App {
             (done.revision, done.view)
         };
 
+        let now = self.now(&after);
         let report =
-            tokio::task::spawn_blocking(move || restore::report(&before, &after, account, parts)).await;
+            tokio::task::spawn_blocking(move || restore::report(&before, &after, account, now, parts)).await;
         let report = report.ok().and_then(|report| {
             report.inspect_err(|error| tracing::warn!(%account, %error, "a restore has no report")).ok()
         });

@@ -16,8 +16,8 @@ use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::{Table, Ungated, is_row, prefix_of, tables};
 use crate::user::{self, User, UserStatus};
 use crate::{
-    AccountId, Context, GroupId, Origin, Principal, Read, Rejection, Timestamp, group, level, membership,
-    service,
+    AccountId, Context, GroupId, Origin, Principal, Read, Rejection, Timestamp, end_date, group, level,
+    membership, service,
 };
 
 /// What a restore changes, apart from bringing back the data.
@@ -91,7 +91,7 @@ pub fn preview(
     };
     merge_at_once(&mut context, &backup, options)?;
 
-    compare(now, &after, &backup, account)
+    compare(now, &after, &backup, account, at)
 }
 
 /// What a restore has done. `before` must still have its staged `parts`.
@@ -102,9 +102,10 @@ pub fn report(
     before: &dyn Read,
     after: &dyn Read,
     account: AccountId,
+    at: Timestamp,
     parts: u32,
 ) -> Result<Report, Rejection> {
-    Staged::read(before, account, parts, |backup| compare(before, &Ungated(after), backup, account))
+    Staged::read(before, account, parts, |backup| compare(before, &Ungated(after), backup, account, at))
 }
 
 /// Whether the account will get its keys and secrets from the staged `parts`.
@@ -132,13 +133,14 @@ fn compare(
     after: &dyn Read,
     backup: &dyn Read,
     account: AccountId,
+    at: Timestamp,
 ) -> Result<Report, Rejection> {
     let (is_known, terms) = plan_of(before, backup, account)?;
     let sides = Sides { before: &Ungated(before), after, backup, account };
     let mut report = Report { is_new: !is_known, ..Report::default() };
 
     if is_known {
-        sides.compare_users(terms.as_ref(), &mut report)?;
+        sides.compare_users(terms.as_ref(), at, &mut report)?;
         sides.compare_programs(&mut report)?;
         sides.list_regained(&mut report.regained)?;
         sides.list_left_out(&mut report.left_out)?;
@@ -176,7 +178,12 @@ struct Sides<'s> {
 }
 
 impl Sides<'_> {
-    fn compare_users(&self, terms: Option<&Terms>, report: &mut Report) -> Result<(), Rejection> {
+    fn compare_users(
+        &self,
+        terms: Option<&Terms>,
+        at: Timestamp,
+        report: &mut Report,
+    ) -> Result<(), Rejection> {
         let (now, backup, account) = (self.before, self.backup, self.account);
         let revoked =
             terms.map(|terms| Revoked { now, backup, account, at: Timestamp(0), is_known: true, terms });
@@ -191,7 +198,12 @@ impl Sides<'_> {
 
             let before = before.filter(|before| before.status != UserStatus::Deleted);
             let has_lost_login = saved.name.is_none() && after.email.is_none();
-            let why = if has_lost_login {
+            // The leader disables such a user right after the restore.
+            let is_overdue = after.is_active()
+                && end_date::of_user(self.after, account, saved.id)?.is_some_and(|date| date <= at);
+            let why = if is_overdue {
+                "has an end date that has passed"
+            } else if has_lost_login {
                 "has no email address any more, and needs one"
             } else if let Some(revoked) = &revoked
                 && !after.is_active()
@@ -201,7 +213,8 @@ impl Sides<'_> {
             } else {
                 ""
             };
-            let states = (before.as_ref().map(User::is_active), saved.is_active(), after.is_active());
+            let states =
+                (before.as_ref().map(User::is_active), saved.is_active(), after.is_active() && !is_overdue);
             report.add_by_state(item.clone(), states, why);
 
             if let Some(revoked) = &revoked

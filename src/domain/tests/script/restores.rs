@@ -110,7 +110,7 @@ impl Runner {
         self.drain(&mut in_steps);
 
         assert_eq!(values(&at_once), values(&in_steps));
-        assert_eq!(restore::report(&before, &at_once, self.account, whole.parts), preview);
+        assert_eq!(restore::report(&before, &at_once, self.account, self.at, whole.parts), preview);
         self.rows = at_once;
         preview
     }
@@ -438,6 +438,19 @@ fn a_removed_identity_comes_back_neither_with_its_user_nor_with_its_provider() {
         runner.restore_with(&saved, &with_provider("corp")).unwrap();
 
         runner.play("identities ann -> corp:again,corp:kept\nidentity-rows -> 2");
+    }
+}
+
+#[test]
+fn a_deleted_user_whose_end_date_has_passed_is_reported_as_disabled() {
+    for (wait, totals) in [("at +40s", (1, 0)), ("at +200s", (0, 1))] {
+        let mut runner = Runner::start("[root r1] create-user ann -> Done");
+        let saved = runner.save();
+        runner.play("[root r1] date-user ann end=100 -> Changed\n[root r1] delete-user ann -> Done");
+        runner.play(wait);
+
+        let report = runner.restore(&saved);
+        assert_eq!((report.enabled.total, report.disabled.total), totals, "{wait}");
     }
 }
 
