@@ -174,11 +174,17 @@ async fn change_member(api: &mut Connection, args: MembershipArgs, is_added: boo
     } else {
         ("remove_group_member", Method::DELETE, format!("Removed {} from {parent}", member.name))
     };
+    let action = json!({"action": action, "group": group, "member": member.reference()});
     if preview.dry_run {
-        return preview::show(api, json!({"action": action, "group": group, "member": member.reference()}))
-            .await;
+        return preview::show(api, action).await;
     }
-    api.change(member.request(method, &group), &message).await
+
+    let request = member.request(method, &group);
+    if is_added {
+        preview::grant(api, action, request, &message).await
+    } else {
+        api.change(request, &message).await
+    }
 }
 
 /// Not by `PUT`, whose body an older cluster ignores: it would add the member for ever.
@@ -193,9 +199,14 @@ async fn add_until(api: &mut Connection, args: MembershipArgs, end: ExpiresArg) 
     let member = args.member.resolve(api).await?;
     let group = id(api, &args.parent).await?;
     let body = json!({"member": member.reference(), "expires_at": end.expires.map(Value::from)});
+    let action = json!({"action": "add_group_member", "group": group, "member": member.reference()});
+    let warning = preview::describe_revocation(api, action).await;
 
     let response =
         end.send(api, Request::new(Method::POST, &["groups", &group, "members"]).json(body)).await?;
+    if let Some(warning) = warning {
+        note(&warning);
+    }
     api.report_change(&response, &format!("Added {} to {}{}", member.name, args.parent, end.remark()))
 }
 

@@ -51,6 +51,33 @@ pub(super) async fn confirm(
     api.confirm(confirmation, question).await
 }
 
+/// Sends a write that can grant administrative rights, and says whose credentials it has revoked. `action` is the same change.
+pub(super) async fn grant(
+    api: &mut Connection,
+    action: Value,
+    write: Request,
+    message: &str,
+) -> Result<(), Failure> {
+    let warning = describe_revocation(api, action).await;
+    api.change(write, message).await?;
+
+    if let Some(warning) = warning {
+        note(&warning);
+    }
+    Ok(())
+}
+
+/// Call this before the change. `None` also if the preview fails, which must not prevent the change.
+pub(super) async fn describe_revocation(api: &mut Connection, action: Value) -> Option<String> {
+    let response = request(api, action).await.ok()?.ok()?;
+    let preview: AccessPreview = serde_json::from_value(response).ok()?;
+
+    let revoked = preview.differences.iter().find(|difference| difference.kind == "credentials")?;
+    let loss = ("lose", "any credential or email address that a lesser administrator has set");
+    let line = describe_tally(&revoked.lost, loss, "", preview.complete)?;
+    Some(printable(&format!("Warning: {}", line.trim_start())))
+}
+
 /// Not through [`Connection::send`], which takes a `POST` for a change whose outcome can be unknown.
 async fn request(api: &mut Connection, action: Value) -> Result<Result<Value, Error>, Failure> {
     let request = Request::new(Method::POST, &["access", "preview"]).json(json!({"actions": [action]}));
@@ -111,7 +138,9 @@ fn title(difference: &AccessDifference) -> String {
     let name = difference.name.as_deref().unwrap_or_default();
     match (difference.kind.as_str(), difference.on.as_deref()) {
         ("administration", _) => "Administrator rights".to_owned(),
-        ("credentials", _) => "Any credential that a lesser administrator has set".to_owned(),
+        ("credentials", _) => {
+            "Any credential or email address that a lesser administrator has set".to_owned()
+        }
         ("application", _) => format!("Application {name}"),
         ("provisioned_account", _) => format!("Provisioned application {name}"),
         ("role", None | Some("*")) => format!("Role {name}"),

@@ -139,11 +139,12 @@ pub(super) async fn run(api: &mut Connection, command: RoleCommand) -> Result<()
             let body = Body::keeping(&current.unwrap_or_default(), fields.set.objects());
             let body =
                 fields.finish(body.list("add_permissions", &add).list("remove_permissions", &remove))?;
+            let action = json!({"action": "update_role", "role": role, "changes": body});
             if preview.dry_run {
-                return preview::show(api, json!({"action": "update_role", "role": role, "changes": body}))
-                    .await;
+                return preview::show(api, action).await;
             }
-            (Request::new(Method::PATCH, &["roles", &role]).json(body), format!("Updated the role {role}"))
+            let request = Request::new(Method::PATCH, &["roles", &role]).json(body);
+            return preview::grant(api, action, request, &format!("Updated the role {role}")).await;
         }
         RoleCommand::Delete { role, confirmation, preview } => {
             api.peek("role", &role).await?;
@@ -194,14 +195,17 @@ async fn preview_assignment(
 
 async fn assign(api: &mut Connection, Assignment { role, member, .. }: Assignment) -> Result<(), Failure> {
     api.peek("role", &role).await?;
-    let (request, name) = if let Some(group) = member.group {
+    let (request, grantee, name) = if let Some(group) = member.group {
         let binding = json!({"principal": principal(&group), "role": role, "on": EVERYWHERE});
-        (Request::new(Method::POST, &["bindings"]).json(binding), group)
+        (Request::new(Method::POST, &["bindings"]).json(binding), principal(&group), group)
     } else {
-        let Member { collection, key, name } = member.resolve(api).await?;
-        (Request::new(Method::PUT, &[collection, &key, "roles", &role]), name)
+        let member = member.resolve(api).await?;
+        let request = Request::new(Method::PUT, &[member.collection, &member.key, "roles", &role]);
+        (request, member.reference(), member.name)
     };
-    api.change(request, &format!("Assigned the role {role} to {name}")).await
+
+    let action = json!({"action": "create_binding", "principal": grantee, "role": role, "on": EVERYWHERE});
+    preview::grant(api, action, request, &format!("Assigned the role {role} to {name}")).await
 }
 
 /// The cluster resolves the name, because the manager of a role may not be allowed to read groups.

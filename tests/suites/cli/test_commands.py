@@ -138,6 +138,23 @@ class Commands(unittest.TestCase):
         self.says("role unassign engineer maya --dry-run", "1 user keeps it through the group Staff: maya")
         Terminal(shell, "group delete Staff").answer("1 user loses it: maya", "n").ends("canceled", 1)
 
+    def test_a_grant_says_whose_credentials_it_revokes(self):
+        shell = self.shell
+        shell.run("api PATCH settings -d @-", json.dumps({"review_manual_grants": True}))
+        for line in ("role create desk --permission iam:users:*", "role create auditor --permission iam:audit:read",
+                     "group create Audit", "role assign auditor --group Audit"):
+            shell.run(line)
+        self.sign_in_with_role("desk")
+        for name in ("ines", "tomas"):
+            shell.run(f"user create {name}")
+        shell.login()
+
+        self.says("credentials authors ines", "\tuser/maya\t")
+        self.says("credentials authors maja", "has no user maja", code=1)
+        Terminal(shell, "credentials authors me").ends("no recorded authors")
+        Terminal(shell, "role assign auditor ines").ends("1 user loses any credential or email address .*: ines")
+        Terminal(shell, "group add Audit tomas").ends("1 user loses any credential .*: tomas")
+
     def test_effective_access(self):
         shell = self.shell
         for line in ("group create Platform", "group create Staff", "group add Staff --group Platform",
