@@ -15,7 +15,7 @@ use super::frame::{Frame, Section, Undo};
 use super::members::{FieldInput, called, find_role};
 use super::page::{Page, page};
 use super::picker::{self, Pick, Texts, find_group};
-use super::preview::AccessPreview;
+use super::preview::{AccessPreview, ask_if_revoking};
 use super::signed_in::SIGN_IN_FIRST;
 use super::users::{Filters, with};
 use crate::api::openid::redirect;
@@ -26,7 +26,7 @@ use crate::app::permit::ReadUsers;
 use crate::app::read_budget::BudgetClass;
 use crate::domain::audit::{self, Trail};
 use crate::domain::authority::permission;
-use crate::domain::{Action, Rejection, UserId, mail, user};
+use crate::domain::{Action, Rejection, UserId, effective, mail, user};
 use crate::http::problem::Problem;
 use crate::http::{form, query};
 use example::api_request;
@@ -334,6 +334,23 @@ async fn preview_access(
     }
 }
 
+async fn preview_undo(
+    page: &Page<'_>,
+    change: &Change,
+    whom: &Whom,
+) -> Result<Option<AccessPreview>, Problem> {
+    let unknown = || AccessPreview::new(page, &effective::preview::Preview::UNKNOWN);
+    let Ok(_reading) = page.begin_long_read() else { return unknown().map(Some) };
+
+    let permit = page.current_permit::<ReadUsers>()?;
+    let limits = (Instant::now() + PREVIEW_TIMEOUT, page.deadline);
+    let listed = page.app.list_undo_actions(&permit, page.caller, change, whom.clone(), limits).await;
+    let Some(actions) = listed.map_err(|failure| page.problem(failure))? else { return unknown().map(Some) };
+
+    // If one user is rejected, the others are still changed.
+    preview_access(page, actions, false).await?.map(|found| found.or_else(|_| unknown())).transpose()
+}
+
 /// Asks for the role or the group.
 fn ask_which(
     page: &Page<'_>,
@@ -380,6 +397,16 @@ async fn run(page: &Page<'_>) -> Answer {
         Some(whom) => whom,
         None => command.whom(page, &filters, &users)?,
     };
+
+    let begins_undo = command.of.is_some() && command.done == 0 && !command.stop;
+    if begins_undo && matches!(change, Change::Assign(_) | Change::Join(_)) {
+        let preview = Box::pin(preview_undo(page, &change, &whom));
+        let back = format!("/console/{}/users", page.account);
+        if let Some(confirmation) = ask_if_revoking(page, preview, Section::Users, back).await? {
+            return Ok(confirmation);
+        }
+    }
+
     let keepers = keepers::from_fields(&kept, command.keepers);
     let mut run = Run { may_undo: command.may_undo, keepers, ..Run::new(change, whom) };
     let until = Instant::now() + WORK_TIMEOUT;

@@ -29,7 +29,7 @@ pub(super) struct ServiceAuthors {
 const KEEP: &str = "keep.";
 /// No form has so many commands of its own.
 const KEEP_STEP: u32 = u32::MAX;
-const CONFIRMED: &str = "The credentials were confirmed. Rights that you could grant no longer revoke them.";
+const CONFIRMED: &str = "The credentials were confirmed. They now count as set by you, and by any administrator who has set yours.";
 
 impl ServiceAuthors {
     /// An unknown author alone is named only if the service account has administrative rights.

@@ -13,10 +13,12 @@ use super::numbers::grouped;
 use super::page::Page;
 use crate::app::Failure;
 use crate::domain::authority::{self, permission};
+use crate::domain::configuration::Draft;
 use crate::domain::effective::preview::{Difference, Preview, Privilege, Tally, Way};
+use crate::domain::openid::client::ClientId;
 use crate::domain::{Action, Principal, Rejection};
 use crate::http::problem::Problem;
-pub(super) use confirmation::{Question, Review, ask_if_access_changes, confirmed};
+pub(super) use confirmation::{Question, Review, ask_if_access_changes, ask_if_revoking, confirmed};
 
 /// The component. A page renders it with `{{ preview }}`.
 #[derive(Template)]
@@ -35,6 +37,8 @@ pub(super) struct AccessPreview {
     notes: Vec<String>,
     /// The first of those who lose credentials.
     losing_credentials: Vec<Principal>,
+    /// The applications that lose credentials of their own.
+    losing_clients: Vec<ClientId>,
 }
 
 impl HtmlSafe for AccessPreview {}
@@ -66,6 +70,19 @@ impl AccessPreview {
     /// `None` if the action will be rejected. Running it tells why.
     pub(super) async fn of(page: &Page<'_>, action: &Action) -> Result<Option<Self>, Problem> {
         Ok(Self::attempt(page, action).await?.ok())
+    }
+
+    /// For a change to the settings of an application. `None` unless the application loses credentials by it.
+    pub(super) async fn of_client_change(page: &Page<'_>, action: &Action) -> Result<Option<Self>, Problem> {
+        let losing_clients = list_losing_clients(page, action)?;
+        if losing_clients.is_empty() {
+            return Ok(None);
+        }
+        Ok(Self::of(page, action).await?.map(|preview| Self {
+            losing_clients,
+            changes_access: true,
+            ..preview
+        }))
     }
 
     /// The inner error is the rule that will reject the action.
@@ -116,6 +133,7 @@ impl AccessPreview {
             hidden,
             notes: Vec::new(),
             losing_credentials: revoked.map(|one| one.lost.first.clone()).unwrap_or_default(),
+            losing_clients: Vec::new(),
         })
     }
 
@@ -127,6 +145,22 @@ impl AccessPreview {
     pub(super) fn is_empty(&self) -> bool {
         !self.changes_access && self.entries.is_empty() && self.permissions.is_empty()
     }
+
+    /// Whether somebody loses credentials. An incomplete preview cannot rule that out.
+    fn may_revoke(&self) -> bool {
+        !self.is_complete || !self.losing_credentials.is_empty() || !self.losing_clients.is_empty()
+    }
+}
+
+fn list_losing_clients(page: &Page<'_>, action: &Action) -> Result<Vec<ClientId>, Problem> {
+    let by = authority::caller(page.view, page.account, &page.caller.actor(), page.now())?;
+    let rows = page.rows()?;
+
+    // Running a rejected action tells why.
+    let Ok((mut draft, _)) = Draft::of(&rows, (page.account, &by), page.now(), vec![action.clone()]) else {
+        return Ok(Vec::new());
+    };
+    Ok(draft.run_guards(&rows, (page.account, &by), page.now())?)
 }
 
 /// A kind of privilege, such as a role on `record/42`.
@@ -142,9 +176,12 @@ impl Kind {
     fn of(privilege: &Privilege) -> (Self, String) {
         let (icon, noun, place, name) = match privilege {
             Privilege::Administration => ("shield", "Conclave", String::new(), "Administrator rights"),
-            Privilege::Credentials => {
-                ("shield", "Revocation", String::new(), "Any credential that a lesser administrator has set")
-            }
+            Privilege::Credentials => (
+                "shield",
+                "Revocation",
+                String::new(),
+                "Any credential or email address that a lesser administrator has set",
+            ),
             Privilege::Application { name, .. } => ("apps", "Application", String::new(), name.as_str()),
             Privilege::ProvisionedAccount { name, .. } => ("apps", PROVISIONED, String::new(), name.as_str()),
             Privilege::Role { on, name } if on.is_all() => ("role", "Role", String::new(), name.as_str()),

@@ -48,7 +48,8 @@ const REVISION: &str = "revision";
 const MAX_UNDO: usize = 1_000;
 
 impl Reversible {
-    /// Like [`Reversible::execute`], but asks first if the change affects somebody's access. "Undo" does not ask.
+    /// Like [`Reversible::execute`], but asks first if the change affects somebody's access. "Undo" asks only if it revokes
+    /// credentials.
     pub(super) async fn confirm_and_execute(self, page: &Page<'_>, question: Question) -> Answer {
         self.confirm_with_notes(page, question, Vec::new()).await
     }

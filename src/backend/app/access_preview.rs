@@ -61,8 +61,9 @@ pub fn keep_readable(mut preview: Preview, caller: &Caller, rows: &View) -> Resu
 
     preview.differences.retain(|privilege, _| match privilege {
         Privilege::Application { .. } | Privilege::ProvisionedAccount { .. } => reads_applications,
+        // The manager of a group may read no roles, and must still be warned.
+        Privilege::Credentials => true,
         Privilege::Administration
-        | Privilege::Credentials
         | Privilege::Role { .. }
         | Privilege::Permission(_)
         | Privilege::ResourcePermission(_) => reads_roles,

@@ -17,9 +17,11 @@ use crate::domain::openid::client::{self, Client, ClientId, ClientSetting};
 use crate::domain::openid::{OpenIdCommand, access, pattern};
 use crate::domain::{Action, Noun, Rejection, Reply, Resource, Stored};
 use crate::forms::{Change, undo_of};
+use crate::frame::Section;
 use crate::http::problem::Problem;
 use crate::http::{form, query};
 use crate::page::{Page, Saved};
+use crate::preview::{AccessPreview, ask_if_revoking};
 use crate::undo::offered;
 
 #[derive(Default, Deserialize)]
@@ -118,6 +120,14 @@ async fn save_fields(page: &Page<'_>, hidden: &Hidden, fields: &[Field], typed: 
         Err(rejected) => return show(page, &rows, tab, Some(&rejected)).await,
     };
     let action = Action::OpenId(OpenIdCommand::UpdateClient { client: before.id.clone(), settings });
+
+    let preview = Box::pin(AccessPreview::of_client_change(page, &action));
+    if let Some(confirmation) =
+        ask_if_revoking(page, preview, Section::Applications, page_of(page.account, &before.id)).await?
+    {
+        return Ok(confirmation);
+    }
+
     let saved = match page.save(Resource::Client(before.id.clone()), row.revision, action).await? {
         Saved::Done(saved) => saved,
         Saved::Conflict(newest) => return show(page, &newest, tab, Some(&typed.stale())).await,
@@ -199,6 +209,14 @@ pub(super) async fn restore(page: &Page<'_>) -> Answer {
     let earlier = change.before(page)?;
     let before = existing(&page.permit_at::<ReadClients>(&earlier)?, page.call)?.value;
     let action = opposite(page, &page.rows()?, &earlier)?;
+
+    let preview = Box::pin(AccessPreview::of_client_change(page, &action));
+    if let Some(confirmation) =
+        ask_if_revoking(page, preview, Section::Applications, page_of(page.account, &before.id)).await?
+    {
+        return Ok(confirmation);
+    }
+
     page.execute_if(Resource::Client(before.id.clone()), change.revision, action).await?;
     let back = format!("{}?tab={}", page_of(page.account, &before.id), tab.name());
     page.done(&back, "The change was undone.", None)

@@ -18,6 +18,7 @@ use crate::forms::Errors;
 use crate::frame::{Frame, Section, Undo};
 use crate::http::problem::Problem;
 use crate::page::Page;
+use crate::preview::{AccessPreview, ask_if_revoking};
 
 #[derive(Template)]
 #[template(path = "cluster_operators.html", config = "pages/askama.toml")]
@@ -108,6 +109,13 @@ pub(super) async fn set(page: &Page<'_>, operator: &Operator) -> Answer {
 
 async fn set_rights(page: &Page<'_>, user: UserId, operate: bool) -> Answer {
     let rights = if operate { Rights::Operate } else { Rights::Read };
+    let action = Action::Console(ConsoleCommand::Operators(OperatorCommand::Set { user, rights }));
+
+    let preview = Box::pin(AccessPreview::of(page, &action));
+    if let Some(confirmation) = ask_if_revoking(page, preview, Section::Cluster, HOME.to_owned()).await? {
+        return Ok(confirmation);
+    }
+
     change(page, OperatorCommand::Set { user, rights }).await?;
     let message = format!("{} {} now.", name_of(page, user)?, label(rights).to_lowercase());
     page.done(HOME, &message, None)

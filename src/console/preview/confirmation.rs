@@ -1,5 +1,7 @@
 //! The page that asks before a form changes somebody's access. It sends the same form again, as confirmed.
 
+use std::pin::Pin;
+
 use askama::Template;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -9,7 +11,7 @@ use warp::reply::Response;
 
 use super::AccessPreview;
 use crate::credential_authors::{confirm_kept, keep_field, kept_by, may_confirm};
-use crate::domain::{Action, RoleName};
+use crate::domain::{Action, RoleName, sign_in};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::http::query;
@@ -49,6 +51,9 @@ struct Confirmation {
     button: &'static str,
     back: String,
 }
+
+/// A preview that is computed only if it is needed. `None` means that there is nothing to ask.
+type LazyPreview<'p> = Pin<Box<dyn Future<Output = Result<Option<AccessPreview>, Problem>> + Send + 'p>>;
 
 const CONFIRMED: &str = "confirmed";
 
@@ -96,7 +101,7 @@ impl Question {
     }
 }
 
-/// The field with which a form acts without a question, as "Undo" does.
+/// The field with which a form acts without a question unless it revokes credentials, as "Undo" does.
 pub(crate) fn confirmed() -> (String, String) {
     (CONFIRMED.to_owned(), "true".to_owned())
 }
@@ -108,21 +113,49 @@ pub(crate) async fn ask_if_access_changes(
     review: Review,
     question: Question,
 ) -> Result<Option<Response>, Problem> {
+    let is_undo = query::all_pairs(page.call.form_text()?).contains(&confirmed());
+    ask(page, Box::pin(AccessPreview::of(page, action)), review, question, is_undo).await
+}
+
+/// The same for a form that can grant administrative rights, and asks only if that revokes credentials.
+pub(crate) async fn ask_if_revoking(
+    page: &Page<'_>,
+    preview: LazyPreview<'_>,
+    section: Section,
+    back: String,
+) -> Result<Option<Response>, Problem> {
+    let title = "This change can revoke credentials. Continue?".to_owned();
+    let question = Question { section, title, button: "Make the change", back };
+    ask(page, preview, Review::of(&page.call.path())?, question, true).await
+}
+
+async fn ask(
+    page: &Page<'_>,
+    preview: LazyPreview<'_>,
+    review: Review,
+    question: Question,
+    only_if_revoking: bool,
+) -> Result<Option<Response>, Problem> {
     let Review { digest, notes } = review;
     let reviewed = (CONFIRMED.to_owned(), digest);
     let mut fields = query::all_pairs(page.call.form_text()?);
-    if fields.contains(&confirmed()) || fields.contains(&reviewed) {
+    if fields.contains(&reviewed) {
         confirm_kept(page, &fields).await?;
         return Ok(None);
     }
-
-    let Some(preview) = AccessPreview::of(page, action).await? else { return Ok(None) };
-    // A removal that leaves the access in place is shown too, because it does not do what its author expects.
-    if preview.is_empty() && notes.is_empty() {
+    if only_if_revoking && !sign_in::reviews_manual_grants(page.view, page.account)? {
         return Ok(None);
     }
 
-    let is_repeated = fields.iter().any(|(name, _)| name == CONFIRMED);
+    let Some(preview) = preview.await? else { return Ok(None) };
+    // A removal that leaves the access in place is shown too, because it does not do what its author expects.
+    let must_ask =
+        if only_if_revoking { preview.may_revoke() } else { !preview.is_empty() || !notes.is_empty() };
+    if !must_ask {
+        return Ok(None);
+    }
+
+    let is_repeated = !only_if_revoking && fields.iter().any(|(name, _)| name == CONFIRMED);
     fields.retain(|(name, _)| name != ONCE && name != CONFIRMED && kept_by(name).is_none());
     fields.push(reviewed);
 

@@ -21,7 +21,7 @@ use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::members::quoted;
 use crate::page::{Page, Saved};
-use crate::preview::AccessPreview;
+use crate::preview::{AccessPreview, ask_if_revoking};
 use crate::time::Moment;
 use crate::undo::offered;
 
@@ -414,6 +414,12 @@ pub(super) async fn restore(page: &Page<'_>, name: &str) -> Answer {
     let current = RoleContent::of(now.rows(), page.account, &existing(&now, name)?.value)?;
     let action = RoleContent::of(then.rows(), page.account, &before)?.action(&before.name, &current);
     let role = before.name;
+
+    let preview = Box::pin(AccessPreview::of(page, &action));
+    if let Some(confirmation) = ask_if_revoking(page, preview, Section::Roles, page_of(page, &role)).await? {
+        return Ok(confirmation);
+    }
+
     page.execute_if(Resource::Role(role.clone()), change.revision, action).await?;
     page.done(&page_of(page, &role), &format!("The change to the role {role} was undone."), None)
 }

@@ -283,7 +283,7 @@ pub(super) static DELEGATION: [Setting; 2] = [
         "review_manual_grants",
         "Review manual grants",
         FLAG,
-        "Administrative rights that a user grants revoke unconfirmed credentials that a lesser administrator has set.",
+        "Applies when a person grants administrative rights. If somebody with fewer rights set the password or keys of the recipient, they are revoked. The console asks first.",
         |known| switch(known.reviews_manual_grants),
     ),
 ];

@@ -290,6 +290,36 @@ impl App {
         Ok(())
     }
 
+    /// The actions by which `change` undoes an earlier change of roles or groups, to preview them. `None` if they cannot be listed
+    /// by the time `until`.
+    pub async fn list_undo_actions(
+        &self,
+        permit: &Permit<ReadUsers>,
+        caller: &Caller,
+        change: &Change,
+        mut whom: Whom,
+        (until, deadline): (Instant, Instant),
+    ) -> Result<Option<Vec<Action>>, Failure> {
+        let mut actions = Vec::new();
+        while let Whom::Changed(earlier) = whom {
+            if until <= Instant::now() {
+                return Ok(None);
+            }
+            let (users, others) = self
+                .changed(permit, caller, &earlier, &mut Vec::new(), &mut BTreeMap::new(), deadline)
+                .await?;
+            whom = others;
+
+            let judge = Judge::new(permit, caller, self.now(permit.rows()))?;
+            for user in &users {
+                if judge.why_not(change, user)?.is_none() {
+                    actions.push(judge.action(change, user.id, &no_password())?);
+                }
+            }
+        }
+        Ok(Some(actions))
+    }
+
     async fn change_some(&self, caller: &Caller, run: &mut Run, request: &Request) -> Result<(), Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         let (permit, now) = (caller.authorize::<ReadUsers>(&view, &view)?, self.now(&view));

@@ -16,7 +16,7 @@ use crate::rows::overlay::Changes;
 use crate::rows::void::{self, Range};
 use crate::rows::{Table, tables};
 use crate::{
-    AccountId, GroupId, Label, Permission, Principal, Read, Rejection, RoleName, effective, group,
+    AccountId, GroupId, Label, Permission, Principal, Read, Rejection, RoleName, UserId, effective, group,
     membership, role,
 };
 
@@ -63,6 +63,12 @@ impl Written {
         }
         for key in changed_keys(sides, changes, &tables::GROUP_MEMBER) {
             written.principals.insert(group::parse_member_key(&key)?.1);
+        }
+        // A new operator can lose credentials.
+        let operators = tables::OPERATOR.key(&[]);
+        for (key, _) in changes.below(&operators) {
+            let id = Uuid::from_bytes(*key.last_chunk().ok_or(Rejection::Damaged)?);
+            written.principals.insert(Principal::User(UserId::new(id)));
         }
         for key in changed_keys(sides, changes, &tables::BINDING) {
             match BindingKey::from_bytes(&key).ok_or(Rejection::Damaged)?.grantee {
