@@ -16,8 +16,9 @@ use crate::signed::{ReaderOf, WriteServices, WriteUsers, Writer};
 
 const LIST: &str = "New administrative rights revoke a credential if one of its authors could not have granted them. What a holder \
                     of `*` has set or confirmed is not listed.";
-const CONFIRM: &str = "You vouch that only their owner has them, and become their only author. So they stay when anybody grants \
-                       rights that you could grant. Only a user can confirm, with the rights to set them, and never their own.";
+const CONFIRM: &str = "You vouch that only their owner has them. You and any authors of your own credentials replace their \
+                       authors. So they stay when anybody grants rights that each of you could grant. \
+                       Only a user can confirm, with the rights to set them, and never their own.";
 
 pub(super) fn of_users() -> Vec<Operation> {
     vec![

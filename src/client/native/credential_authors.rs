@@ -41,7 +41,7 @@ impl Users {
         self.0.get(self.0.below("users").name(user).word("credential-authors"))
     }
 
-    /// Makes the caller, who must be a user, the only author of these credentials.
+    /// Replaces the authors by the caller, who must be a user, and any authors of the caller's own credentials.
     pub fn confirm_credentials(&self, user: impl Display) -> Call<Answer<()>, Write> {
         self.0.command(Method::POST, self.0.below("users").name(user).word("confirm-credentials"))
     }
@@ -53,7 +53,7 @@ impl ServiceAccounts {
         self.0.get(self.0.below("service-accounts").name(service).word("credential-authors"))
     }
 
-    /// Makes the caller, who must be a user, the only author of these credentials.
+    /// Replaces the authors by the caller, who must be a user, and any authors of the caller's own credentials.
     pub fn confirm_credentials(&self, service: impl Display) -> Call<Answer<()>, Write> {
         self.0
             .command(Method::POST, self.0.below("service-accounts").name(service).word("confirm-credentials"))

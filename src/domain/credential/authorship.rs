@@ -1,7 +1,7 @@
 //! Shows who has set the credentials of a principal, and lets a person confirm them.
 //!
-//! Whoever confirms them vouches that only their owner has them, and becomes their only author. So they outlast every promotion
-//! that this person could grant, whoever grants it.
+//! Whoever confirms them vouches that only their owner has them, and replaces their authors, together with the authors of that
+//! person's own credentials. So they outlast every promotion that each of these could grant, whoever grants it.
 
 use super::machine::{LinkedClients, MachineCredential};
 use super::origin::{self, AuthorSet, Authors};

@@ -263,7 +263,7 @@ pub(crate) fn list_able_to_sign_in(
     Ok(authors.as_ref().map(Authors::to_set).unwrap_or_default())
 }
 
-/// Makes the caller the only author of the user's credentials.
+/// Replaces the authors of the user's credentials by the caller, and whoever may have signed in as the caller.
 pub(super) fn confirm(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     non_operators::confirm(context, user)?;
 

@@ -14,8 +14,8 @@ use crate::{
 /// Tells administrators why a subject gets no user.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the end date of user {user} has passed, and still holds for the subject `{subject}`; enable that user, or link the subject \
-     to another one"
+    "the end date of user {user} has passed, and still holds for the subject `{subject}`; enable that user or create another \
+     one, and link the subject to it"
 )]
 pub struct EndedSubject {
     user: UserId,

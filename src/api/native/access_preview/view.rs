@@ -28,7 +28,7 @@ pub(super) struct PreviewView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AccessDifference)]
 struct DifferenceView {
-    /// `administration` (being an administrator), `credentials` (those that a lesser administrator has set, which new
+    /// `administration` (being an administrator), `credentials` (those, and an email address, that a lesser administrator has set, which new
     /// administrative rights revoke), `application`, `provisioned_account` (an active account in a
     /// provisioned application: those who lose it are deactivated there), `role`, `permission`, or `resource_permission` for
     /// a permission on at least one type or resource.
