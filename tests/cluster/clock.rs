@@ -171,9 +171,12 @@ async fn a_leader_with_a_wrong_clock_is_named_and_time_goes_on() {
             client.get(node, account.at("/users/me")).by(&root).await.is(200);
         }
         assert!(watches.ahead_s().iter().all(|ahead_s| ahead_s.abs() <= 1), "{:?}", watches.ahead_s());
-        let named = format!("conclave_member_clock_ahead_seconds{{node=\"{}\"}} {off_s}", leader + 1);
+        let named = format!("conclave_member_clock_ahead_seconds{{node=\"{}\"}} ", leader + 1);
         eventually("the clock is named", async || {
-            watches.metrics[leader].render().contains(&named).then_some(())
+            let metrics = watches.metrics[leader].render();
+            let ahead_s: i64 = metrics.lines().find_map(|line| line.strip_prefix(&named))?.parse().unwrap();
+            // The value is truncated, so a delayed report changes it by a second.
+            (ahead_s.abs_diff(off_s) <= 1).then_some(())
         })
         .await;
         let doctor =
