@@ -4,24 +4,23 @@ use std::pin::Pin;
 
 use http_body_util::BodyExt;
 use hyper::body::Body;
-use tokio::time::Instant;
 use warp::http::StatusCode;
 use warp::reply::Response;
 
 use crate::app::read_budget::{BudgetClass, BudgetExceeded, SHARED_UNIT_BYTES};
+use crate::call::Call;
 use crate::http::problem::{OUTCOME_UNKNOWN, Problem};
 use crate::{Answer, Api};
 
 pub(crate) async fn run_within_budget(
     api: &Api,
-    route: &'static str,
+    call: &Call,
     class: BudgetClass,
-    deadline: Instant,
     handler: Pin<&mut (dyn Future<Output = Answer> + Send + '_)>,
 ) -> Answer {
-    let budget = api.app.read_budgets.open(class, deadline);
+    let budget = api.app.read_budgets.open(class, call.context.deadline);
     let reject = |exceeded| {
-        tracing::warn!(route, ?exceeded, "a request has exceeded its read budget");
+        tracing::warn!(route = call.route, ?exceeded, "a request has exceeded its read budget");
         describe_excess(exceeded, budget.has_written())
     };
 

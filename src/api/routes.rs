@@ -295,15 +295,8 @@ impl Routes {
                 let answer = match early {
                     Some(answer) => answer,
                     None => {
-                        let mut handler = (route.handler)(&api, &call);
-                        run_within_budget(
-                            &api,
-                            route.name,
-                            route.budget,
-                            call.context.deadline,
-                            handler.as_mut(),
-                        )
-                        .await
+                        run_within_budget(&api, &call, route.budget, (route.handler)(&api, &call).as_mut())
+                            .await
                     }
                 };
                 let mut response = answer.unwrap_or_else(Reply::into_response);

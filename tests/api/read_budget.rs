@@ -40,22 +40,31 @@ fn count_paths(holdings: &Value) -> Vec<usize> {
 }
 
 #[tokio::test]
-async fn a_user_with_too_many_paths_has_one_for_each_item() {
+async fn a_user_with_too_many_paths_has_at_most_one_for_each_item() {
     let node = Own::start(1, "").await;
     let account = create_company(&node, 400).await;
 
     let access = account.ask(&node, 0, "GET", "/users/ann/access").await.is(200).json;
     assert_eq!(access["truncated"], true);
-    assert_eq!(count_paths(&access["roles"]), [1; 400]);
-    assert_eq!(count_paths(&access["groups"]), [1; TEAMS + DEPTH]);
+    for (list, items) in [("roles", 400), ("groups", TEAMS + DEPTH)] {
+        let paths = count_paths(&access[list]);
+        assert_eq!((paths.len(), paths.iter().max()), (items, Some(&1)), "{list}");
+    }
 }
 
 #[tokio::test]
-async fn a_read_beyond_the_memory_limit_names_it_but_exports_and_revocations_go_on() {
+async fn a_read_beyond_the_memory_limit_is_cut_or_names_it_but_exports_and_revocations_go_on() {
     let node = Own::start(1, "max_read_bytes = 1048576\n").await;
     let account = create_company(&node, 5).await;
 
-    let rejected = account.ask(&node, 0, "GET", "/users/ann/access").await.says(422, "limit_reached");
+    assert_eq!(account.ask(&node, 0, "GET", "/users/ann/access").await.is(200).json["truncated"], true);
+
+    let permissions: Vec<_> = (0..500).map(|number| format!("record:{number:0100}")).collect();
+    for number in 0..20 {
+        let role = json!({"name": format!("wide-{number}"), "permissions": permissions});
+        account.send(&node, 0, "POST", "/roles", role).await.is(201);
+    }
+    let rejected = account.ask(&node, 0, "GET", "/roles").await.says(422, "limit_reached");
     assert!(rejected.text("detail").contains("`max_read_bytes`"), "{}", rejected.json);
 
     let file = account.ask(&node, 0, "GET", "/users/ann/access?format=csv").await.is(200).body;

@@ -63,7 +63,7 @@ async fn a_pipeline_that_promotes_a_group_revokes_the_passwords_that_nobody_has_
     world.post(1, account.at("/users/ann/confirm-credentials")).by(&pipeline.token).await.is(403);
     account.ask(&world, 1, "POST", "/users/ben/confirm-credentials").await.is(204);
 
-    let config = json!({"config": {"version": 1, "groups": {"Platform": {"roles": ["all"]}}}});
+    let config = json!({"config": {"version": 1, "groups": {"Platform": {"roles": ["all"], "adopt": true}}}});
     let plan = world.post(0, account.at("/config/plan")).by(&pipeline.token).json(&config).await.is(200);
     assert!(plan.json["warnings"].to_string().contains("1 user will lose the credentials"), "{}", plan.json);
     world.post(0, account.at("/config/apply")).by(&pipeline.token).json(&config).await.is(200);

@@ -81,8 +81,7 @@ pub(super) fn filter(api: Api) -> BoxedFilter<(Response,)> {
 
 async fn answer_within_budget(api: &Api, call: &Call, request: &Forwarded) -> Answer {
     // The request may be a sign-out.
-    let class = BudgetClass::Write;
-    run_within_budget(api, ROUTE, class, call.context.deadline, pin!(answer(api, call, request))).await
+    run_within_budget(api, call, BudgetClass::Write, pin!(answer(api, call, request))).await
 }
 
 async fn answer(api: &Api, call: &Call, request: &Forwarded) -> Answer {

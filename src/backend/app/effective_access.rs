@@ -28,7 +28,7 @@ use conclave_cluster::state::View;
 use super::dates::Ahead;
 use super::indexes::Indexes;
 use super::permit::ReadUsers;
-use super::read_budget::has_room;
+use super::read_budget::{has_room, run_optional};
 use super::scans::Scans;
 use super::user_list::Wanted;
 use super::{App, Caller, Failure, Permit};
@@ -75,6 +75,8 @@ pub struct ListedUser {
 
 /// The most users that a page with a filter examines.
 const MAX_EXAMINED: usize = 2_000;
+/// The steps of a second attempt, after the first has exceeded the read budget.
+const FEW_STEPS: usize = 1_000;
 
 impl AccessReader {
     /// The permissions are those in `newest`, even if `rows` are older.
@@ -113,8 +115,8 @@ impl AccessReader {
         limit: usize,
     ) -> Result<UserPage, Failure> {
         let (audience, filter) = (audience.clone(), filter.clone());
-        self.read_in_background(move |reader| match reader.open_roster(&audience)? {
-            Some(roster) => reader.read_page(&roster, (&audience, &filter), after, limit, MAX_LISTED_STEPS),
+        self.read_in_background(move |reader, max_steps| match reader.open_roster(&audience)? {
+            Some(roster) => reader.read_page(&roster, (&audience, &filter), after, limit, max_steps),
             None => Ok(UserPage::default()),
         })
         .await
@@ -125,7 +127,7 @@ impl AccessReader {
     /// # Errors
     /// [`Rejection::NotFound`] if there is no such user.
     pub async fn access_of(&self, user: UserId) -> Result<UserAccess, Failure> {
-        self.read_in_background(move |reader| reader.read_user_access(user)).await
+        self.read_in_background(move |reader, max_steps| reader.read_user_access(user, max_steps)).await
     }
 
     const fn rows(&self) -> &View {
@@ -136,13 +138,16 @@ impl AccessReader {
         self.permit.account()
     }
 
-    /// Thousands of groups can take too long for a thread that also serves other requests.
+    /// Thousands of groups can take too long for a thread that also serves other requests. `read` gets the most steps.
     async fn read_in_background<T: Send + 'static>(
         &self,
-        read: impl FnOnce(&Self) -> Result<T, Rejection> + Send + 'static,
+        read: impl Fn(&Self, usize) -> Result<T, Rejection> + Send + 'static,
     ) -> Result<T, Failure> {
         let reader = self.clone();
-        Ok(self.scans.run(self.account(), move || read(&reader)).await??)
+        let scan = move || {
+            run_optional(|| read(&reader, MAX_LISTED_STEPS)).unwrap_or_else(|| read(&reader, FEW_STEPS))
+        };
+        Ok(self.scans.run(self.account(), scan).await??)
     }
 
     /// Authorizes the caller, and returns whether the audience can have users. A machine-to-machine client has none, although no

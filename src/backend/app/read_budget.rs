@@ -18,8 +18,10 @@ mod tests;
 
 use std::future::poll_fn;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Poll;
+use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::time::Instant;
@@ -47,6 +49,7 @@ pub struct ReadBudget {
     node: Arc<ReadBudgets>,
     begun: Instant,
     deadline: Instant,
+    has_ended: Arc<AtomicBool>,
     usage: Mutex<Usage>,
 }
 
@@ -68,8 +71,7 @@ pub enum BudgetExceeded {
     #[error("This request reads more than {0} rows, which is the limit. Request fewer items at once.")]
     Rows(usize),
     #[error(
-        "This request needs more than {} MiB of memory, which is the limit (`max_read_bytes`). Request fewer items at once.",
-        .0 / MIB
+        "This request needs more than {0} bytes of memory, which is the limit (`max_read_bytes`). Request fewer items at once."
     )]
     Memory(usize),
     #[error("Other requests use the memory for large reads (`max_read_bytes`). Try again in a moment.")]
@@ -91,7 +93,6 @@ struct Usage {
     /// From the end of a scan until the next poll.
     has_large_result: bool,
     has_written: bool,
-    has_ended: bool,
 }
 
 /// A response body that counts against the shared memory until the client has read it.
@@ -114,6 +115,8 @@ pub const SHARED_UNIT_BYTES: usize = MIB / 4;
 const MODEST_BYTES: usize = 4 * MIB;
 /// A list with fewer rows is late for another reason than its size.
 const MODEST_ROWS: usize = 100_000;
+/// The deadline of an upload is days away.
+const MAX_OPTIONAL_TIME: Duration = Duration::from_secs(5);
 
 impl ReadBudgets {
     pub fn new(max_bytes: usize) -> Self {
@@ -128,7 +131,13 @@ impl ReadBudgets {
 
     pub fn open(self: &Arc<Self>, class: BudgetClass, deadline: Instant) -> Arc<ReadBudget> {
         let usage = Mutex::new(Usage { class, ..Usage::default() });
-        Arc::new(ReadBudget { node: Arc::clone(self), begun: Instant::now(), deadline, usage })
+        Arc::new(ReadBudget {
+            node: Arc::clone(self),
+            begun: Instant::now(),
+            deadline,
+            has_ended: Arc::default(),
+            usage,
+        })
     }
 }
 
@@ -182,7 +191,7 @@ impl ReadBudget {
         usage.account.get_or_insert(account);
         usage.rows += rows;
 
-        if usage.has_ended || Instant::now() >= self.deadline {
+        if self.has_ended.load(Ordering::Relaxed) || Instant::now() >= self.deadline {
             return Err(BudgetExceeded::Time);
         }
         if usage.rows > self.node.max_rows && usage.class != BudgetClass::Unlimited {
@@ -244,7 +253,7 @@ impl Drop for LiftedLimits {
 
 impl Drop for RunningRequest<'_> {
     fn drop(&mut self) {
-        self.0.lock().has_ended = true;
+        self.0.has_ended.store(true, Ordering::Relaxed);
     }
 }
 
@@ -270,8 +279,23 @@ pub(super) fn lift_limits() -> Option<LiftedLimits> {
 pub fn run_optional<T>(read: impl FnOnce() -> T) -> Option<T> {
     let Some(outer) = current_budget() else { return Some(read()) };
     let now = Instant::now();
-    let deadline = now + (outer.deadline - now) * 3 / 4;
-    outer.node.open(BudgetClass::Read, deadline).run_scan(read).ok()
+    let deadline = now + MAX_OPTIONAL_TIME.min((outer.deadline - now) * 3 / 4);
+    let inner = Arc::new(ReadBudget {
+        node: Arc::clone(&outer.node),
+        begun: now,
+        deadline,
+        has_ended: Arc::clone(&outer.has_ended),
+        usage: Mutex::default(),
+    });
+    let result = inner.run_scan(read).ok()?;
+
+    // The request keeps the result.
+    let used = std::mem::take(&mut *inner.lock());
+    let mut usage = outer.lock();
+    usage.account = usage.account.or(used.account);
+    usage.bytes += used.bytes;
+    usage.shared_memory = used.shared_memory;
+    Some(result)
 }
 
 /// Each command renews the rows, so that a request with many of them is not stopped halfway.

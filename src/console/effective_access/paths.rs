@@ -10,7 +10,7 @@ use crate::time::Moment;
 #[derive(Template)]
 #[template(path = "access_paths.html", config = "pages/askama.toml")]
 pub(crate) struct Paths {
-    paths: Vec<ShownPath>,
+    shown: Vec<ShownPath>,
     /// The number of paths that are not shown.
     more: usize,
     /// There are too many to count.
@@ -61,7 +61,7 @@ impl Paths {
 
     /// For a table that has a column for the end date of a direct membership.
     pub(crate) fn without_direct_end(mut self) -> Self {
-        for path in self.paths.iter_mut().filter(|path| path.grants.len() == 1) {
+        for path in self.shown.iter_mut().filter(|path| path.grants.len() == 1) {
             path.end = None;
         }
         self
@@ -81,7 +81,7 @@ impl Paths {
             }
         };
         Self {
-            paths: paths.iter().take(most).map(show).collect(),
+            shown: paths.iter().take(most).map(show).collect(),
             more: paths.len().saturating_sub(most),
             is_cut: false,
         }

@@ -188,7 +188,7 @@ impl<'r> Tracer<'r> {
                 Match::Everyone => visit(None, &[read_last()?])?,
                 Match::User(user) if *user == self.user => visit(None, &[read_last()?])?,
                 Match::Group(group) if self.graph.reached.contains(*group) => {
-                    visit(Some(*group), &[read_last()?])?
+                    visit(Some(*group), &[read_last()?])?;
                 }
                 Match::Role(role) => self.trace_role(role, &[read_last()?], visit)?,
                 Match::User(_) | Match::Group(_) => {}

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::path::{MAX_LISTED_STEPS, Path, PathGoal, Tracer};
+use super::path::{Path, PathGoal, Tracer};
 use super::protocol::list_applications;
 use super::{Audience, Entitlement, Protocol, grants_of};
 use crate::binding::{BindingKey, Target};
@@ -21,7 +21,7 @@ pub struct UserAccess {
     pub roles: Vec<RoleAccess>,
     /// The user has more than [`MAX_LISTED_BINDINGS`], so roles are missing.
     pub is_cut: bool,
-    /// All paths have more than [`MAX_LISTED_STEPS`], so each item has at most one.
+    /// All paths have too many steps, so each item has at most one.
     pub are_paths_cut: bool,
 }
 
@@ -52,19 +52,19 @@ pub struct RoleAccess {
 
 /// The most bindings of one user that are listed.
 pub const MAX_LISTED_BINDINGS: usize = 10_000;
-/// The steps of a response that is cut anyway.
-const STEPS_IF_CUT: usize = 50_000;
 
 pub fn access_of(
     rows: &dyn Read,
     account: AccountId,
     user: UserId,
     now: Timestamp,
+    max_steps: usize,
 ) -> Result<UserAccess, Rejection> {
     let tracer = Tracer::new(rows, account, user)?;
     let mut access = list_holdings(&tracer, now)?;
-    if !access.add_all_paths(&tracer)? {
-        access.keep_one_path_each(&tracer)?;
+    if !access.add_all_paths(&tracer, max_steps)? {
+        // A response that is cut anyway need not be the largest.
+        access.keep_one_path_each(&tracer, max_steps / 5)?;
     }
     Ok(access)
 }
@@ -113,8 +113,7 @@ pub fn list_holdings(tracer: &Tracer<'_>, now: Timestamp) -> Result<UserAccess, 
 
 impl UserAccess {
     /// Returns whether they all fit.
-    fn add_all_paths(&mut self, tracer: &Tracer<'_>) -> Result<bool, Rejection> {
-        let mut steps_left = MAX_LISTED_STEPS;
+    fn add_all_paths(&mut self, tracer: &Tracer<'_>, mut steps_left: usize) -> Result<bool, Rejection> {
         for (goal, paths) in self.list_goals() {
             let Some(all) = tracer.list_paths(&goal, &mut steps_left)? else { return Ok(false) };
             *paths = all;
@@ -122,13 +121,13 @@ impl UserAccess {
         Ok(true)
     }
 
-    fn keep_one_path_each(&mut self, tracer: &Tracer<'_>) -> Result<(), Rejection> {
+    fn keep_one_path_each(&mut self, tracer: &Tracer<'_>, max_steps: usize) -> Result<(), Rejection> {
         self.are_paths_cut = true;
 
         let mut steps = 0;
         for (goal, paths) in self.list_goals() {
             // The console offers to remove a membership by its path.
-            let is_listed = steps < STEPS_IF_CUT || tracer.is_own_group(&goal);
+            let is_listed = steps < max_steps || tracer.is_own_group(&goal);
             let path = if is_listed { tracer.find_path(&goal)? } else { None };
             steps += path.as_ref().map_or(0, Vec::len);
             *paths = Vec::from_iter(path);

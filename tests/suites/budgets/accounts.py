@@ -15,6 +15,7 @@ from wire import Headers, bearer, call, sign_in
 
 PASSWORD = os.environ["PASSWORD"]
 MEMBER = "dev@example.com"
+CALLBACK = "https://app.example.com/callback"
 ANCESTORS = 64
 TEAM_BINDINGS = 5
 
@@ -55,7 +56,7 @@ class Account:
 
 
 class LargeAccount(Account):
-    def __init__(self, url: str, shape: Shape) -> None:
+    def __init__(self, url: str, shape: Shape, mock: str) -> None:
         super().__init__(url)
         self.shape = shape
         self.teams = [f"team-{number}" for number in range(shape.teams)]
@@ -70,6 +71,7 @@ class LargeAccount(Account):
         self.create_members()
         self.nest_groups()
         self.create_applications()
+        self.connect_other_systems(mock)
 
         self.member = sign_in(url, self.id, MEMBER, PASSWORD)
         self.scim = self.create_scim_key()
@@ -111,9 +113,18 @@ class LargeAccount(Account):
 
     def create_applications(self) -> None:
         access = {"groups": [*self.teams, *self.chain][-50:], "roles": self.roles[:50]}
-        client = {"redirect_uris": ["https://app.example.com/callback"], "access": access}
+        client = {"redirect_uris": [CALLBACK], "access": access}
         for number in range(self.shape.applications):
             self.call("POST", "/clients", {"id": f"app-{number}", "name": f"App {number}", **client})
+
+    def connect_other_systems(self, mock: str) -> None:
+        saml = {"entity_id": "https://app.example.com", "acs_urls": ["https://app.example.com/acs"]}
+        self.call("PATCH", "/clients/app-0", {"saml": saml})
+        self.call("PUT", "/clients/app-0/provisioning", {"url": mock, "token": "of-the-mock", "groups": self.teams[:500]})
+
+        provider = {"id": "corp", "kind": "oidc", "name": "Corp", "issuer": mock, "client_id": "conclave", "client_secret": "secret"}
+        self.names["provider"] = self.call("POST", "/identity-providers", provider)["id"]
+        self.names["webhook"] = self.call("POST", "/webhooks", {"url": mock, "types": ["role.delete"]})["id"]
 
     def create_scim_key(self) -> Headers:
         directory = self.call("POST", "/directories", {"name": "hr"})

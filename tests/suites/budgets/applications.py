@@ -47,6 +47,9 @@ class Applications(ThreadingHTTPServer):
         if "/Groups/" in path:
             return self.group
 
+        if "/Users" not in path:
+            return b"{}"
+
         if method == "POST":
             path = f"{path}/{body['userName']}"
             self.users[path] = body | {"id": body["userName"]}

@@ -12,7 +12,12 @@ from http.client import HTTPException
 from pathlib import Path
 
 from accounts import Account, LargeAccount, Shape, add
-from applications import QuietAccount, check_large_groups, time_deactivation
+from applications import (
+    Applications,
+    QuietAccount,
+    check_large_groups,
+    time_deactivation,
+)
 from reads import Read, list_reads
 from wire import Response, call, send
 
@@ -61,24 +66,29 @@ def is_page(response: Response) -> bool:
 def request_all(account: LargeAccount, pid: int, wanted: str, burst: int) -> None:
     reads = [read for read in list_reads(account) if wanted in read.route]
     statuses: dict[str, Counter[int]] = {}
+    slow_paths = set()
     for read in reads:
+        if read.path in slow_paths and not burst:
+            continue
+
         response = request(account.url, read)
         reads.extend(read.list_tabs(response))
         statuses.setdefault(read.route, Counter())[response.status] += 1
         if response.seconds < SLOW_SECONDS:
             continue
 
+        slow_paths.add(read.path)
         with ThreadPoolExecutor(BURST) as pool:
             others = Counter(other.status for other in pool.map(request, [account.url] * burst, [read] * burst))
         figures = f"{response.status} {response.seconds:4.1f} s {response.size / 1e6:5.1f} MB, peak {read_peak_mib(pid)} MiB"
         print(figures, read.route, read.path.partition("?")[2], f"as {read.caller}", dict(others) or "", flush=True)
 
-    # Routes about something that the account lacks, such as an import, end with 404.
-    unreached = [route for route, seen in statuses.items() if not seen.keys() & {200, 422, 503}]
+    # Routes about something that the account lacks, such as an import, end with 404. Those that require the key file end with 401.
+    unreached = [route for route, seen in statuses.items() if not seen.keys() & {200, 302, 303, 308, 422, 503}]
     for route in unreached:
         print("not reached:", route, sorted(statuses[route]))
-    print(f"time: {account.shape.name}: {len(reads)} requests to {len(statuses)} routes, {len(unreached)} not reached")
-    assert wanted or len(unreached) < len(statuses) / 2
+    print(f"time: {account.shape.name}: {sum(seen.total() for seen in statuses.values())} requests to {len(statuses)} routes, {len(unreached)} not reached")
+    assert wanted or len(unreached) < len(statuses) / 3
 
 
 def check_writes(account: LargeAccount) -> None:
@@ -130,11 +140,12 @@ def request_beside_others(account: LargeAccount, pid: int, wanted: str, burst: i
 
 def main(url: str, pid: int, size: str, wanted: str = "") -> None:
     threading.Thread(target=enforce_cap, args=(pid,), daemon=True).start()
+    mock = Applications()
     is_full = size == "full"
 
     for shape in SHAPES[size]:
         begun = time.monotonic()
-        account = LargeAccount(url, shape)
+        account = LargeAccount(url, shape, f"http://127.0.0.1:{mock.server_port}")
         print(f"{shape}: {time.monotonic() - begun:.0f} s, peak {read_peak_mib(pid)} MiB", flush=True)
         request_beside_others(account, pid, wanted, BURST if is_full else 0)
         check_writes(account)

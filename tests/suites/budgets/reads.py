@@ -11,15 +11,16 @@ from pathlib import Path
 from typing import Any
 from urllib.request import urlopen
 
-from accounts import MEMBER, PASSWORD, LargeAccount, create_key_account
+from accounts import CALLBACK, MEMBER, PASSWORD, LargeAccount, create_key_account
 from wire import Headers, Response, bearer, call, sign_in
 
 ROUTES = Path(__file__).parents[2] / "api/route_needs.golden"
+PKCE = f"code_challenge={'A' * 43}&code_challenge_method=S256"
 
 # Queries that make a route expensive, by the end of its pattern.
 QUERIES = {
     "/v1/accounts/{account}/users": ["role=reader&effective=true", "search=colleague"],
-    "/v1/accounts/{account}/check": ["user=dev&permission=record:read&on=record/42"],
+    "/v1/accounts/{account}/check": ["user=dev&permission=record:read"],
     "/who-can": ["permission=orders:read"],
     "/groups/{group}/members": ["transitive=true"],
     "/members/groups": ["transitive=true"],
@@ -33,6 +34,10 @@ QUERIES = {
     "/check.csv": ["permission=orders:read"],
     "/search": ["q=e"],
     "/resource": ["type=record&id=42"],
+    "/resources/delete": ["type=record&id=42"],
+    "/resources/edit": ["type=record&id=42"],
+    "/saml/preview": ["user=dev"],
+    "/authorize": [f"client_id=app-1&response_type=code&scope=openid&redirect_uri={CALLBACK}&{PKCE}"],
 }
 
 
@@ -70,6 +75,8 @@ def list_reads(account: LargeAccount) -> Iterator[Read]:
         operation = operations.get(pattern, {}).get(method.lower(), {})
         example = operation.get("requestBody", {}).get("content", {}).get("application/json", {}).get("example", {})
         body = next((body for end, body in bodies.items() if pattern.endswith(end)), example) if method == "POST" else None
+        if method == "POST" and pattern.startswith("/console/"):
+            body = f"once={uuid.uuid4().hex}"
 
         is_paged = any(parameter.get("name") == "limit" for parameter in operation.get("parameters", []))
         queries = ["limit=200" if is_paged else ""]
@@ -94,7 +101,6 @@ def sign_in_elsewhere(account: LargeAccount) -> dict[str, dict[str, Headers]]:
         "/api/": {"key": create_key_account(url, account.shape.roles)},
         "/scim/": {"directory": account.scim},
         "/console/cluster": operator,
-        "/v1/cluster": operator,
     }
 
 
@@ -124,6 +130,4 @@ def build_bodies(account: LargeAccount) -> dict[str, Any]:
         "/config/plan": {"config": {"version": 1, "groups": {account.chain[-1]: {"roles": [], "adopt": True}}}},
         "/workflows/who": {"steps": [f"record:action-{number}" for number in range(50)]},
         "/.search": {"schemas": ["urn:ietf:params:scim:api:messages:2.0:SearchRequest"], "count": 1000},
-        # The node itself stands in for the application.
-        "/provisioning/preview": {"url": f"{account.url}/scim/v2", "token": "wrong", "groups": account.teams[:500]},
     }

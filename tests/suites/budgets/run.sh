@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Sends every read to a node with 1 GiB, in accounts that are at several limits at once, and serves another account meanwhile.
 #
-#   tests/run budgets -- quick            a tenth of the groups, and each request once
+#   tests/run budgets -- quick            a tenth of the groups, and each slow request once
 #   tests/run --release budgets           all limits, each slow request eight times at once, and the figures
 #   tests/run budgets -- quick TEXT       only the requests with this text in their route
 #
@@ -14,6 +14,8 @@ export CONCLAVE_RATE_LIMIT_{LOGIN,REFRESH,SERVICE,REGISTER,API}=off CONCLAVE_OUT
 export CONCLAVE_KEYSTONE_ACCESS_TOKEN_LIFETIME=1h
 # The defaults on a machine with 1 GiB.
 export CONCLAVE_MAX_READ_BYTES=$((160 << 20)) CONCLAVE_MAX_OUTBOUND_BYTES=$((256 << 20))
+# Without jemalloc, each arena of the C library keeps what was freed, and their number depends on the processors.
+export MALLOC_ARENA_MAX=2
 up "${PORT:-19230}" 1
 
 export PASSWORD='seven kettles on a shelf'

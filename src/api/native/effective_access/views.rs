@@ -15,7 +15,7 @@ pub(super) struct ListedUserView {
     user: ProfileView,
     /// Each way in which the user has the access, the shortest first. The access ends only when all of them are gone.
     paths: Vec<PathView>,
-    /// Only if the paths have more than 250,000 steps: then one is listed. The CSV file has all.
+    /// Only if the paths are too many for a response: then one is listed. The CSV file has all.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     truncated: Option<bool>,
@@ -33,7 +33,7 @@ pub(super) struct UserAccessView {
     groups: Vec<HoldingView>,
     /// The user's roles, including those of groups and those on resources, ordered by name.
     roles: Vec<HoldingView>,
-    /// Whether something is missing: roles above 10,000 bindings, or paths. If all paths have more than 250,000 steps, each item
+    /// Whether something is missing: roles above 10,000 bindings, or paths. If the paths are too many for a response, each item
     /// has at most one.
     truncated: bool,
 }

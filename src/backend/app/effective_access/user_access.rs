@@ -16,7 +16,7 @@ pub struct UserAccess {
     pub roles: Vec<Holding>,
     /// The user has more than [`effective::MAX_LISTED_BINDINGS`], so roles are missing.
     pub is_cut: bool,
-    /// All paths have more than [`effective::MAX_LISTED_STEPS`], so each item has at most one.
+    /// All paths have too many steps, so each item has at most one.
     pub are_paths_cut: bool,
 }
 
@@ -42,8 +42,8 @@ pub struct ApplicationDetails {
 }
 
 impl AccessReader {
-    pub(super) fn read_user_access(&self, id: UserId) -> Result<UserAccess, Rejection> {
-        self.name_access(id, effective::access_of(self.rows(), self.account(), id, self.now)?)
+    pub(super) fn read_user_access(&self, id: UserId, max_steps: usize) -> Result<UserAccess, Rejection> {
+        self.name_access(id, effective::access_of(self.rows(), self.account(), id, self.now, max_steps)?)
     }
 
     pub(super) fn name_access(

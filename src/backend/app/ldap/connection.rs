@@ -267,15 +267,14 @@ impl Connection {
         let base = find(&tree, &base)?;
         let mut running = Running::begin(&self.app, id, (tree, base), search, page.as_ref()).await?;
         // A page of no entries abandons the search.
-        let end = match page {
-            Some(Page { size: 0, .. }) => Some(search::End::Complete),
-            Some(_) | None => {
-                // The budget may stop the step in the middle of an entry, which must not be sent then.
-                let mut out = std::mem::take(&mut self.out);
-                let end = running.first_step(&mut out)?;
-                self.out = out;
-                end
-            }
+        let end = if page.is_some_and(|page| page.size == 0) {
+            Some(search::End::Complete)
+        } else {
+            // The budget may stop the step in the middle of an entry, which must not be sent then.
+            let mut out = std::mem::take(&mut self.out);
+            let end = running.first_step(&mut out)?;
+            self.out = out;
+            end
         };
         let Some(end) = end else { return Ok(Next::Search(Box::new(running))) };
         self.finish_search(&running, end)?;

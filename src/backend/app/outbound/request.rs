@@ -61,7 +61,7 @@ impl Outbound {
             let stream = self.connect(&target, named_by, within).await?;
             Ok(self.exchange(&target, stream, request, max_bytes, within).await?)
         };
-        timeout(within, sending).await.map_err(|_| NotFetched::TooSlow(within))?
+        timeout(within, Box::pin(sending)).await.map_err(|_| NotFetched::TooSlow(within))?
     }
 }
 

@@ -213,6 +213,14 @@ impl<'c> Comparison<'c> {
             effective::give_on(rows, account, case.principal, (permission.as_str(), targets), now)
         };
 
+        let may_differ = |side: &Holdings, other: &Holdings| {
+            side.roles
+                .keys()
+                .any(|role| !other.roles.contains_key(role) || self.written.roles.contains_key(&role.1))
+        };
+        let may_gain = may_differ(&case.after, &case.before);
+        let may_lose = may_differ(&case.before, &case.after);
+
         let mut is_gained = false;
         let mut is_lost = false;
         for on in &case.before.targets() | &case.after.targets() {
@@ -220,6 +228,9 @@ impl<'c> Comparison<'c> {
             let has = has_on(after, on)?;
             is_gained |= has && !had;
             is_lost |= had && !has;
+            if is_gained == may_gain && is_lost == may_lose {
+                break;
+            }
         }
 
         let outcomes = [is_gained.then_some(Outcome::Gained), is_lost.then_some(Outcome::Lost)];

@@ -183,7 +183,7 @@ pub(super) fn check(rows: &dyn Read, account: AccountId, now: Timestamp) -> Vec<
     }
 
     for id in users {
-        let access = effective::access_of(rows, account, id, now).unwrap();
+        let access = effective::access_of(rows, account, id, now, usize::MAX).unwrap();
         let everywhere = access.roles.into_iter().filter(|one| one.on.is_all()).map(|one| one.role);
         assert_eq!(
             everywhere.collect::<BTreeSet<_>>(),

@@ -457,7 +457,7 @@ fn a_deleted_user_whose_end_date_has_passed_is_reported_as_disabled() {
 #[test]
 fn a_removed_factor_does_not_come_back_with_its_user() {
     for (removal, factors, reported) in [
-        ("", "laptop", 0),
+        ("", "laptop@0", 0),
         ("[root r1] remove-factor ann laptop -> Done", "none", 1),
         ("[root r1] reset-factors ann -> Changed", "none", 1),
     ] {
