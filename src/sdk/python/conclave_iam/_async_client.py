@@ -4688,17 +4688,28 @@ class AsyncClient(AsyncBaseClient):
         call = Call("POST", "/v1/accounts/{account}/register", WriteOptions, options, json=body, authenticated=False)
         return cast("types.User", await self._json(call))
 
-    async def delete_resource(self, type: str, id: str, **options: Unpack[ConditionalOptions]) -> None:
+    async def delete_resource(
+        self,
+        type: str,
+        id: str,
+        *,
+        delete_bindings: bool | None = None,
+        **options: Unpack[ConditionalOptions],
+    ) -> None:
         """Deletes a registered resource.
 
-        It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is
-        409 with `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`),
-        use the action `delete_resource` of a transaction. Permission: `iam:resources:write`.
+        It also requires all permissions of its type, such as `record:*`. Its role bindings stay, unless
+        `delete_bindings` is set, which also works for an unregistered resource with bindings. The status is 409
+        with `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`), use
+        the action `delete_resource` of a transaction. Permission: `iam:resources:write`.
 
         `type`: The resource's type: 1 to 64 letters, digits and `_`, with `::` between namespaces.
 
         `id`: The resource's ID, percent-encoded. A path cannot carry an ID that has `\\`, or whose parts between
         slashes are empty, `.` or `..`: use a transaction, and the filter `id` of the list.
+
+        `delete_bindings`: Also deletes all role bindings on the resource, which requires the right to remove
+        their roles.
         """
         call = Call(
             "DELETE",
@@ -4706,6 +4717,7 @@ class AsyncClient(AsyncBaseClient):
             ConditionalOptions,
             options,
             path_values={"type": type, "id": id},
+            query={"delete_bindings": delete_bindings},
         )
         await self._send(call)
 
@@ -4955,6 +4967,25 @@ class AsyncClient(AsyncBaseClient):
         call = Call("PUT", "/v1/accounts/{account}/sms", WriteOptions, options, json=body)
         return cast("types.SmsGateway", await self._json(call))
 
+    async def confirm_service_account_credentials(self, service: str, **options: Unpack[WriteOptions]) -> None:
+        """Confirms the credentials of a service account and its clients.
+
+        You vouch that only their owner has them. You and any authors of your own credentials replace their
+        authors. So they stay when anybody grants rights that each of you could grant. Only a user can confirm,
+        with the rights to set them, and never their own. Permission: `iam:service-accounts:write`.
+
+        `service`: The service account's ID or name, or `me` for yourself. Use `by-name/NAME` or `by-id/ID` if the
+        value is ambiguous.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/service-accounts/{service}/confirm-credentials",
+            WriteOptions,
+            options,
+            path_values={"service": service},
+        )
+        await self._send(call)
+
     async def create_api_key(
         self,
         service: str,
@@ -5083,6 +5114,29 @@ class AsyncClient(AsyncBaseClient):
             path_values={"service": service},
         )
         return cast("types.ApiKeyPage", await self._json(call))
+
+    async def list_service_account_credential_authors(
+        self,
+        service: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.CredentialAuthorsPage:
+        """Lists who has set the credentials of a service account and its clients.
+
+        New administrative rights revoke a credential if one of its authors could not have granted them. What a
+        holder of `*` has set or confirmed is not listed. Permission: `iam:service-accounts:read`, except for
+        requests about yourself.
+
+        `service`: The service account's ID or name, or `me` for yourself. Use `by-name/NAME` or `by-id/ID` if the
+        value is ambiguous.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/service-accounts/{service}/credential-authors",
+            ReadOptions,
+            options,
+            path_values={"service": service},
+        )
+        return cast("types.CredentialAuthorsPage", await self._json(call))
 
     async def list_service_accounts(
         self,
@@ -5475,6 +5529,25 @@ class AsyncClient(AsyncBaseClient):
         call = Call("POST", "/v1/accounts/{account}/transactions", WriteOptions, options, json=body)
         return cast("types.Committed", await self._json(call))
 
+    async def confirm_user_credentials(self, user: str, **options: Unpack[WriteOptions]) -> None:
+        """Confirms the credentials that somebody else has set for a user.
+
+        You vouch that only their owner has them. You and any authors of your own credentials replace their
+        authors. So they stay when anybody grants rights that each of you could grant. Only a user can confirm,
+        with the rights to set them, and never their own. Permission: `iam:users:write`.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/users/{user}/confirm-credentials",
+            WriteOptions,
+            options,
+            path_values={"user": user},
+        )
+        await self._send(call)
+
     async def create_app_password(
         self,
         user: str,
@@ -5610,6 +5683,29 @@ class AsyncClient(AsyncBaseClient):
             path_values={"user": user},
         )
         return cast("types.AppPasswordPage", await self._json(call))
+
+    async def list_user_credential_authors(
+        self,
+        user: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.CredentialAuthorsPage:
+        """Lists who has set the credentials of a user.
+
+        New administrative rights revoke a credential if one of its authors could not have granted them. What a
+        holder of `*` has set or confirmed is not listed. Permission: `iam:users:read`, except for requests about
+        yourself.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/{user}/credential-authors",
+            ReadOptions,
+            options,
+            path_values={"user": user},
+        )
+        return cast("types.CredentialAuthorsPage", await self._json(call))
 
     async def list_users(
         self,

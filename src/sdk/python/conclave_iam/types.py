@@ -25,9 +25,10 @@ class AccessDifference(TypedDict):
     kept: list[KeptAccess]
     """Those who would lose one way to it, by a way that remains."""
     kind: str
-    """`administration` (being an administrator), `application`, `provisioned_account` (an active account in a
-    provisioned application: those who lose it are deactivated there), `role`, `permission`, or
-    `resource_permission` for a permission on at least one type or resource.
+    """`administration` (being an administrator), `credentials` (those, and an email address, that a lesser
+    administrator has set, which new administrative rights revoke), `application`, `provisioned_account` (an
+    active account in a provisioned application: those who lose it are deactivated there), `role`, `permission`,
+    or `resource_permission` for a permission on at least one type or resource.
     """
     lost: AccessTally
     """Those who have it now, and would not."""
@@ -53,7 +54,7 @@ class AccessEntry(TypedDict):
     paths: list[AccessPath]
     """Each way in which the user has it."""
     protocols: NotRequired[list[str]]
-    """For an application that the caller may read: `oidc`, `saml`, `forward_auth`, `ldap` or `api`."""
+    """For an application that the caller may read: `oidc`, `saml`, `forward_auth`, `ldap`, `api` or `scim`."""
 
 
 class AccessGrantor(TypedDict):
@@ -459,11 +460,11 @@ class AuthzenSubject(TypedDict):
     """A user or a service account."""
 
     id: str
-    """Its ID, legacy ID, name or email address. `me` is not the caller."""
+    """Its ID, legacy ID, client ID, name or email address. `me` is not the caller."""
     properties: NotRequired[dict[str, Any] | None]
     """Its attributes. They do not affect the decision, and are not logged."""
     type: str
-    """`user`, its alias `identity`, or `service_account`."""
+    """`user`, `service_account`, or `identity` for the `sub` of any token."""
 
 
 class Binding(TypedDict):
@@ -1195,6 +1196,36 @@ class CreatedToken(TypedDict):
     """The join token, for `conclave join`. It is shown only once."""
 
 
+class CredentialAuthors(TypedDict):
+    """A credential that somebody without `*` may know."""
+
+    at_risk: bool
+    """Whether its owner has administrative rights, and an author is unknown or could not set it today. Replace or
+    confirm it.
+    """
+    authors: list[str]
+    """Who has set it, and who may have signed in as them: `user/ID` or `service-account/ID`."""
+    client: NotRequired[str]
+    """The ID of the client that has it."""
+    has_unknown_author: bool
+    """Whether it is from an earlier release, or an application has set it for a user."""
+    id: NotRequired[str]
+    """The ID of the API key, the secret or the federated credential."""
+    kind: str
+    """`api_key`, `client_secret`, `public_keys` (`jwks` or `jwks_uri`), `federated_credential`, or `user` for all
+    credentials of a user.
+    """
+
+
+class CredentialAuthorsPage(TypedDict):
+    """A page of a list."""
+
+    items: list[CredentialAuthors]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
 class Credentials(TypedDict):
     """A sign-in with a password."""
 
@@ -1470,6 +1501,8 @@ class FederatedCredential(TypedDict):
     """A name for people, unique in the client."""
     single_use: bool
     """Whether each token is accepted only once."""
+    warning: NotRequired[str]
+    """Only if it accepts the tokens of other customers of its issuer: what it lacks. Replace such a credential."""
 
 
 class FederatedCredentialPage(TypedDict):
@@ -2980,10 +3013,13 @@ class NewFederatedCredential(TypedDict):
     claims: dict[str, ClaimValues]
     """1 to 10 claims, all of which must match. A name that begins with `/` is a JSON pointer. One claim that
     identifies the workload must be without a wildcard; for GitHub and GitLab.com, the ID of the repository or of
-    its owner.
+    its owner. Other issuers that many customers share, such as Buildkite and Google, require a claim that names
+    the tenant.
     """
     issuer: str
-    """The exact `iss` of the tokens: an `https` URL that is not this cluster's."""
+    """The exact `iss` of the tokens: an `https` URL that is not this cluster's, or with `jwks` or `jwks_uri` another
+    string.
+    """
     jwks: NotRequired[dict[str, Any] | None]
     """The issuer's public keys as a JWKS, instead of `jwks_uri`: at most 16384 bytes. Private members are dropped."""
     jwks_uri: NotRequired[str | None]
@@ -4621,7 +4657,7 @@ class SearchPageRequest(TypedDict):
     """Which page of the results a client wants."""
 
     limit: NotRequired[int | None]
-    """The most results: 0 to 1000, by default 100."""
+    """The most results, by default 100. A page never has more than 1000."""
     token: NotRequired[str | None]
     """`next_token` of the previous page. The request must be the same, except for `page`."""
 
@@ -4629,8 +4665,15 @@ class SearchPageRequest(TypedDict):
 class SearchResult(TypedDict):
     id: str
     """The ID of a resource. For a subject, its name if that identifies it, and otherwise its ID."""
+    properties: NotRequired[SearchResultProperties]
+    """Only for a subject."""
     type: str
     """The type, as in the request."""
+
+
+class SearchResultProperties(TypedDict):
+    id: str
+    """The ID of the user or service account. Unlike its name, it never changes."""
 
 
 class SearchResults(TypedDict):
@@ -4750,6 +4793,8 @@ class Settings(TypedDict):
     """
     lockout: LockoutRule
     """The lockout policy: how many wrong passwords lock a user out, and for how long."""
+    mfa_for_resource_roles: bool
+    """Whether the roles in `second_factor` also count on a type or a resource, and not only on `*`."""
     passkeys_enable_mfa: bool
     """Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
     that user in, unless the account requires MFA.
@@ -4766,6 +4811,10 @@ class Settings(TypedDict):
     """For how many days a remembered device skips MFA: 0 (disabled) to 90."""
     retention: RetentionRule
     """The retention of the audit log."""
+    review_manual_grants: bool
+    """Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set.
+    Those from any other source always do. Disabling it requires `*`.
+    """
     second_factor: SecondFactorRule
     """The MFA policy: who must have a factor to sign in."""
     second_factor_kinds: list[SecondFactorKind]
@@ -4815,6 +4864,8 @@ class SettingsPatch(TypedDict):
     """
     lockout: NotRequired[LockoutRule | None]
     """The lockout policy: how many wrong passwords lock a user out, and for how long."""
+    mfa_for_resource_roles: NotRequired[bool | None]
+    """Whether the roles in `second_factor` also count on a type or a resource, and not only on `*`."""
     passkeys_enable_mfa: NotRequired[bool | None]
     """Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
     that user in, unless the account requires MFA.
@@ -4831,6 +4882,10 @@ class SettingsPatch(TypedDict):
     """For how many days a remembered device skips MFA: 0 (disabled) to 90."""
     retention: NotRequired[RetentionRule | None]
     """The retention of the audit log."""
+    review_manual_grants: NotRequired[bool | None]
+    """Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set.
+    Those from any other source always do. Disabling it requires `*`.
+    """
     second_factor: NotRequired[SecondFactorRule | None]
     """The MFA policy: who must have a factor to sign in."""
     second_factor_kinds: NotRequired[list[SecondFactorKind] | None]
@@ -5155,8 +5210,14 @@ class StepDeleteBinding(TypedDict):
 
 
 class StepDeleteResource(TypedDict):
+    """Deletes a registered resource."""
+
     action: Literal["delete_resource"]
     """The kind of action."""
+    delete_bindings: NotRequired[bool | None]
+    """Also deletes all role bindings on the resource, which requires the right to remove their roles. Default:
+    `false`.
+    """
     id: str
     """The resource's ID."""
     type: str
@@ -5268,7 +5329,7 @@ class SubjectSearch(TypedDict):
     resource: AuthzenResource
     """What the subjects may access."""
     subject: SearchedType
-    """The type of the subjects: `user`, its alias `identity`, or `service_account`."""
+    """The type of the subjects: `user` or `service_account`. `identity` finds users."""
 
 
 class Successor(TypedDict):
@@ -5434,13 +5495,17 @@ class UserAccess(TypedDict):
     """Everything that a user has."""
 
     applications: list[AccessEntry]
-    """The enabled applications of any protocol that allow the user, ordered by name."""
+    """The applications of any protocol that allow the user, ordered by name. A disabled one is listed only as `api`
+    or `scim`.
+    """
     groups: list[AccessEntry]
     """The user's groups and the groups that contain them, ordered by name."""
     roles: list[AccessEntry]
     """The user's roles, including those of groups and those on resources, ordered by name."""
     truncated: bool
-    """Whether roles are missing, because the user has more than 10,000 bindings."""
+    """Whether something is missing: roles above 10,000 bindings, or paths. If the paths are too many for a response,
+    each item has at most one.
+    """
     user: AccessProfile
     """Who it is, with status, MFA and last sign-in."""
 
@@ -5512,6 +5577,8 @@ class UserWithAccess(TypedDict):
 
     paths: list[AccessPath]
     """Each way in which the user has the access, the shortest first. The access ends only when all of them are gone."""
+    truncated: NotRequired[bool]
+    """Only if the paths are too many for a response: then one is listed. The CSV file has all."""
     user: AccessProfile
     """Who it is, with status, MFA and last sign-in."""
 

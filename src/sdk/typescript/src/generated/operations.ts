@@ -2241,12 +2241,13 @@ export abstract class Operations {
   /**
    * Deletes a registered resource
    *
-   * It also requires all permissions of its type, such as `record:*`. Its role bindings stay. The status is 409
-   * with `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`), use the
+   * It also requires all permissions of its type, such as `record:*`. Its role bindings stay, unless
+   * `delete_bindings` is set, which also works for an unregistered resource with bindings. The status is 409 with
+   * `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`), use the
    * action `delete_resource` of a transaction. Permission: `iam:resources:write`.
    */
-  deleteResource(type: string, id: string, options?: c.ConditionalOptions): c.Call<void> {
-    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/resources/${type}/${id}`, keyed: true }, options);
+  deleteResource(type: string, id: string, query?: t.DeleteResourceQuery, options?: c.ConditionalOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/resources/${type}/${id}`, query, keyed: true }, options);
   }
 
   /**
@@ -2385,6 +2386,17 @@ export abstract class Operations {
   }
 
   /**
+   * Confirms the credentials of a service account and its clients
+   *
+   * You vouch that only their owner has them. You and any authors of your own credentials replace their authors.
+   * So they stay when anybody grants rights that each of you could grant. Only a user can confirm, with the rights
+   * to set them, and never their own. Permission: `iam:service-accounts:write`.
+   */
+  confirmServiceAccountCredentials(service: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/service-accounts/${service}/confirm-credentials`, keyed: true }, options);
+  }
+
+  /**
    * Creates another API key
    *
    * The key is shown only in this response. Permission: `iam:service-accounts:write`.
@@ -2446,6 +2458,17 @@ export abstract class Operations {
    */
   listApiKeys(service: string, options?: c.ReadOptions): c.Call<t.ApiKeyPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/service-accounts/${service}/keys`, response: "json" }, options);
+  }
+
+  /**
+   * Lists who has set the credentials of a service account and its clients
+   *
+   * New administrative rights revoke a credential if one of its authors could not have granted them. What a holder
+   * of `*` has set or confirmed is not listed. Permission: `iam:service-accounts:read`, except for requests about
+   * yourself.
+   */
+  listServiceAccountCredentialAuthors(service: string, options?: c.ReadOptions): c.Call<t.CredentialAuthorsPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/service-accounts/${service}/credential-authors`, response: "json" }, options);
   }
 
   /**
@@ -2690,6 +2713,17 @@ export abstract class Operations {
   }
 
   /**
+   * Confirms the credentials that somebody else has set for a user
+   *
+   * You vouch that only their owner has them. You and any authors of your own credentials replace their authors.
+   * So they stay when anybody grants rights that each of you could grant. Only a user can confirm, with the rights
+   * to set them, and never their own. Permission: `iam:users:write`.
+   */
+  confirmUserCredentials(user: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/users/${user}/confirm-credentials`, keyed: true }, options);
+  }
+
+  /**
    * Creates an app password
    *
    * It lets the user bind to one LDAP application without MFA. Only the user can create one, in a session with the
@@ -2768,6 +2802,16 @@ export abstract class Operations {
    */
   listAppPasswords(user: string, options?: c.ReadOptions): c.Call<t.AppPasswordPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/app-passwords`, response: "json" }, options);
+  }
+
+  /**
+   * Lists who has set the credentials of a user
+   *
+   * New administrative rights revoke a credential if one of its authors could not have granted them. What a holder
+   * of `*` has set or confirmed is not listed. Permission: `iam:users:read`, except for requests about yourself.
+   */
+  listUserCredentialAuthors(user: string, options?: c.ReadOptions): c.Call<t.CredentialAuthorsPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/credential-authors`, response: "json" }, options);
   }
 
   /**

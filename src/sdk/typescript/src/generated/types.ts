@@ -15,9 +15,10 @@ export interface AccessDifference {
   /** Those who would lose one way to it, by a way that remains. */
   kept: KeptAccess[];
   /**
-   * `administration` (being an administrator), `application`, `provisioned_account` (an active account in a
-   * provisioned application: those who lose it are deactivated there), `role`, `permission`, or
-   * `resource_permission` for a permission on at least one type or resource.
+   * `administration` (being an administrator), `credentials` (those, and an email address, that a lesser
+   * administrator has set, which new administrative rights revoke), `application`, `provisioned_account` (an
+   * active account in a provisioned application: those who lose it are deactivated there), `role`, `permission`,
+   * or `resource_permission` for a permission on at least one type or resource.
    */
   kind: string;
   /** Those who have it now, and would not. */
@@ -42,7 +43,7 @@ export interface AccessEntry {
   on?: string;
   /** Each way in which the user has it. */
   paths: AccessPath[];
-  /** For an application that the caller may read: `oidc`, `saml`, `forward_auth`, `ldap` or `api`. */
+  /** For an application that the caller may read: `oidc`, `saml`, `forward_auth`, `ldap`, `api` or `scim`. */
   protocols?: string[];
 }
 
@@ -432,11 +433,11 @@ export interface AuthzenResource {
 
 /** A user or a service account. */
 export interface AuthzenSubject {
-  /** Its ID, legacy ID, name or email address. `me` is not the caller. */
+  /** Its ID, legacy ID, client ID, name or email address. `me` is not the caller. */
   id: string;
   /** Its attributes. They do not affect the decision, and are not logged. */
   properties?: { [key: string]: unknown } | null;
-  /** `user`, its alias `identity`, or `service_account`. */
+  /** `user`, `service_account`, or `identity` for the `sub` of any token. */
   type: string;
 }
 
@@ -1173,6 +1174,36 @@ export interface CreatedToken {
   token: string;
 }
 
+/** A credential that somebody without `*` may know. */
+export interface CredentialAuthors {
+  /**
+   * Whether its owner has administrative rights, and an author is unknown or could not set it today. Replace or
+   * confirm it.
+   */
+  at_risk: boolean;
+  /** Who has set it, and who may have signed in as them: `user/ID` or `service-account/ID`. */
+  authors: string[];
+  /** The ID of the client that has it. */
+  client?: string;
+  /** Whether it is from an earlier release, or an application has set it for a user. */
+  has_unknown_author: boolean;
+  /** The ID of the API key, the secret or the federated credential. */
+  id?: string;
+  /**
+   * `api_key`, `client_secret`, `public_keys` (`jwks` or `jwks_uri`), `federated_credential`, or `user` for all
+   * credentials of a user.
+   */
+  kind: string;
+}
+
+/** A page of a list. */
+export interface CredentialAuthorsPage {
+  /** The items on this page. */
+  items: CredentialAuthors[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
 /** A sign-in with a password. */
 export interface Credentials {
   /**
@@ -1443,6 +1474,8 @@ export interface FederatedCredential {
   label: string;
   /** Whether each token is accepted only once. */
   single_use: boolean;
+  /** Only if it accepts the tokens of other customers of its issuer: what it lacks. Replace such a credential. */
+  warning?: string;
 }
 
 /** A page of a list. */
@@ -2934,10 +2967,14 @@ export interface NewFederatedCredential {
   /**
    * 1 to 10 claims, all of which must match. A name that begins with `/` is a JSON pointer. One claim that
    * identifies the workload must be without a wildcard; for GitHub and GitLab.com, the ID of the repository or of
-   * its owner.
+   * its owner. Other issuers that many customers share, such as Buildkite and Google, require a claim that names
+   * the tenant.
    */
   claims: { [key: string]: ClaimValues };
-  /** The exact `iss` of the tokens: an `https` URL that is not this cluster's. */
+  /**
+   * The exact `iss` of the tokens: an `https` URL that is not this cluster's, or with `jwks` or `jwks_uri` another
+   * string.
+   */
   issuer: string;
   /** The issuer's public keys as a JWKS, instead of `jwks_uri`: at most 16384 bytes. Private members are dropped. */
   jwks?: { [key: string]: unknown } | null;
@@ -4557,7 +4594,7 @@ export interface SearchPage {
 
 /** Which page of the results a client wants. */
 export interface SearchPageRequest {
-  /** The most results: 0 to 1000, by default 100. */
+  /** The most results, by default 100. A page never has more than 1000. */
   limit?: number | null;
   /** `next_token` of the previous page. The request must be the same, except for `page`. */
   token?: string | null;
@@ -4566,8 +4603,15 @@ export interface SearchPageRequest {
 export interface SearchResult {
   /** The ID of a resource. For a subject, its name if that identifies it, and otherwise its ID. */
   id: string;
+  /** Only for a subject. */
+  properties?: SearchResultProperties;
   /** The type, as in the request. */
   type: string;
+}
+
+export interface SearchResultProperties {
+  /** The ID of the user or service account. Unlike its name, it never changes. */
+  id: string;
 }
 
 export interface SearchResults {
@@ -4688,6 +4732,8 @@ export interface Settings {
   keep_signed_in_days: number;
   /** The lockout policy: how many wrong passwords lock a user out, and for how long. */
   lockout: LockoutRule;
+  /** Whether the roles in `second_factor` also count on a type or a resource, and not only on `*`. */
+  mfa_for_resource_roles: boolean;
   /**
    * Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
    * that user in, unless the account requires MFA.
@@ -4705,6 +4751,11 @@ export interface Settings {
   remember_days: number;
   /** The retention of the audit log. */
   retention: RetentionRule;
+  /**
+   * Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set.
+   * Those from any other source always do. Disabling it requires `*`.
+   */
+  review_manual_grants: boolean;
   /** The MFA policy: who must have a factor to sign in. */
   second_factor: SecondFactorRule;
   /**
@@ -4761,6 +4812,8 @@ export interface SettingsPatch {
   keep_signed_in_days?: number | null;
   /** The lockout policy: how many wrong passwords lock a user out, and for how long. */
   lockout?: LockoutRule | null;
+  /** Whether the roles in `second_factor` also count on a type or a resource, and not only on `*`. */
+  mfa_for_resource_roles?: boolean | null;
   /**
    * Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
    * that user in, unless the account requires MFA.
@@ -4778,6 +4831,11 @@ export interface SettingsPatch {
   remember_days?: number | null;
   /** The retention of the audit log. */
   retention?: RetentionRule | null;
+  /**
+   * Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set.
+   * Those from any other source always do. Disabling it requires `*`.
+   */
+  review_manual_grants?: boolean | null;
   /** The MFA policy: who must have a factor to sign in. */
   second_factor?: SecondFactorRule | null;
   /**
@@ -5088,9 +5146,15 @@ export interface StepDeleteBinding {
   role: string;
 }
 
+/** Deletes a registered resource. */
 export interface StepDeleteResource {
   /** The kind of action. */
   action: "delete_resource";
+  /**
+   * Also deletes all role bindings on the resource, which requires the right to remove their roles. Default:
+   * `false`.
+   */
+  delete_bindings?: boolean | null;
   /** The resource's ID. */
   id: string;
   /** The resource's type, such as `record`. */
@@ -5201,7 +5265,7 @@ export interface SubjectSearch {
   page?: SearchPageRequest | null;
   /** What the subjects may access. */
   resource: AuthzenResource;
-  /** The type of the subjects: `user`, its alias `identity`, or `service_account`. */
+  /** The type of the subjects: `user` or `service_account`. `identity` finds users. */
   subject: SearchedType;
 }
 
@@ -5366,13 +5430,19 @@ export interface User {
 
 /** Everything that a user has. */
 export interface UserAccess {
-  /** The enabled applications of any protocol that allow the user, ordered by name. */
+  /**
+   * The applications of any protocol that allow the user, ordered by name. A disabled one is listed only as `api`
+   * or `scim`.
+   */
   applications: AccessEntry[];
   /** The user's groups and the groups that contain them, ordered by name. */
   groups: AccessEntry[];
   /** The user's roles, including those of groups and those on resources, ordered by name. */
   roles: AccessEntry[];
-  /** Whether roles are missing, because the user has more than 10,000 bindings. */
+  /**
+   * Whether something is missing: roles above 10,000 bindings, or paths. If the paths are too many for a response,
+   * each item has at most one.
+   */
   truncated: boolean;
   /** Who it is, with status, MFA and last sign-in. */
   user: AccessProfile;
@@ -5444,6 +5514,8 @@ export interface UserRecovery {
 export interface UserWithAccess {
   /** Each way in which the user has the access, the shortest first. The access ends only when all of them are gone. */
   paths: AccessPath[];
+  /** Only if the paths are too many for a response: then one is listed. The CSV file has all. */
+  truncated?: boolean;
   /** Who it is, with status, MFA and last sign-in. */
   user: AccessProfile;
 }
@@ -6098,6 +6170,11 @@ export interface ListProvisionedUsersQuery {
   limit?: number;
   /** `next` from the previous page. */
   cursor?: string;
+}
+
+export interface DeleteResourceQuery {
+  /** Also deletes all role bindings on the resource, which requires the right to remove their roles. */
+  delete_bindings?: boolean;
 }
 
 export interface ListResourcesQuery {
