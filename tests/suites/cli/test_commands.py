@@ -236,7 +236,8 @@ class Commands(unittest.TestCase):
         self.assertNotIn("may have", self.shell.run("group list", code=1, **env))
         proxy.canned = [(200, {"id": "1"}), (200, {"items": ["editor"]}), (400, {"field": "transitive"})]
         self.says("user show maya", "roles\teditor\ngroups\t(not available)\n", **env)
-        proxy.canned = [(200, {"id": "1"}), (200, {"items": [{"id": "2"}]}), (405, {"code": "method_not_allowed"})]
+        no_preview = (404, {"code": "route_not_found"})
+        proxy.canned = [(200, {"id": "1"}), (200, {"items": [{"id": "2"}]}), no_preview, (405, {"code": "method_not_allowed"})]
         self.says("group add Staff maya --expires 30d", "does not support end dates", code=1, **env)
         proxy.canned = [(400, {"code": "invalid_request", "field": "expires_at"})]
         self.says("user create maya --expires 30d", "does not support end dates", code=1, **env)
