@@ -153,14 +153,14 @@ async fn a_folder_that_is_not_empty_or_a_backup_that_is_not_whole_makes_no_clust
         let taken = from_archive(&path.join("first"), &bytes, &keys).unwrap_err();
         assert!(matches!(taken, OfflineError::NotEmpty(_)), "{taken}");
         let new = path.join("new");
-        let cut = from_archive(&new, &bytes[..bytes.len() - 1], &keys).unwrap_err();
+        let cut = from_archive(wait_for_lock(&new), &bytes[..bytes.len() - 1], &keys).unwrap_err();
         assert!(matches!(cut, OfflineError::Rows(ArchiveError::Damaged(_))), "{cut}");
-        let refused = DataFolder::found(&new, SystemClock.now()).unwrap_err();
+        let refused = DataFolder::found(wait_for_lock(&new), SystemClock.now()).unwrap_err();
         assert!(refused.to_string().contains("interrupted"), "{refused}");
-        from_archive(&new, &bytes, &keys).unwrap();
-        DataFolder::open(&new).unwrap();
+        from_archive(wait_for_lock(&new), &bytes, &keys).unwrap();
+        DataFolder::open(wait_for_lock(&new)).unwrap();
         assert!(!new.join("unfinished").exists());
-        let twice = from_archive(&new, &bytes, &keys).unwrap_err();
+        let twice = from_archive(wait_for_lock(&new), &bytes, &keys).unwrap_err();
         assert!(matches!(twice, OfflineError::NotEmpty(_)), "{twice}");
     };
     tokio::task::spawn_blocking(trying).await.unwrap();
@@ -185,16 +185,26 @@ fn files_are_written_before_the_rows_are_read_and_get_the_time_of_the_change() {
                 row
             });
             let change = |at: LogTime, _: u64, _: &mut Transaction<'_>| Ok(at);
+            wait_for_lock(&data);
             seed(&plan, write_files, rows, change)
         };
         assert!(matches!(make(Err("a row")), Err(OfflineError::Rows("a row"))));
-        let refused = DataFolder::found(&data, SystemClock.now()).unwrap_err();
+        let refused = DataFolder::found(wait_for_lock(&data), SystemClock.now()).unwrap_err();
         assert!(refused.to_string().contains("interrupted"), "{refused}");
         let (_, changed_at) = make(Ok(Row::new(1, b"key", b"value"))).unwrap();
         assert_eq!((written_at.get(), changed_at), (Some(changed_at), at.max(plan.now)));
         assert!(data.join("history/1/a/1").exists());
-        DataFolder::open(&data).unwrap();
+        DataFolder::open(wait_for_lock(&data)).unwrap();
     }
+}
+
+/// A process that another test is starting shares all open files until its `exec`, and so keeps a lock that was dropped here.
+fn wait_for_lock(data: &Path) -> &Path {
+    if let Ok(file) = fs::File::open(data.join("lock")) {
+        file.lock().unwrap();
+        file.unlock().unwrap();
+    }
+    data
 }
 
 fn stopped(data: &Path, keys: &TestKeys) -> Result<Stopped, OfflineError<Infallible>> {
@@ -202,7 +212,7 @@ fn stopped(data: &Path, keys: &TestKeys) -> Result<Stopped, OfflineError<Infalli
 }
 
 fn recover(data: &Path, keys: &TestKeys) -> Recovered {
-    let node = stopped(data, keys).unwrap();
+    let node = stopped(wait_for_lock(data), keys).unwrap();
     let change = |_: LogTime, _: u64, rows: &mut Transaction<'_>| {
         rows.put(b"recovered", b"yes");
         Ok::<_, Infallible>(())
