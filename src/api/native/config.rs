@@ -6,7 +6,7 @@
 //! the request's `digest`.
 //!
 //! # Why a plan compares rows with rows
-//! A [`kind::Kind`] turns a listed object into the actions that the API would send, and the [`planner`] runs them on a draft. The
+//! A `kind::Kind` turns a listed object into the actions that the API would send, and the `planner` runs them on a draft. The
 //! plan is the difference between the export of the account and that of the draft. So validation, defaults and normalization are
 //! the API's own, and a plan cannot promise what the command does not do.
 

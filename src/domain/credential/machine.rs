@@ -31,7 +31,7 @@ pub enum MachineCredential {
     Federated(FederatedCredentialId),
 }
 
-/// The authors of the credentials of one [`Machine`].
+/// The authors of the credentials of one `Machine`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MachineAuthors {
     pub(crate) by_credential: BTreeMap<MachineCredential, AuthorSet>,

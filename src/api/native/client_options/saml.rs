@@ -226,7 +226,7 @@ impl SamlPatch {
     }
 }
 
-/// [`SamlPatch::fetch_metadata`] for the JSON of a client, as the console builds it.
+/// `SamlPatch::fetch_metadata` for the JSON of a client, as the console builds it.
 pub async fn fetch_saml_metadata(app: &App, account: AccountId, client: &mut Value) -> Result<(), Problem> {
     let Some(members) = client.get_mut("saml").and_then(Value::as_object_mut) else { return Ok(()) };
     let mut patch: SamlPatch = json::from_members(members)?;
