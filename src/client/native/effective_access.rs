@@ -59,7 +59,7 @@ pub struct UserWithAccess {
 pub struct UserAccess {
     /// The user.
     pub user: AccessProfile,
-    /// The enabled applications of any protocol that allow the user.
+    /// The applications that the user can reach, by any protocol.
     pub applications: Vec<AccessEntry>,
     /// The user's groups, and the groups that contain them.
     pub groups: Vec<AccessEntry>,
