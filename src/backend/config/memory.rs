@@ -3,7 +3,7 @@
 use std::fs::read_to_string;
 use std::path::Path;
 
-/// The least with which two accounts can each read the largest group at the same time.
+/// The least with which three accounts can each read the largest group at the same time.
 pub const MIN_OUTBOUND_BYTES: usize = 256 << 20;
 
 /// Enough for the largest list of paths.

@@ -342,13 +342,13 @@ pub const SETTINGS: [Setting; 83] = [
         "max_outbound_bytes",
         "",
         "maximum memory for the responses of applications, identity providers and LDAP servers, at least 268435456; \
-         default: a quarter of the memory of the machine or container",
+         LDAP syncs get 1.5 times as much in addition; default: a quarter of the memory of the machine or container",
     ),
     setting(
         "max_read_bytes",
         "",
         "memory for the reads of one request, and of one account's concurrent requests; default: an eighth of the memory \
-         of the machine or container, at least 160 MiB",
+         of the machine or container, at least 160 MiB; configuration as code may use twice as much",
     ),
     setting("request_timeout", "5s", "time after which a request gets a response, finished or not"),
     setting(

@@ -15,7 +15,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 use zeroize::Zeroizing;
 
 use super::{Fault, Step};
-use crate::app::outbound::{Outbound, Reservation};
+use crate::app::outbound::{Outbound, Reservation, ResponseMemory};
 use crate::domain::AccountId;
 use crate::domain::directory::ldap::LdapUrl;
 
@@ -94,6 +94,12 @@ impl Connection {
         };
         let tls = within(limits.deadline, handshake).await.map_err(|error| handshake_fault(&error))?;
         Ok(Self { stream: Box::new(tls), ..plain })
+    }
+
+    /// Counts all further responses against the memory for syncs. Call this before the first search.
+    pub(super) fn count_as_sync(&mut self, memory: &ResponseMemory, account: AccountId) {
+        self.message_memory = memory.open_for_sync(account);
+        self.kept_memory = memory.open_for_sync(account);
     }
 
     /// A simple bind. The caller must reject empty passwords, for which servers report success.
@@ -290,10 +296,9 @@ mod tests {
     use conclave_ldap::{Attribute, Filter, Scope};
 
     use super::*;
-    use crate::app::outbound::ResponseMemory;
 
     /// Searches with 1 MiB of memory, at a server that sends `count` entries with these values.
-    async fn search(count: usize, values: Vec<Vec<u8>>) -> Result<(), Fault> {
+    async fn search(count: usize, values: Vec<Vec<u8>>, is_sync: bool) -> Result<(), Fault> {
         let attributes = vec![Attribute { name: "member".to_owned(), values }];
         let entry = Message::new(1, Response::Entry(Entry { dn: "cn=a".to_owned(), attributes }));
         let mut sent = Vec::new();
@@ -311,16 +316,28 @@ mod tests {
             message_memory: memory.open(AccountId::DEFAULT),
             kept_memory: memory.open(AccountId::DEFAULT),
         };
+        if is_sync {
+            connection.count_as_sync(&memory, AccountId::DEFAULT);
+        }
+
         let search = Search::new("", Scope::Subtree, Filter::present("cn"), &[]);
         connection.search(search, &mut |_| Ok(())).await
     }
 
     #[tokio::test(start_paused = true)]
+    async fn a_sync_may_keep_more_than_other_searches() {
+        let sync = |count| search(count, vec![vec![b'a'; 4_000]], true);
+
+        assert_eq!(sync(200).await, Ok(()));
+        assert!(sync(300).await.unwrap_err().detail.contains("max_outbound_bytes"));
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn decoded_messages_and_kept_entries_count_against_the_account() {
-        assert_eq!(search(20, vec![vec![b'a'; 60]; 100]).await, Ok(()));
+        assert_eq!(search(20, vec![vec![b'a'; 60]; 100], false).await, Ok(()));
 
         for (count, values) in [(1, vec![Vec::new(); 20_000]), (200, vec![vec![b'a'; 4_000]])] {
-            let fault = search(count, values).await.unwrap_err();
+            let fault = search(count, values, false).await.unwrap_err();
             assert!(fault.detail.contains("max_outbound_bytes"), "{fault}");
         }
     }

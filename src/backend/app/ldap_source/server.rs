@@ -97,6 +97,10 @@ impl<'s> Server<'s> {
         Ok(Self { app, account, provider: provider.uid, ldap, url, connection })
     }
 
+    pub(super) fn count_as_sync(&mut self) {
+        self.connection.count_as_sync(&self.app.outbound.memory, self.account);
+    }
+
     /// Passes the people to `visit` who match `users_filter` and `only`. `most` is 0 for all of them.
     pub(super) async fn each_person(
         &mut self,

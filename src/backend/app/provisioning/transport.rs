@@ -100,7 +100,10 @@ impl Transport for HttpTransport {
         // A PUT sends back what the application has sent.
         let mut echoed = self.outbound.memory.open(self.account);
         if outgoing.method == hyper::Method::PUT {
-            echoed.resize(outgoing.body.len()).map_err(|why| NoResponse(why.to_string()))?;
+            echoed
+                .resize_within(outgoing.body.len(), TIMEOUT / 2)
+                .await
+                .map_err(|why| NoResponse(why.to_string()))?;
         }
         if !outgoing.is_idempotent && self.used_at.elapsed() > MAX_IDLE_BEFORE_POST {
             self.line = Line::default();

@@ -59,6 +59,8 @@ impl Listing {
     ) -> Result<Reservation, Error> {
         let limits = Limits { deadline: Instant::now() + MAX_READING_TIME, bytes: MAX_BYTES };
         let mut server = Server::connect(app, (baseline.account, provider), limits).await?;
+        server.count_as_sync();
+
         let source = (baseline.account, baseline.provider);
         let mut check = AbsenceCheck::new(baseline.rows.clone(), source, Reading::Sync(mode));
 
