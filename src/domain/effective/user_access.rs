@@ -1,11 +1,12 @@
 //! Everything that one user has, each with its paths.
 
 use std::collections::BTreeMap;
+use std::iter::{once, successors};
 
 use super::path::{Path, PathGoal, Tracer};
 use super::protocol::list_applications;
 use super::{Audience, Entitlement, Protocol, grants_of};
-use crate::binding::{BindingKey, Target};
+use crate::binding::{self, Binding, BindingKey, Filter, Grantee, Target};
 use crate::openid::access;
 use crate::openid::assurance::Assurance;
 use crate::openid::client::Client;
@@ -85,6 +86,36 @@ pub fn list_holdings(tracer: &Tracer<'_>, now: Timestamp) -> Result<UserAccess, 
     let is_cut = grants.len() > MAX_LISTED_BINDINGS;
     let bindings = grants.into_iter().take(MAX_LISTED_BINDINGS).map(|grant| grant.binding);
 
+    Ok(UserAccess {
+        applications,
+        groups,
+        roles: merge_bindings(bindings, now),
+        is_cut,
+        are_paths_cut: false,
+    })
+}
+
+/// All roles of the user, however many, with one item for each binding. The user's own come first, then those of each group.
+pub fn list_role_pages(
+    tracer: &Tracer<'_>,
+    now: Timestamp,
+    page_size: usize,
+) -> impl Iterator<Item = Result<Vec<RoleAccess>, Rejection>> {
+    let Tracer { rows, account, user, .. } = *tracer;
+    let grantees = once(Grantee::Principal(Principal::User(user))).chain(tracer.groups().map(Grantee::Group));
+
+    let pages = grantees.map(Filter::of_grantee).flat_map(move |filter| {
+        let first = binding::list(rows, account, &filter, None, page_size);
+        successors(Some(first), move |page| {
+            let last = page.as_ref().ok().filter(|page| page.len() == page_size)?.last()?;
+            Some(binding::list(rows, account, &filter, Some(&last.key), page_size))
+        })
+    });
+    pages.map(move |page| page.map(|bindings| merge_bindings(bindings.into_iter(), now)))
+}
+
+/// One item for each role and target, without expired bindings.
+fn merge_bindings(bindings: impl Iterator<Item = Binding>, now: Timestamp) -> Vec<RoleAccess> {
     let mut roles = BTreeMap::new();
     for binding in bindings.filter(|binding| !binding.validity.has_expired(now)) {
         let expires_at = binding.validity.expires_at;
@@ -102,13 +133,7 @@ pub fn list_holdings(tracer: &Tracer<'_>, now: Timestamp) -> Result<UserAccess, 
         held.bindings.push(binding.key);
     }
 
-    Ok(UserAccess {
-        applications,
-        groups,
-        roles: roles.into_values().collect(),
-        is_cut,
-        are_paths_cut: false,
-    })
+    roles.into_values().collect()
 }
 
 impl UserAccess {

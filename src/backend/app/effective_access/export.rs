@@ -18,7 +18,7 @@ use crate::app::{App, Failure};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::binding::Target;
-use crate::domain::effective::{self, Audience, Entitlement, MAX_LISTED_BINDINGS, PathGoal, Tracer};
+use crate::domain::effective::{self, Audience, Entitlement, PathGoal, Tracer};
 use crate::domain::{Noun, Origin, Rejection, Resource, Timestamp, UserId, end_date};
 
 #[derive(Clone, Debug)]
@@ -51,6 +51,7 @@ const UNKNOWN: &str = "unknown";
 /// What an export reads at once. More paths of one user are written as they are found, and not the shortest first.
 const USERS_AT_ONCE: usize = 2_000;
 const STEPS_AT_ONCE: usize = 20_000;
+const BINDINGS_AT_ONCE: usize = 1_000;
 
 impl App {
     /// Audits an export and starts it. `reading` counts it among the node's long reads until it ends.
@@ -168,16 +169,26 @@ impl AccessReader {
         let access = self.name_access(id, holdings).map_err(io::Error::other)?;
         let end = self.read_end_date(id).map_err(io::Error::other)?;
 
-        for holding in access.applications.iter().chain(&access.groups).chain(&access.roles) {
-            let mut write = |path: &Path| file.push(&format_row(&access.profile, end, path, Some(holding)));
-            self.write_paths(&tracer, &holding.goal, &mut write)?;
+        let write_holdings = |holdings: &[Holding], file: &mut TextParts| -> io::Result<()> {
+            for holding in holdings {
+                let mut write =
+                    |path: &Path| file.push(&format_row(&access.profile, end, path, Some(holding)));
+                self.write_paths(&tracer, &holding.goal, &mut write)?;
+            }
+            Ok(())
+        };
+        write_holdings(&access.applications, file)?;
+        write_holdings(&access.groups, file)?;
+        if !access.is_cut {
+            return write_holdings(&access.roles, file);
         }
 
-        if access.is_cut {
-            let warning = format!("Incomplete: the user has more than {MAX_LISTED_BINDINGS} role bindings");
-            file.push(&spreadsheet::line(
-                COLUMNS.map(|column| if column == "name" { warning.as_str() } else { "" }),
-            ))?;
+        // These are too many to sort by name.
+        for page in effective::list_role_pages(&tracer, self.now, BINDINGS_AT_ONCE) {
+            let roles = page.and_then(|page| self.name_roles(page)).map_err(io::Error::other)?;
+            write_holdings(&roles, file)?;
+            // Notices a client that has left, also if it may read no role.
+            file.flush()?;
         }
         Ok(())
     }

@@ -72,17 +72,7 @@ impl AccessReader {
         }
         groups.sort_by_cached_key(|group| group.item.name.as_deref().map(str::to_lowercase));
 
-        let mut roles = Vec::new();
-        for held in access.roles {
-            let goal = held.goal();
-            let entitlement = Entitlement::Role(held.role);
-            if self.visibility.may_read(&entitlement) {
-                let on = Some(held.on).filter(|on| !on.is_all());
-                let expires_at = held.expires_at.map(|end| self.ahead.date(end));
-                roles.push(Holding { on, expires_at, ..self.name_holding(&entitlement, goal, held.paths)? });
-            }
-        }
-
+        let roles = self.name_roles(access.roles)?;
         let profile = Profile::read(self.rows(), self.account(), user, self.now)?;
         Ok(UserAccess {
             profile,
@@ -92,6 +82,21 @@ impl AccessReader {
             is_cut: access.is_cut,
             are_paths_cut: access.are_paths_cut,
         })
+    }
+
+    /// Leaves out those that the caller may not read.
+    pub(super) fn name_roles(&self, all: Vec<effective::RoleAccess>) -> Result<Vec<Holding>, Rejection> {
+        let mut roles = Vec::new();
+        for held in all {
+            let goal = held.goal();
+            let entitlement = Entitlement::Role(held.role);
+            if self.visibility.may_read(&entitlement) {
+                let on = Some(held.on).filter(|on| !on.is_all());
+                let expires_at = held.expires_at.map(|end| self.ahead.date(end));
+                roles.push(Holding { on, expires_at, ..self.name_holding(&entitlement, goal, held.paths)? });
+            }
+        }
+        Ok(roles)
     }
 
     fn name_holding(

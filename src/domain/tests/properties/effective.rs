@@ -184,6 +184,13 @@ pub(super) fn check(rows: &dyn Read, account: AccountId, now: Timestamp) -> Vec<
 
     for id in users {
         let access = effective::access_of(rows, account, id, now, usize::MAX).unwrap();
+        let tracer = effective::Tracer::new(rows, account, id).unwrap();
+        let pages = effective::list_role_pages(&tracer, now, 1).flat_map(Result::unwrap);
+        let mut paged: Vec<_> = pages.flat_map(|one| one.bindings).collect();
+        let listed: BTreeSet<_> = access.roles.iter().flat_map(|one| &one.bindings).collect();
+        paged.sort();
+        assert!(paged.iter().eq(listed), "{paged:?}");
+
         let everywhere = access.roles.into_iter().filter(|one| one.on.is_all()).map(|one| one.role);
         assert_eq!(
             everywhere.collect::<BTreeSet<_>>(),
