@@ -27,7 +27,10 @@ pub(super) struct Realm {
 impl Layout for Realm {
     fn write(&mut self, entry: Entry<'_>, out: &mut Vec<u8>) {
         match entry {
-            Entry::Role(role) => self.roles.push(role.clone()),
+            // The file has no permissions, and those of all roles can take gigabytes.
+            Entry::Role(role) => {
+                self.roles.push(Role { permissions: Vec::new(), manages: None, ..role.clone() })
+            }
             Entry::Group(group) => self.groups.add(group),
             Entry::Client(client) => {
                 self.client_ids.insert(client.id.clone());

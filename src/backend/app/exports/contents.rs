@@ -48,6 +48,8 @@ pub(super) enum Interrupted {
 pub(super) type Written = Result<(), Interrupted>;
 
 pub(super) const PAGE: usize = 500;
+/// Each can have 1,000 permissions, and a download keeps them while it waits for its client.
+const ROLES_AT_ONCE: usize = 8;
 const PART_BYTES: usize = 64 * 1024;
 
 impl Output {
@@ -74,8 +76,9 @@ impl Contents<'_> {
 
     fn write_all(&self, mut out: Output) -> Written {
         let (rows, account) = (self.rows, self.account);
-        let roles =
-            |last: Option<&Stored<Role>>| role::list(rows, account, last.map(|row| &row.value.name), PAGE);
+        let roles = |last: Option<&Stored<Role>>| {
+            role::list(rows, account, last.map(|row| &row.value.name), ROLES_AT_ONCE)
+        };
         each(roles, |row| out.write(Entry::Role(&self.role(&row.value)?)))?;
         let mut groups: Vec<&Group> = self.groups.values().collect();
         groups.sort_by(|one, other| one.name.as_str().cmp(other.name.as_str()));
