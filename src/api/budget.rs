@@ -40,7 +40,7 @@ pub(crate) async fn run_within_budget(
 fn describe_excess(exceeded: BudgetExceeded, has_written: bool) -> Problem {
     let detail = exceeded.to_string();
     match exceeded {
-        BudgetExceeded::Rows(_) | BudgetExceeded::Memory(_) => {
+        BudgetExceeded::Rows(_) | BudgetExceeded::Memory(_) | BudgetExceeded::LargeMemory(_) => {
             let outcome = if has_written { " Its change may have been applied." } else { "" };
             Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "limit_reached", detail + outcome)
         }

@@ -20,7 +20,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/config", permission::READ_SETTINGS => show),
         page!(POST "/console/{account}/config/export", permission::READ_SETTINGS => download)
-            .budget(BudgetClass::Unlimited),
+            .budget(BudgetClass::LargeRead),
     ]
 }
 

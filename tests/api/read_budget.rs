@@ -1,5 +1,8 @@
 //! Reads whose inputs are within their limits, but multiply. The suite `budgets` has the full sizes.
 
+use std::collections::BTreeSet;
+use std::ops::Range;
+
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 use support::harness::{Account, Own};
@@ -35,6 +38,15 @@ async fn create_company(node: &Own, records: usize) -> Account {
     account
 }
 
+/// Each has about 50 KiB of permissions.
+async fn create_wide_roles(node: &Own, account: &Account, numbers: Range<usize>) {
+    let permissions: Vec<_> = (0..500).map(|number| format!("record:{number:0100}")).collect();
+    for number in numbers {
+        let role = json!({"name": format!("wide-{number}"), "permissions": permissions});
+        account.send(node, 0, "POST", "/roles", role).await.is(201);
+    }
+}
+
 fn count_paths(holdings: &Value) -> Vec<usize> {
     holdings.as_array().unwrap().iter().map(|held| held["paths"].as_array().unwrap().len()).collect()
 }
@@ -59,11 +71,7 @@ async fn a_read_beyond_the_memory_limit_is_cut_or_names_it_but_exports_and_revoc
 
     assert_eq!(account.ask(&node, 0, "GET", "/users/ann/access").await.is(200).json["truncated"], true);
 
-    let permissions: Vec<_> = (0..500).map(|number| format!("record:{number:0100}")).collect();
-    for number in 0..20 {
-        let role = json!({"name": format!("wide-{number}"), "permissions": permissions});
-        account.send(&node, 0, "POST", "/roles", role).await.is(201);
-    }
+    create_wide_roles(&node, &account, 0..20).await;
     let rejected = account.ask(&node, 0, "GET", "/roles").await.says(422, "limit_reached");
     assert!(rejected.text("detail").contains("`max_read_bytes`"), "{}", rejected.json);
 
@@ -73,4 +81,51 @@ async fn a_read_beyond_the_memory_limit_is_cut_or_names_it_but_exports_and_revoc
     account.ask(&node, 0, "DELETE", "/groups/level-0").await.is(204);
     let access = account.ask(&node, 0, "GET", "/users/ann/access").await.is(200).json;
     assert_eq!((&access["truncated"], &access["roles"]), (&json!(false), &json!([])));
+}
+
+#[tokio::test]
+async fn a_configuration_is_whole_or_its_error_names_the_limit() {
+    let node = Own::start(1, "max_read_bytes = 1048576\n").await;
+    let account = Account::open(&node).await;
+
+    create_wide_roles(&node, &account, 0..8).await;
+    let config = account.ask(&node, 0, "GET", "/config").await.is(200).json;
+    assert_eq!(config["roles"]["wide-7"]["permissions"].as_array().unwrap().len(), 500);
+
+    create_wide_roles(&node, &account, 8..40).await;
+    let rejected = account.ask(&node, 0, "GET", "/config").await.says(422, "limit_reached");
+    assert!(rejected.text("detail").contains("twice `max_read_bytes`"), "{}", rejected.json);
+    for path in ["/config/plan", "/config/apply"] {
+        let body = json!({"config": {"version": 1, "roles": {"new": {}}}});
+        account.send(&node, 0, "POST", path, body).await.says(422, "limit_reached");
+    }
+
+    let file = account.ask(&node, 0, "GET", "/export").await.is(200).body;
+    assert_eq!(str::from_utf8(&file).unwrap().lines().filter(|line| line.contains("wide-")).count(), 40);
+}
+
+#[tokio::test]
+async fn the_file_of_a_user_has_more_bindings_than_the_list() {
+    const RECORDS: usize = 10_050;
+
+    let node = Own::start(1, "").await;
+    let account = Account::open(&node).await;
+    account.role(&node, "reader", &["record:read"]).await;
+    account.send(&node, 0, "POST", "/groups", json!({"name": "staff"})).await.is(201);
+
+    let bind = |number: usize| {
+        let on = format!("record/{number}");
+        json!({"action": "create_binding", "principal": "groups/staff", "role": "reader", "on": on})
+    };
+    let actions: Vec<_> = (0..RECORDS).map(bind).collect();
+    for part in actions.chunks(100) {
+        account.send(&node, 0, "POST", "/transactions", json!({"actions": part})).await.is(200);
+    }
+    let ann = json!({"name": "ann", "password": support::harness::PASSWORD, "groups": ["staff"]});
+    account.send(&node, 0, "POST", "/users", ann).await.is(201);
+
+    let file = account.ask(&node, 0, "GET", "/users/ann/access?format=csv").await.is(200).body;
+    let lines: Vec<_> = str::from_utf8(&file).unwrap().lines().collect();
+    let records: BTreeSet<_> = lines.iter().filter(|line| line.contains("record/")).collect();
+    assert_eq!((lines.len(), records.len()), (2 + RECORDS, RECORDS));
 }

@@ -34,7 +34,7 @@ use super::export::begin_long_read;
 use super::{Api, Operation, route};
 use crate::access::Anonymous;
 use crate::app::permit::ReadSettings;
-use crate::app::read_budget::BudgetClass;
+use crate::app::read_budget::{BudgetClass, charge_memory};
 use crate::app::{App, Caller, Failure, Request};
 use crate::body::UploadMode;
 use crate::docs::{BodySchema, Contract};
@@ -57,7 +57,7 @@ pub(super) fn operations() -> Vec<Operation> {
     let example =
         json!({"config": {"version": 1, "roles": {"engineer": {"permissions": ["deploy:staging"]}}}});
     vec![
-        route!(GET "/v1/accounts/{account}/config" => show).budget(BudgetClass::Unlimited)
+        route!(GET "/v1/accounts/{account}/config" => show).budget(BudgetClass::LargeRead)
             .read("exportConfig", "Exports the account's configuration")
             .about(
                 "It is sorted, and has no users, IDs, times, defaults or secrets. It also requires the permissions to \
@@ -66,6 +66,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[429]),
         route!(POST "/v1/accounts/{account}/config/plan" => plan)
             .upload(UploadMode::Stream)
+            .budget(BudgetClass::LargeRead)
             .read("planConfig", "Shows what applying a configuration would change")
             .about(
                 "It requires only the permissions to read the listed sections. The body may have 2 MiB. An invalid \
@@ -77,6 +78,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[403, 409, 422, 429]),
         route!(POST "/v1/accounts/{account}/config/apply" => apply)
             .upload(UploadMode::Stream)
+            .budget(BudgetClass::LargeWrite)
             .write("applyConfig", "Applies a configuration atomically")
             .about(
                 "Each change requires the same permissions and MFA as its own route. The status is 409 with \
@@ -262,6 +264,9 @@ pub async fn in_background<T: Send + 'static>(
     caller: &Caller,
     work: impl FnOnce(&App, &Caller) -> Result<T, Problem> + Send + 'static,
 ) -> Result<T, Problem> {
+    // A request that reads few rows would not be counted, nor would its response.
+    charge_memory(caller.account());
+
     let (reading, app, caller) = (begin_long_read(&api.app, caller)?, Arc::clone(&api.app), caller.clone());
     let scan = api.app.scans.run(caller.account(), move || {
         let _reading = reading;

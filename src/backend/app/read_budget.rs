@@ -54,14 +54,18 @@ pub struct ReadBudget {
 }
 
 /// Which limits stop a request. Its deadline always does.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BudgetClass {
     /// Its own limits, and those that it shares with other requests.
     #[default]
     Read,
     /// Has queues and memory that reads cannot take, so that they hold back no revocation.
     Write,
-    /// None: for exports, and for revocations whose reads grow with the account.
+    /// A read that cannot be paged, such as a configuration: any number of rows, and twice the memory.
+    LargeRead,
+    /// The same for a write.
+    LargeWrite,
+    /// None: for streams, which have limits of their own, and for revocations whose reads grow with the account.
     Unlimited,
 }
 
@@ -74,6 +78,10 @@ pub enum BudgetExceeded {
         "This request needs more than {0} bytes of memory, which is the limit (`max_read_bytes`). Request fewer items at once."
     )]
     Memory(usize),
+    #[error(
+        "This request needs more than {0} bytes of memory, which is the limit (twice `max_read_bytes`). Ask an operator to raise it."
+    )]
+    LargeMemory(usize),
     #[error("Other requests use the memory for large reads (`max_read_bytes`). Try again in a moment.")]
     SharedMemory,
     #[error("Too many large reads are running on this node. Try again in a moment.")]
@@ -117,6 +125,16 @@ const MODEST_BYTES: usize = 4 * MIB;
 const MODEST_ROWS: usize = 100_000;
 /// The deadline of an upload is days away.
 const MAX_OPTIONAL_TIME: Duration = Duration::from_secs(5);
+
+impl BudgetClass {
+    const fn limits_rows(self) -> bool {
+        matches!(self, Self::Read | Self::Write)
+    }
+
+    const fn is_large(self) -> bool {
+        matches!(self, Self::LargeRead | Self::LargeWrite)
+    }
+}
 
 impl ReadBudgets {
     pub fn new(max_bytes: usize) -> Self {
@@ -178,7 +196,7 @@ impl ReadBudget {
     }
 
     pub(super) fn is_read(&self) -> bool {
-        self.lock().class == BudgetClass::Read
+        matches!(self.lock().class, BudgetClass::Read | BudgetClass::LargeRead)
     }
 
     fn add_bytes(&self, bytes: isize) {
@@ -194,7 +212,7 @@ impl ReadBudget {
         if self.has_ended.load(Ordering::Relaxed) || Instant::now() >= self.deadline {
             return Err(BudgetExceeded::Time);
         }
-        if usage.rows > self.node.max_rows && usage.class != BudgetClass::Unlimited {
+        if usage.rows > self.node.max_rows && usage.class.limits_rows() {
             return Err(BudgetExceeded::Rows(self.node.max_rows));
         }
         usage.reserve_memory(&self.node)
@@ -207,15 +225,24 @@ impl ReadBudget {
 
 impl Usage {
     fn reserve_memory(&mut self, node: &ReadBudgets) -> Result<(), BudgetExceeded> {
-        let shared_limit = match self.class {
+        let quarters = |count: usize| node.max_bytes / 4 * count;
+        let is_modest = self.bytes <= MODEST_BYTES;
+
+        // What the request's account may hold, and what all accounts but the largest may.
+        let (own_limit, shared_limit) = match self.class {
             // An upload has limits of its own, and frees its memory on other threads.
             BudgetClass::Unlimited => return Ok(()),
-            _ if self.bytes > node.max_bytes => return Err(BudgetExceeded::Memory(node.max_bytes)),
-            BudgetClass::Write if self.bytes <= MODEST_BYTES => usize::MAX,
+            BudgetClass::Read | BudgetClass::Write if self.bytes > node.max_bytes => {
+                return Err(BudgetExceeded::Memory(node.max_bytes));
+            }
+            _ if self.bytes > quarters(8) => return Err(BudgetExceeded::LargeMemory(quarters(8))),
+            BudgetClass::Write if is_modest => (usize::MAX, usize::MAX),
             // A form with an error shows its page again, however large that is.
-            BudgetClass::Write => node.max_bytes + node.max_bytes / 2,
-            BudgetClass::Read if self.bytes <= MODEST_BYTES => node.max_bytes + node.max_bytes / 4,
-            BudgetClass::Read => node.max_bytes,
+            BudgetClass::Write | BudgetClass::LargeWrite => (quarters(9), quarters(6)),
+            BudgetClass::LargeRead if is_modest => (quarters(8), quarters(5)),
+            BudgetClass::LargeRead => (quarters(8), quarters(4)),
+            BudgetClass::Read if is_modest => (quarters(5), quarters(5)),
+            BudgetClass::Read => (quarters(4), quarters(4)),
         };
 
         let shared_bytes = self.bytes - self.bytes % SHARED_UNIT_BYTES;
@@ -223,11 +250,8 @@ impl Usage {
             self.shared_memory = None;
             return Ok(());
         };
-        if self
-            .shared_memory
-            .get_or_insert_with(|| node.memory.open(account))
-            .resize(shared_bytes, shared_limit)
-        {
+        let slot = self.shared_memory.get_or_insert_with(|| node.memory.open(account));
+        if slot.resize(shared_bytes, own_limit, shared_limit) {
             return Ok(());
         }
 
@@ -264,7 +288,21 @@ pub fn has_room() -> bool {
 
     let is_late = usage.rows > MODEST_ROWS && budget.begun.elapsed() > (budget.deadline - budget.begun) / 2;
     let is_large = usage.rows > budget.node.max_rows / 4 * 3 || usage.bytes > budget.node.max_bytes / 4 * 3;
-    usage.class == BudgetClass::Unlimited || !(is_late || is_large)
+    !usage.class.limits_rows() || !(is_late || is_large)
+}
+
+/// Counts the memory that the request has taken without reading a row. Like a read, this may unwind.
+pub fn charge_memory(account: AccountId) {
+    count_as_rows(account, 0);
+}
+
+/// The same for an upload of this size so far. Another task has allocated its parts, so copying them seems to take nothing.
+pub fn charge_upload(account: AccountId, bytes: usize) {
+    let Some(budget) = current_budget() else { return };
+    charge_memory(account);
+
+    budget.lock().bytes = bytes;
+    charge_memory(account);
 }
 
 /// Makes the current request, a write, [`BudgetClass::Unlimited`] until the result is dropped.
@@ -280,12 +318,14 @@ pub fn run_optional<T>(read: impl FnOnce() -> T) -> Option<T> {
     let Some(outer) = current_budget() else { return Some(read()) };
     let now = Instant::now();
     let deadline = now + MAX_OPTIONAL_TIME.min((outer.deadline - now) * 3 / 4);
+    // A large request may already hold more than its account gets for other reads.
+    let class = if outer.lock().class.is_large() { BudgetClass::LargeRead } else { BudgetClass::Read };
     let inner = Arc::new(ReadBudget {
         node: Arc::clone(&outer.node),
         begun: now,
         deadline,
         has_ended: Arc::clone(&outer.has_ended),
-        usage: Mutex::default(),
+        usage: Mutex::new(Usage { class, ..Usage::default() }),
     });
     let result = inner.run_scan(read).ok()?;
 
@@ -293,8 +333,11 @@ pub fn run_optional<T>(read: impl FnOnce() -> T) -> Option<T> {
     let used = std::mem::take(&mut *inner.lock());
     let mut usage = outer.lock();
     usage.account = usage.account.or(used.account);
+    // The larger slot stands for both until the next charge.
+    if used.bytes > usage.bytes {
+        usage.shared_memory = used.shared_memory;
+    }
     usage.bytes += used.bytes;
-    usage.shared_memory = used.shared_memory;
     Some(result)
 }
 
@@ -302,7 +345,11 @@ pub fn run_optional<T>(read: impl FnOnce() -> T) -> Option<T> {
 pub(super) fn record_command() {
     let Some(budget) = current_budget() else { return };
     let mut usage = budget.lock();
-    usage.class = usage.class.max(BudgetClass::Write);
+    usage.class = match usage.class {
+        BudgetClass::Read | BudgetClass::Write => BudgetClass::Write,
+        BudgetClass::LargeRead | BudgetClass::LargeWrite => BudgetClass::LargeWrite,
+        BudgetClass::Unlimited => BudgetClass::Unlimited,
+    };
     usage.has_written = true;
     usage.rows = 0;
 }

@@ -72,13 +72,14 @@ impl<K: Copy + Ord> Slot<K> {
         amount <= self.amount || self.add(amount - self.amount, |_, counted| counted <= limit)
     }
 
-    /// Like [`Slot::grow_to`], but it also shrinks, and `limit` also holds for the account that has the most.
-    pub(super) fn resize(&mut self, amount: usize, limit: usize) -> bool {
+    /// Like [`Slot::grow_to`], but it also shrinks, and even the account that has the most stays within `own_limit`.
+    pub(super) fn resize(&mut self, amount: usize, own_limit: usize, limit: usize) -> bool {
         if amount < self.amount {
             drop(Self { usage: Arc::clone(&self.usage), key: self.key, amount: self.amount - amount });
             self.amount = amount;
         }
-        amount == self.amount || self.add(amount - self.amount, |own, counted| own.max(counted) <= limit)
+        amount == self.amount
+            || self.add(amount - self.amount, |own, counted| own <= own_limit && counted <= limit)
     }
 
     fn empty(usage: &Usage<K>, key: K) -> Self {

@@ -9,8 +9,10 @@ use utoipa::ToSchema;
 
 use crate::Api;
 use crate::access::{Access, Authorized, Need};
+use crate::app::read_budget::{charge_memory, charge_upload};
 use crate::call::Call;
 use crate::docs::Contract;
+use crate::domain::AccountId;
 use crate::handler::{Input, InputSource};
 use crate::http::json;
 use crate::http::problem::Problem;
@@ -36,8 +38,9 @@ impl Authorized for Uploaded {
         let mut call = call.clone();
         call.context.deadline = Instant::now() + TIMEOUT;
         let signed = Signed::authorize(api, &call).await;
+        let account = signed.as_ref().ok().map(|signed| signed.caller.account());
         // A client that is still sending would see a broken connection, and not that its token has expired.
-        let body = tokio::time::timeout(TIMEOUT, read(&call, signed.is_ok())).await;
+        let body = tokio::time::timeout(TIMEOUT, read(&call, account)).await;
         let signed = signed?;
         call.set_body(body.map_err(|_| incomplete())??.into());
         call.context.deadline = Instant::now() + TIMEOUT;
@@ -49,7 +52,10 @@ impl<T: DeserializeOwned> UploadedJson<T> {
     #[expect(clippy::unused_self, reason = "`self` ties the parsed type to the documented one")]
     pub(super) fn parse(&self, by: &Uploaded) -> Result<T, Problem> {
         json::check_content_type(by.call.headers())?;
-        json::parse_up_to(by.call.raw_body(), MAX_BODY_BYTES)
+        let parsed = json::parse_up_to(by.call.raw_body(), MAX_BODY_BYTES)?;
+
+        charge_memory(by.signed.caller.account());
+        Ok(parsed)
     }
 }
 
@@ -63,14 +69,18 @@ impl<'r, T: DeserializeOwned + ToSchema> Input<'r> for UploadedJson<T> {
     }
 }
 
-async fn read(call: &Call, is_kept: bool) -> Result<Vec<u8>, Problem> {
+/// Without an account to charge, the body is discarded.
+async fn read(call: &Call, account: Option<AccountId>) -> Result<Vec<u8>, Problem> {
     let mut parts = call.context.upload.as_ref().ok_or_else(incomplete)?.into_parts();
     let (mut body, mut length) = (Vec::new(), 0);
     while let Some(part) = parts.recv().await {
         let part = part.map_err(|_| incomplete())?;
         length += part.len();
-        if is_kept && length <= MAX_BODY_BYTES {
+        if let Some(account) = account
+            && length <= MAX_BODY_BYTES
+        {
             body.extend_from_slice(&part);
+            charge_upload(account, length);
         }
     }
     if length > MAX_BODY_BYTES { Err(Problem::too_large(MAX_BODY_BYTES)) } else { Ok(body) }

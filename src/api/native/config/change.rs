@@ -49,8 +49,10 @@ impl Change {
         let (action, entry, changed) = match (old, new) {
             (None, None) => return None,
             (None, Some(new)) => (Verb::Create, new, new.distinct.clone()),
-            (Some(old), None) => (Verb::Delete, old, old.exported.clone()),
-            (Some(old), Some(new)) => (Verb::Update, new, patch(&old.fields, &new.fields)),
+            (Some(old), None) => (Verb::Delete, old, old.exported.keys().cloned().collect()),
+            (Some(old), Some(new)) => {
+                (Verb::Update, new, patch(&old.fields, &new.fields).keys().cloned().collect())
+            }
         };
         let mut fields = BTreeMap::new();
         let mut add = |field: &str, [old, new]: [Option<Value>; 2]| {
@@ -59,7 +61,7 @@ impl Change {
             }
         };
         let sides = [old, new];
-        for field in changed.keys() {
+        for field in &changed {
             add(field, sides.map(|side| side?.fields.get(field).cloned()));
         }
         for field in sides.iter().flatten().flat_map(|side| side.secrets.keys()) {

@@ -24,8 +24,8 @@ pub(super) struct Entry {
     pub(super) object: Option<Object>,
     /// All fields that have a value.
     pub(super) fields: Fields,
-    /// The fields that differ from their default.
-    pub(super) distinct: Fields,
+    /// The names of the fields that differ from their default.
+    pub(super) distinct: Vec<String>,
     /// The fields of an export: as a rule the distinct ones.
     pub(super) exported: Fields,
     /// The hashed or sealed secrets by field. They only show that a secret has changed.
@@ -52,8 +52,8 @@ impl Entry {
             name: name.to_owned(),
             object,
             fields,
-            exported: distinct.clone(),
-            distinct,
+            distinct: distinct.keys().cloned().collect(),
+            exported: distinct,
             secrets: BTreeMap::new(),
         }
     }

@@ -86,7 +86,9 @@ impl From<Failure> for Error {
 impl From<BudgetExceeded> for Error {
     fn from(exceeded: BudgetExceeded) -> Self {
         let code = match exceeded {
-            BudgetExceeded::Rows(_) | BudgetExceeded::Memory(_) => ResultCode::ADMIN_LIMIT_EXCEEDED,
+            BudgetExceeded::Rows(_) | BudgetExceeded::Memory(_) | BudgetExceeded::LargeMemory(_) => {
+                ResultCode::ADMIN_LIMIT_EXCEEDED
+            }
             BudgetExceeded::SharedMemory | BudgetExceeded::SharedThreads => ResultCode::BUSY,
             BudgetExceeded::Time => ResultCode::TIME_LIMIT_EXCEEDED,
         };

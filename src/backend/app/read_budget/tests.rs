@@ -58,6 +58,7 @@ async fn a_request_and_its_scans_share_their_rows() {
     assert_eq!(run(&node, BudgetClass::Read, read_twice(400)).await, Ok(true));
     assert_eq!(run(&node, BudgetClass::Read, read_twice(700)).await, Err(BudgetExceeded::Rows(ROWS)));
     assert_eq!(run(&node, BudgetClass::Unlimited, read_twice(7_000)).await, Ok(true));
+    assert_eq!(run(&node, BudgetClass::LargeRead, read_twice(7_000)).await, Ok(true));
     assert!(read_twice(7_000).await, "the thread keeps no budget");
 }
 
@@ -86,11 +87,37 @@ async fn an_unsent_response_keeps_out_only_large_reads_of_its_account() {
     assert_eq!(read(BudgetClass::Read, own, 8).await, Err(BudgetExceeded::SharedMemory));
     assert_eq!(read(BudgetClass::Read, own, 3).await, Ok(()));
     assert_eq!(read(BudgetClass::Write, own, 8).await, Ok(()));
-    assert_eq!(read(BudgetClass::Write, own, 15).await, Err(BudgetExceeded::SharedMemory));
     assert_eq!(read(BudgetClass::Read, other, 15).await, Ok(()));
 
     drop(unsent);
     assert_eq!(read(BudgetClass::Read, own, 15).await, Ok(()));
+}
+
+#[tokio::test]
+async fn an_unsent_export_leaves_room_for_writes_and_other_accounts() {
+    let node = create_node(ROWS);
+    let own = AccountId::DEFAULT;
+    let other = AccountId::parse("100000000001").unwrap();
+    let read = |class, account, mib| run(&node, class, async move { drop(read_with_memory(account, mib)) });
+    assert_eq!(read(BudgetClass::LargeRead, own, 33).await, Err(BudgetExceeded::LargeMemory(2 * BYTES)));
+
+    let first = node.open(BudgetClass::LargeRead, Instant::now() + HOUR);
+    let body = first.run(pin!(async { read_with_memory(own, 30) })).await.unwrap();
+    let unsent = first.count_response(body.into()).unwrap();
+
+    assert_eq!(read(BudgetClass::LargeRead, own, 3).await, Err(BudgetExceeded::SharedMemory));
+    for class in [BudgetClass::Write, BudgetClass::LargeWrite] {
+        assert_eq!(read(class, own, 5).await, Ok(()));
+        assert_eq!(read(class, own, 15).await, Err(BudgetExceeded::SharedMemory));
+    }
+    assert_eq!(read(BudgetClass::LargeRead, other, 15).await, Ok(()));
+    assert_eq!(read(BudgetClass::LargeRead, other, 30).await, Err(BudgetExceeded::SharedMemory));
+
+    let upload = run(&node, BudgetClass::LargeRead, async { charge_upload(own, 3 * MIB) }).await;
+    assert_eq!(upload, Err(BudgetExceeded::SharedMemory));
+
+    drop(unsent);
+    assert_eq!(read(BudgetClass::LargeRead, other, 30).await, Ok(()));
 }
 
 #[tokio::test]

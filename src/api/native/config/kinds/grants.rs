@@ -10,6 +10,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
+use crate::app::read_budget::charge_memory;
 use crate::domain::Rejection;
 use crate::domain::binding::{self, BindingKey, Filter, Grantee, Target};
 use crate::domain::configuration::Object;
@@ -54,11 +55,12 @@ impl Grants {
         for key in permanent(scope, grantee)? {
             let roles = if is_single(&key.on) { &mut on_resources } else { &mut on_types };
             roles.entry(key.on.to_string()).or_default().push(key.role.to_string());
+            charge_memory(scope.account);
         }
         for (field, value, default) in [
             ("roles", json!(on_types.remove("*").unwrap_or_default()), json!([])),
             ("bindings", json!(on_types), json!({})),
-            (RESOURCE_BINDINGS, json!(on_resources), json!({})),
+            (RESOURCE_BINDINGS, on_resources.into_iter().collect::<Value>(), json!({})),
         ] {
             set(&mut fields, field, value);
             set(&mut defaults, field, default);
