@@ -29,7 +29,7 @@ impl Layout for Realm {
         match entry {
             // The file has no permissions, and those of all roles can take gigabytes.
             Entry::Role(role) => {
-                self.roles.push(Role { permissions: Vec::new(), manages: None, ..role.clone() })
+                self.roles.push(Role { permissions: Vec::new(), manages: None, ..role.clone() });
             }
             Entry::Group(group) => self.groups.add(group),
             Entry::Client(client) => {
