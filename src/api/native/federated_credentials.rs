@@ -78,7 +78,7 @@ struct CredentialView {
     single_use: bool,
     /// When it was created (RFC 3339).
     created_at: Rfc3339,
-    /// Only if it accepts the tokens of other customers of its issuer: what it lacks. Replace such a credential.
+    /// Only if it names no tenant of a shared issuer: what it lacks. Such a credential accepts no token, so replace it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     warning: Option<String>,
@@ -113,7 +113,7 @@ struct VerdictView {
     label: String,
     /// Whether it accepts the token.
     accepted: bool,
-    /// The first rule that the token fails: `format`, `issuer`, `audience`, `expiry`, `claim`, `keys`, `signature` or
+    /// The first rule that the token fails: `format`, `issuer`, `audience`, `expiry`, `claim`, `tenant`, `keys`, `signature` or
     /// `single_use`. `null` if it is accepted.
     #[schema(required = true)]
     failed_rule: Option<&'static str>,

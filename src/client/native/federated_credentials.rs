@@ -63,7 +63,7 @@ pub struct FederatedCredential {
     /// When it was created.
     #[serde(deserialize_with = "wire::time")]
     pub created_at: SystemTime,
-    /// What it lacks, if it accepts the tokens of other customers of its issuer.
+    /// What it lacks, if it names no tenant of a shared issuer. It then accepts no token.
     #[serde(default)]
     pub warning: Option<String>,
 }
@@ -88,7 +88,7 @@ pub struct TokenTestResult {
     pub label: String,
     /// Whether it accepts the token.
     pub accepted: bool,
-    /// `format`, `issuer`, `audience`, `expiry`, `claim`, `keys`, `signature` or `single_use`.
+    /// `format`, `issuer`, `audience`, `expiry`, `claim`, `tenant`, `keys`, `signature` or `single_use`.
     pub failed_rule: Option<String>,
     /// One sentence for people.
     pub reason: String,

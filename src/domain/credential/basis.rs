@@ -153,7 +153,9 @@ impl<'a> Basis<'a> {
         }
 
         if let Some(credential) = self.federated
-            && !self.client.is_some_and(|(client, _)| federated::is_valid(rows, account, client, credential))
+            && !self
+                .client
+                .map_or(Ok(false), |(client, _)| federated::is_valid(rows, account, client, credential))?
         {
             return Ok(Some(Lapse::Ended));
         }

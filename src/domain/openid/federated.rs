@@ -100,15 +100,17 @@ pub fn has_any(rows: &dyn Read, account: AccountId, client: &ClientId) -> bool {
     tables::FEDERATED_CREDENTIAL.count(rows, account, &prefix(client), 1) > 0
 }
 
-/// Whether the client still has this credential.
+/// Whether the client still has this credential, and it admits no strangers.
 pub(crate) fn is_valid(
     rows: &dyn Read,
     account: AccountId,
     client: &ClientId,
     credential: CredentialRef,
-) -> bool {
-    tables::FEDERATED_CREDENTIAL.revision(rows, account, &key(client, credential.id))
-        == Some(credential.revision)
+) -> Result<bool, Rejection> {
+    let stored = tables::FEDERATED_CREDENTIAL.get(rows, account, &key(client, credential.id))?;
+    let Some(row) = stored.filter(|row| row.revision == credential.revision) else { return Ok(false) };
+
+    Ok(row.value.trust.find_tenancy_fault().is_none() || level::of(rows)? < level::SHARED_ISSUERS)
 }
 
 pub(super) fn add(
@@ -172,7 +174,7 @@ pub(super) fn open_session(
     program: &Program,
     workload: &Workload,
 ) -> Result<Reply, Rejection> {
-    if !is_valid(context.rows, context.account, &program.client, workload.credential) {
+    if !is_valid(context.rows, context.account, &program.client, workload.credential)? {
         return Err(Rejection::BadCredentials);
     }
     session::open_program_as(context, program, Method::Workload(workload.credential))

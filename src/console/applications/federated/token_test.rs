@@ -68,6 +68,7 @@ const fn name_rule(rule: Rule) -> &'static str {
         Rule::Audience => "Audience",
         Rule::Expiry => "Expiry",
         Rule::Claim => "Claim",
+        Rule::Tenant => "Tenant",
         Rule::Keys => "Keys",
         Rule::Signature => "Signature",
         Rule::SingleUse => "Single use",

@@ -9,8 +9,8 @@ struct SharedIssuer {
     host: &'static str,
     /// The claims, apart from `sub`, whose value belongs to one tenant.
     claims: &'static [&'static str],
-    /// What precedes the tenant in `sub`, if a `:` follows it.
-    subject_prefix: Option<&'static str>,
+    /// What precedes the tenant in `sub`, and what follows it.
+    subject_prefixes: &'static [(&'static str, char)],
 }
 
 /// With a path, it is the issuer of one team.
@@ -19,12 +19,15 @@ const VERCEL: &str = "oidc.vercel.com";
 /// Its audience is the organization. At `/oidc/v2`, each customer chooses any audience.
 const PULUMI_V1: &str = "https://api.pulumi.com/oidc";
 
+/// It begins like `sub`.
+const TERRAFORM_WORKSPACE: &str = "terraform_full_workspace";
+
 const TERRAFORM_CLAIMS: &[&str] = &[
     "terraform_organization_id",
     "terraform_organization_name",
     "terraform_project_id",
     "terraform_workspace_id",
-    "terraform_full_workspace",
+    TERRAFORM_WORKSPACE,
 ];
 
 const SHARED: &[SharedIssuer] = &[
@@ -34,36 +37,38 @@ const SHARED: &[SharedIssuer] = &[
     ),
     SharedIssuer::new(
         "agent.buildkite.com",
-        &["organization_id", "organization_slug", "pipeline_id", "cluster_id"],
+        &["organization_id", "organization_slug", "pipeline_id", "cluster_id", "queue_id"],
     )
-    .with_prefix("organization:"),
+    .with_prefixes(&[("organization:", ':')]),
     SharedIssuer::new("api.pulumi.com", &["https://pulumi.com/org_id", "https://pulumi.com/org", "org"])
-        .with_prefix("pulumi:deploy:org:"),
-    SharedIssuer::new("app.eu.terraform.io", TERRAFORM_CLAIMS).with_prefix("organization:"),
-    SharedIssuer::new("app.terraform.io", TERRAFORM_CLAIMS).with_prefix("organization:"),
+        .with_prefixes(&[("pulumi:deploy:org:", ':'), ("pulumi:environments:org:", ':')]),
+    SharedIssuer::new("app.eu.terraform.io", TERRAFORM_CLAIMS).with_prefixes(&[("organization:", ':')]),
+    SharedIssuer::new("app.terraform.io", TERRAFORM_CLAIMS).with_prefixes(&[("organization:", ':')]),
     SharedIssuer::new("cognito-identity.amazonaws.com", &["aud"]),
-    SharedIssuer::new("identity.depot.dev", &["org_id"]),
+    SharedIssuer::new("identity.depot.dev", &["org_id"])
+        .with_prefixes(&[("spiffe://identity.depot.dev/org/", '/')]),
     SharedIssuer::new("login.app.env0.com", &["organizationId", "projectId", "environmentId"]),
     SharedIssuer::new("oidc-configuration.audit-log.githubusercontent.com", &[]),
     SharedIssuer::new("oidc.codefresh.io", &["account_id", "account_name", "pipeline_id"])
-        .with_prefix("account:"),
-    SharedIssuer::new("oidc.modal.com", &["workspace_id"]).with_prefix("modal:workspace_id:"),
-    SharedIssuer::new(VERCEL, &["owner_id", "owner", "project_id"]).with_prefix("owner:"),
-    SharedIssuer::new("proidc.upbound.io", &[]),
+        .with_prefixes(&[("account:", ':')]),
+    SharedIssuer::new("oidc.modal.com", &["workspace_id", "environment_id", "app_id", "function_id"])
+        .with_prefixes(&[("modal:workspace_id:", ':')]),
+    SharedIssuer::new(VERCEL, &["owner_id", "owner", "project_id"]).with_prefixes(&[("owner:", ':')]),
+    SharedIssuer::new("proidc.upbound.io", &[]).with_prefixes(&[("mcp:", '/')]),
     SharedIssuer::new("sandboxes.cloud", &["aud"]),
     SharedIssuer::new(
         "scalr.io",
         &["scalr_account_id", "scalr_account_name", "scalr_environment_id", "scalr_workspace_id"],
     )
-    .with_prefix("account:"),
+    .with_prefixes(&[("account:", ':')]),
     SharedIssuer::new("studio.datachain.ai", &[]),
     SharedIssuer::new("tokens.cloud.shisho.dev", &[]),
     SharedIssuer::new("vstoken.actions.githubusercontent.com", &["repository_id", "repository_owner_id"]),
 ];
 
 impl Trust {
-    /// What the credential lacks, if it accepts the tokens of other customers of its issuer. Such a credential is not created, but
-    /// an earlier release may have stored one.
+    /// What the credential lacks, if it matches the tokens of other customers of its issuer. Such a credential is not created, and
+    /// one that an earlier release has stored accepts no token.
     pub fn find_tenancy_fault(&self) -> Option<String> {
         let shared = SharedIssuer::find(self.issuer.as_str()).filter(|shared| !shared.is_limited_by(self))?;
 
@@ -78,11 +83,11 @@ impl Trust {
 
 impl SharedIssuer {
     const fn new(host: &'static str, claims: &'static [&'static str]) -> Self {
-        Self { host, claims, subject_prefix: None }
+        Self { host, claims, subject_prefixes: &[] }
     }
 
-    const fn with_prefix(self, prefix: &'static str) -> Self {
-        Self { subject_prefix: Some(prefix), ..self }
+    const fn with_prefixes(self, subject_prefixes: &'static [(&'static str, char)]) -> Self {
+        Self { subject_prefixes, ..self }
     }
 
     fn find(issuer: &str) -> Option<&'static Self> {
@@ -104,12 +109,17 @@ impl SharedIssuer {
     }
 
     fn names_tenant(&self, path: &str, value: &str) -> bool {
-        let name = path.strip_prefix('/').unwrap_or(path);
-        if value.ends_with('*') {
-            let rest = self.subject_prefix.and_then(|prefix| value.strip_prefix(prefix));
-            return name == "sub" && rest.is_some_and(|rest| rest.contains(':'));
+        let name =
+            path.strip_prefix('/').map_or_else(|| path.to_owned(), |pointer| pointer.replace("~1", "/"));
+        let is_listed = self.claims.iter().any(|claim| *claim == name || *claim == path);
+        if !value.ends_with('*') {
+            return !value.is_empty() && (name == "sub" || is_listed);
         }
 
-        !value.is_empty() && (name == "sub" || self.claims.contains(&name) || self.claims.contains(&path))
+        let has_tenant = self
+            .subject_prefixes
+            .iter()
+            .any(|(prefix, end)| value.strip_prefix(*prefix).is_some_and(|rest| rest.contains(*end)));
+        has_tenant && (name == "sub" || (is_listed && name == TERRAFORM_WORKSPACE))
     }
 }

@@ -108,6 +108,10 @@ impl<'t> WorkloadToken<'t> {
         for (name, values) in &trust.claims {
             self.compare_claim(name, values)?;
         }
+
+        if let Some(fault) = trust.find_tenancy_fault() {
+            return Err(Mismatch::new(Rule::Tenant, format!("Replace this credential: {fault}.")));
+        }
         Ok(until)
     }
 
@@ -266,6 +270,20 @@ mod tests {
             let claims =
                 json!({"sub": subject, "repository": "acme/shop", "repository_id": id, "ref": git_ref});
             assert_eq!(find_broken(&trust, &claims), (!is_accepted).then_some(Rule::Claim), "{claims}");
+        }
+    }
+
+    #[test]
+    fn a_stored_credential_for_all_customers_of_an_issuer_accepts_no_token() {
+        let buildkite = "https://agent.buildkite.com";
+        let token = json!({"iss": buildkite, "build_branch": "main", "organization_slug": "acme"});
+
+        for (claims, broken) in [
+            (json!({"build_branch": ["main"]}), Some(Rule::Tenant)),
+            (json!({"organization_slug": ["acme"]}), None),
+        ] {
+            let stored = Trust { issuer: WorkloadIssuer::parse(buildkite).unwrap(), ..trust(&claims) };
+            assert_eq!(find_broken(&stored, &token), broken, "{claims}");
         }
     }
 
