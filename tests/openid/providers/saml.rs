@@ -8,7 +8,7 @@ mod vendors;
 
 use std::time::Duration;
 
-use conclave::clock::Clock;
+use conclave::clock::{Clock, LogTime, rfc3339};
 use conclave_saml::testing::{self, TestIdp, TestSignIn};
 use conclave_saml::{Attribute, Form, Kind, NameId, Time, uri};
 use futures_util::future::join_all;
@@ -327,6 +327,33 @@ async fn an_address_links_only_within_the_domains_and_an_exclusive_provider_ends
     let hinted =
         open(&mut stage.browser(), &stage.application.request(&[("login_hint", "x@acme.test")])).await;
     assert!(hinted.unwrap_err().starts_with(&idp.sso_url));
+}
+
+#[tokio::test]
+async fn an_end_date_holds_for_the_next_user_of_a_name_id() {
+    let stage = Stage::new(1).await;
+    let idp = stage.saml(json!({})).await;
+    let sign_in = async || {
+        let mut browser = stage.browser();
+        let xml = idp.response(&stage.asked(&mut browser, "ida").await);
+        stage.respond(&mut browser, &xml).await
+    };
+    let path = "/users/ida@acme.test";
+    stage.id_token(sign_in().await).await;
+    let end = rfc3339(LogTime(stage.clock.now().0 + 300_000));
+    let first = stage.api("PATCH", path, json!({"expires_at": end})).await.is(200);
+
+    stage.account.ask(&stage.client, 0, "DELETE", path).await.is(204);
+    stage.id_token(sign_in().await).await;
+    let second = stage.get(path).await;
+    assert_ne!(second.text("id"), first.text("id"));
+    assert_eq!(second.text("expires_at"), first.text("expires_at"));
+
+    stage.account.ask(&stage.client, 0, "DELETE", path).await.is(204);
+    stage.clock.pass(Duration::from_mins(6));
+    // A write moves the time of the log.
+    stage.user("ben").await;
+    says(sign_in().await, super::REFUSED);
 }
 
 /// keycloak#46911 and keycloak#52106.
