@@ -4,7 +4,7 @@ use clap::Subcommand;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::terminal::printable;
+use super::terminal::{note, printable};
 use super::{Failure, PlaceArgs, operator, say};
 use crate::config::Config;
 use crate::http::query::encode;
@@ -54,11 +54,15 @@ struct Operators {
     operators: Vec<Operator>,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, PartialEq, Eq, Deserialize)]
 struct Operator {
     id: String,
     login: String,
     rights: String,
+    #[serde(default)]
+    credentials_revoked: bool,
+    #[serde(default)]
+    has_email: bool,
 }
 
 const PATH: &str = "/v1/cluster/operators";
@@ -68,8 +72,15 @@ pub(super) async fn run(config: &Config, command: &OperatorCliCommand) -> Result
         OperatorCliCommand::Add { name, read_only, .. } => {
             let (rights, does) = if *read_only { ("read", "view") } else { ("operate", "view and manage") };
             let body = json!({ "rights": rights }).to_string();
+            let before = list(config).await?;
             operator::send(config, "PUT", &path_of(name), Some(&body)).await?;
             say(&format!("{name} can {does} the cluster in the console"));
+
+            for one in list(config).await? {
+                if one.credentials_revoked && !before.contains(&one) {
+                    note(&describe_revocation(&one));
+                }
+            }
         }
         OperatorCliCommand::List { json, .. } => {
             let answer = operator::ask(config, "GET", PATH).await?;
@@ -78,7 +89,7 @@ pub(super) async fn run(config: &Config, command: &OperatorCliCommand) -> Result
                 return Ok(());
             }
             let Operators { operators } = operator::read(&answer)?;
-            for Operator { id, login, rights } in operators {
+            for Operator { id, login, rights, .. } in operators {
                 say(&format!("{rights:<8} {} ({id})", printable(&login)));
             }
         }
@@ -88,6 +99,24 @@ pub(super) async fn run(config: &Config, command: &OperatorCliCommand) -> Result
         }
     }
     Ok(())
+}
+
+async fn list(config: &Config) -> Result<Vec<Operator>, Failure> {
+    let Operators { operators } = operator::read(&operator::ask(config, "GET", PATH).await?)?;
+    Ok(operators)
+}
+
+fn describe_revocation(of: &Operator) -> String {
+    let next = if of.has_email {
+        "The user can reset the password by email, or an operator can set one."
+    } else {
+        "The user has no email address now, so an operator must set a new password."
+    };
+    format!(
+        "warning: somebody without these rights may have set credentials of {}. Revoked: the password, sessions, links and \
+         app passwords, and any factor, identity or email address that they may have added. {next}",
+        printable(&of.login)
+    )
 }
 
 /// Encodes the name for a path, because it may contain any character.

@@ -8,6 +8,7 @@
 //! | which removed ones a restore must leave out | `tombstone` |
 //! | who may know a credential, apart from its user | [`origin`] |
 //! | the same for service accounts and clients | [`machine`] |
+//! | who may receive the codes of a client | `redirects` |
 //! | what new rights revoke | `promotion` |
 //! | what administrators see of the authors, and how they keep a credential | [`authorship`] |
 
@@ -19,6 +20,7 @@ pub mod machine;
 pub mod origin;
 pub(crate) mod promotion;
 pub mod recovery;
+pub(crate) mod redirects;
 mod revocation;
 pub mod table;
 pub(crate) mod tombstone;

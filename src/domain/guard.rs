@@ -3,7 +3,8 @@
 //!
 //! | the rows show | guard |
 //! |---|---|
-//! | a credential that somebody else has set | [`origin::record_authors`], [`machine::record_authors`] |
+//! | a credential that somebody else has set | [`origin::record_authors`], [`machine::record_authors`], [`redirects::record_authors`] |
+//! | a changed provider or directory in `default` | [`sources::record_author`] |
 //! | new administrative rights | [`promotion::review`] |
 //! | lost access, or a tighter rule | [`Review`] |
 //! | a new or removed member | [`members::find_unrecorded`] |
@@ -21,7 +22,8 @@ mod members;
 pub(crate) use journal::{Change, Diff};
 
 use crate::authority::administrators;
-use crate::credential::{machine, origin, promotion};
+use crate::credential::origin::sources;
+use crate::credential::{machine, origin, promotion, redirects};
 use crate::effective::Grantor;
 use crate::effective::grantor::{self, Edges};
 use crate::offboarding::StatusChanges;
@@ -52,12 +54,16 @@ pub(crate) fn run<T>(
     // These can remove identities, and with them memberships, which the other guards must see.
     if has_all_guards {
         let chosen = origin::find_chosen(&journal.diff())?;
-        let records_machines = context.level >= level::CREDENTIAL_REVIEWS;
-        let machines = if records_machines { machine::find_changes(&journal.diff())? } else { Vec::new() };
+        let has_reviews = context.level >= level::CREDENTIAL_REVIEWS;
+        let machines = if has_reviews { machine::find_changes(&journal.diff())? } else { Vec::new() };
+        let targets = if has_reviews { redirects::find_changes(&journal.diff())? } else { Vec::new() };
+        let source = if has_reviews { sources::find_change(&journal.diff(), caller)? } else { None };
         let promotions = promotion::find(&journal.diff(), caller, context.level)?;
         let context = &mut Context { rows: &mut journal, ..*context };
         origin::record_authors(context, &chosen)?;
         machine::record_authors(context, &machines)?;
+        redirects::record_authors(context, targets)?;
+        source.map_or(Ok(()), |change| sources::record_author(context, change))?;
         promotion::review(context, &promotions)?;
     }
 

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::audit::{self, Observation, Trail};
 use crate::authority::Me;
+use crate::credential::{self, Cause};
 use crate::factor;
 use crate::factor::phones;
 use crate::federation::sessions;
@@ -232,6 +233,13 @@ pub(crate) fn revoke_rights(context: &mut Context<'_>, user: UserId) -> Result<(
 pub fn list(rows: &dyn Read) -> Result<Vec<(UserId, Rights)>, Rejection> {
     let id = |key: &[u8]| uuid::Uuid::from_slice(key).map(UserId::new).map_err(|_| Rejection::Damaged);
     tables::OPERATOR.scan(rows, &[])?.into_iter().map(|(key, row)| Ok((id(&key)?, row.value))).collect()
+}
+
+/// Whether the grant of the user's current rights has revoked credentials, and no later revocation has replaced that record.
+pub fn has_lost_credentials(rows: &dyn Read, user: UserId) -> Result<bool, Rejection> {
+    let granted_at = tables::OPERATOR.revision(rows, user.uuid().as_bytes());
+    let last = credential::last_lasting(rows, AccountId::DEFAULT, user)?;
+    Ok(last.is_some_and(|last| last.cause == Cause::Promoted && Some(last.recovered_at) == granted_at))
 }
 
 /// Makes the user an operator, or changes the user's rights.

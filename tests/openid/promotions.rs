@@ -1,9 +1,9 @@
 //! A credential gains no rights after it was set.
 
 use serde_json::json;
-use support::browser::posted;
+use support::browser::{Browser, posted};
 use support::harness::{NEW_PASSWORD, OPENID_BASE, World};
-use support::openid::Application;
+use support::openid::{Application, CALLBACK, account_with, code_in};
 use support::proofs::{Key, assertion};
 
 #[tokio::test]
@@ -101,4 +101,31 @@ async fn a_plan_names_the_client_that_more_api_access_costs_its_keys() {
 
     world.post(0, account.at("/config/apply")).by(&pipeline.token).json(&config).await.is(200);
     assert!(account.ask(&world, 1, "GET", "/clients/portal").await.is(200).json["jwks"].is_null());
+}
+
+#[tokio::test]
+async fn more_api_access_revokes_the_redirect_uri_of_a_lesser_administrator_with_its_codes() {
+    let world = World::new();
+    let own = "https://portal.example/callback";
+    let settings = json!({"id": "portal", "redirect_uris": [own], "api_access": {"user": []}});
+    let (account, portal) = account_with(&world, settings).await;
+    account.role(&world, "all", &["*"]).await;
+    account.role(&world, "apps", &["iam:clients:*"]).await;
+    let ada = account.user(&world, "ada", &["apps"]).await;
+    let pipeline = account.service(&world, "pipeline", &["all"]).await;
+
+    let planted = json!({"redirect_uris": [own, CALLBACK]});
+    world.ask(0, "PATCH", account.at("/clients/portal")).by(&ada.token).json(&planted).await.is(200);
+    let mut browser = Browser::new(&world);
+    portal.sign_in(&mut browser, &account.email).await;
+    let back = browser.go("GET", &portal.request(&[("scope", "openid conclave")]), &[]).await.unwrap_err();
+    let code = code_in(&back);
+
+    let wider = json!({"api_access": {"user": ["*"]}});
+    world.ask(0, "PATCH", account.at("/clients/portal")).by(&pipeline.token).json(&wider).await.is(200);
+    assert_eq!(
+        account.ask(&world, 1, "GET", "/clients/portal").await.is(200).json["redirect_uris"],
+        json!([own])
+    );
+    assert_eq!(portal.redeem(2, &code).await.is(400).json["error"], "invalid_grant");
 }

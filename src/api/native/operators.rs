@@ -62,6 +62,10 @@ struct OperatorView {
     login: String,
     /// `read` views the cluster; `operate` also manages its nodes and operators.
     rights: RightsName,
+    /// Whether granting these rights revoked the user's credentials, because somebody without them may have set one.
+    credentials_revoked: bool,
+    /// Whether the user has an email address, with which to reset the password.
+    has_email: bool,
 }
 
 impl From<Rights> for RightsName {
@@ -87,8 +91,16 @@ async fn list(_: Operator, api: &Api, call: &Call) -> Result<Shown<Operators>, P
     let mut operators = Vec::new();
     for (id, rights) in operator::list(&rows)? {
         let found = user::find(&rows, AccountId::DEFAULT, id)?;
+        let has_email = found.as_ref().is_some_and(|row| row.value.email.is_some());
+        let credentials_revoked = operator::has_lost_credentials(&rows, id)?;
         let login = found.map(|row| row.value.login()).unwrap_or_default();
-        operators.push(OperatorView { id: UuidText::new(id), login, rights: rights.into() });
+        operators.push(OperatorView {
+            id: UuidText::new(id),
+            login,
+            rights: rights.into(),
+            credentials_revoked,
+            has_email,
+        });
     }
     Ok(Shown::new(rows.revision(), &Operators { operators }))
 }

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::clients::{self, Cause};
 use super::origin::AuthorSet;
+use super::redirects;
 use crate::openid::client::{self, ClientId, ClientKeys};
 use crate::openid::federated::{self, FederatedCredentialId};
 use crate::openid::secret::{self, ClientSecretId};
@@ -235,14 +236,15 @@ impl LinkedClients {
     }
 }
 
-/// The number of secrets, key sets and federated credentials of a client.
+/// The number of secrets, key sets, federated credentials and redirect targets of a client.
 pub(crate) fn count_of_client(
     rows: &dyn Read,
     account: AccountId,
     id: &ClientId,
     now: Timestamp,
 ) -> Result<usize, Rejection> {
-    Ok(Machine::Client(id.clone(), None).list_credentials(rows, account, now)?.len())
+    let credentials = Machine::Client(id.clone(), None).list_credentials(rows, account, now)?;
+    Ok(credentials.len() + redirects::list_targets(rows, account, id)?.len())
 }
 
 /// The machines of a service account that have recorded authors.

@@ -12,7 +12,8 @@
 //! A holder of `*` is not among them: only operator rights are beyond theirs, see `non_operators`. Nor is the author of a credential
 //! from before [`level::GUARDS`].
 
-pub(super) mod non_operators;
+pub(crate) mod non_operators;
+pub(crate) mod sources;
 
 use std::collections::BTreeSet;
 
@@ -92,7 +93,7 @@ struct Author {
     is_trusted: bool,
 }
 
-const MAX_AUTHORS: usize = 16;
+pub(super) const MAX_AUTHORS: usize = 16;
 
 /// # Errors
 /// [`Rejection::Damaged`] if the row cannot be read.
@@ -155,6 +156,7 @@ pub(crate) fn record_authors(
             Caller::SignedIn { .. } | Caller::Anonymous => replace_address(context, user, Address::Chosen)?,
             Caller::System | Caller::KeyHolder(_) => trust_address(context, user)?,
         }
+        non_operators::record_indirect(context, user, chosen)?;
     }
     Ok(())
 }
@@ -190,7 +192,9 @@ pub(crate) fn record_inviter(
         let former = Author { principal, is_application: false, is_named: true, is_trusted: false };
         record(context, user, Some(former), chosen)?;
     }
-    Ok(())
+
+    let indirect = author::read_non_operators(context.rows, context.account, link)?;
+    non_operators::record(context, user, &indirect, chosen)
 }
 
 /// `None` for an author who is trusted with any rights.
@@ -286,7 +290,8 @@ fn record(
     }
     let Some(author) = author else { return Ok(()) };
     if author.is_trusted {
-        return non_operators::record(context, user, author.principal, chosen);
+        let by = AuthorSet { principals: [author.principal].into(), has_unknown: false };
+        return non_operators::record(context, user, &by, chosen);
     }
 
     let (rows, account) = (&*context.rows, context.account);

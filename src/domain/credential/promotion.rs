@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::machine::{LinkedClients, Machine, MachineCredential};
 use super::origin::non_operators;
-use super::{Cause, last_lasting};
+use super::{Cause, last_lasting, redirects};
 use crate::openid::client::ClientId;
 use crate::operator::Rights;
 use crate::{
@@ -26,7 +26,7 @@ use crate::{
     audit, service,
 };
 pub(crate) use changes::find;
-use judge::{Judge, Verdict};
+use judge::{Decisions, Judge, Verdict};
 pub(crate) use sweep::{PromotionSweep, awaits_revocation, is_sweeping, resume_sweep};
 pub(crate) use users::review_restored;
 
@@ -82,13 +82,15 @@ pub(crate) fn review(context: &mut Context<'_>, promotions: &BTreeSet<Promotion>
     }
 
     let mut clients = None;
+    let mut decided = Decisions::new();
     for (principal, promotions) in direct {
         let machines = list_machines(context, principal, &mut clients)?;
-        let verdicts = Judge::new(context.rows, context.account, context.at).decide(
-            principal,
-            &machines,
-            &promotions,
-        )?;
+        let mut judge = Judge::new(context.rows, context.account, context.at).with_decisions(decided);
+        let verdicts = judge.decide(principal, &machines, &promotions)?;
+
+        // A revocation can cost the principal rights, but nobody else.
+        decided = judge.into_decisions();
+        decided.remove(&principal);
         verdicts.into_iter().try_for_each(|verdict| enforce(context, verdict))?;
     }
 
@@ -153,6 +155,7 @@ fn enforce(context: &mut Context<'_>, verdict: Verdict) -> Result<(), Rejection>
             };
             audit::append_beside(context, event, target, &describe(&machine, &credentials))
         }
+        Verdict::RevokeRedirects { client, targets } => redirects::revoke(context, &client, &targets),
         Verdict::WarnClient(id) => {
             audit::append_beside(context, "client.warn-credentials", format!("client/{id}"), "")
         }

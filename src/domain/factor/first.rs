@@ -15,6 +15,7 @@ use super::{
     Factor, FactorKind, Phone, Totp, apps, attempts, check_new, has_any, is_first_step_expired, is_on,
     passkeys, phones, save, step_up, usable,
 };
+use crate::credential::origin::non_operators;
 use crate::credential::{self, Bounds, Cause};
 use crate::federation::Denial;
 use crate::mail::outbox::{Notice, notify};
@@ -132,6 +133,10 @@ pub(crate) fn enrol(
     if takes_mail_code(context.rows, account, user, (new.first, new.proven_at), at)? {
         mail::sign_in::use_any_code(context, whose, new.mail.ok_or(Rejection::AddressUnproven)?)?;
     }
+    if matches!(new.first, First::Provider | First::Ldap) {
+        non_operators::record_source(context, whose)?;
+    }
+
     let kind = match &new.kind {
         NewKind::Totp { secret, step } => {
             check_allowed(context.rows, account, Kind::Totp)?;

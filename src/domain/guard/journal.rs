@@ -45,11 +45,20 @@ const WATCHED: [u8; 29] = [
 ];
 
 /// Those from [`level::CREDENTIAL_REVIEWS`] on, like the operators. A further table changes when all guards run, and what they see.
-const WATCHED_FOR_REVIEWS: [u8; 4] = [
+const WATCHED_FOR_REVIEWS: [u8; 5] = [
     tables::API_KEY.tag(),
     tables::CLIENT_SECRET.tag(),
     tables::FEDERATED_CREDENTIAL.tag(),
     tables::ROLE_MANAGES.tag(),
+    tables::CLIENT_PREFIXES.tag(),
+];
+
+/// The same, but only in `default`.
+const WATCHED_FOR_OPERATORS: [u8; 4] = [
+    tables::PROVIDER_OPTIONS.tag(),
+    tables::IDENTITY.tag(),
+    tables::DIRECTORY.tag(),
+    tables::PASSWORD_SOURCE.tag(),
 ];
 
 /// Rows that keep the value of a watched row before the first write to it.
@@ -102,15 +111,14 @@ impl<'r> Journal<'r> {
 
         let below = key.strip_prefix(b"a").and_then(|key| key.strip_prefix(self.account.as_bytes()));
         let has_reviews = self.level >= level::CREDENTIAL_REVIEWS;
+        let has_operators = has_reviews && self.account == AccountId::DEFAULT;
         let is_watched = match below {
             Some(below) => below.first().is_some_and(|tag| {
-                WATCHED.contains(tag) || (has_reviews && WATCHED_FOR_REVIEWS.contains(tag))
+                WATCHED.contains(tag)
+                    || (has_reviews && WATCHED_FOR_REVIEWS.contains(tag))
+                    || (has_operators && WATCHED_FOR_OPERATORS.contains(tag))
             }),
-            None => {
-                has_reviews
-                    && self.account == AccountId::DEFAULT
-                    && key.starts_with(&tables::OPERATOR.key(&[]))
-            }
+            None => has_operators && key.starts_with(&tables::OPERATOR.key(&[])),
         };
         if is_watched {
             self.overwritten.keep_first(key, || self.rows.get(key).map(|row| row.value.to_vec()));
@@ -149,7 +157,9 @@ impl Diff<'_> {
     ) -> Result<Vec<Change<V>>, Rejection> {
         #[cfg(any(test, debug_assertions, feature = "testing"))]
         assert!(
-            WATCHED.contains(&table.tag()) || WATCHED_FOR_REVIEWS.contains(&table.tag()),
+            WATCHED.contains(&table.tag())
+                || WATCHED_FOR_REVIEWS.contains(&table.tag())
+                || WATCHED_FOR_OPERATORS.contains(&table.tag()),
             "a guard reads a table that is not watched"
         );
 

@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use super::ItemId;
 use super::link::{LinkCommand, Purpose};
 use crate::authority::{Caller, Me, is_allowed};
+use crate::credential::origin::{AuthorSet, non_operators};
 use crate::credential::{self, origin};
 use crate::openid::api_access;
 use crate::rows::tables;
@@ -38,6 +39,16 @@ pub(super) fn record_session(context: &mut Context<'_>, link: ItemId) -> Result<
         let others = origin::list_able_to_sign_in(context.rows, context.account, principal, context.at)?;
         if !others.principals.is_empty() && !origin::of_caller(context)?.is_empty() {
             tables::LINK_CO_AUTHORS.put(context.rows, context.account, &link.to_bytes(), &others)?;
+        }
+
+        let indirect = non_operators::behind_caller(context)?;
+        if !indirect.is_empty() {
+            tables::LINK_CO_AUTHORS.put(
+                context.rows,
+                context.account,
+                &non_operators_key(link),
+                &indirect,
+            )?;
         }
     }
 
@@ -81,6 +92,16 @@ pub(crate) fn list_former_co_authors(
     Ok(&stored.value.principals - &current.principals)
 }
 
+/// The co-authors for whom only a grant of operator rights asks.
+pub(crate) fn read_non_operators(
+    rows: &dyn Read,
+    account: AccountId,
+    link: ItemId,
+) -> Result<AuthorSet, Rejection> {
+    let stored = tables::LINK_CO_AUTHORS.get(rows, account, &non_operators_key(link))?;
+    Ok(stored.map(|row| row.value).unwrap_or_default())
+}
+
 /// Deletes the author of a link whose mail is deleted.
 pub(super) fn forget(context: &mut Context<'_>, link: ItemId) {
     if tables::LINK_AUTHOR.has(context.rows, context.account, &link.to_bytes()) {
@@ -89,8 +110,10 @@ pub(super) fn forget(context: &mut Context<'_>, link: ItemId) {
     if tables::LINK_LIMIT.has(context.rows, context.account, &link.to_bytes()) {
         tables::LINK_LIMIT.delete(context.rows, context.account, &link.to_bytes());
     }
-    if tables::LINK_CO_AUTHORS.has(context.rows, context.account, &link.to_bytes()) {
-        tables::LINK_CO_AUTHORS.delete(context.rows, context.account, &link.to_bytes());
+    for key in [link.to_bytes().to_vec(), non_operators_key(link)] {
+        if tables::LINK_CO_AUTHORS.has(context.rows, context.account, &key) {
+            tables::LINK_CO_AUTHORS.delete(context.rows, context.account, &key);
+        }
     }
 }
 
@@ -154,4 +177,8 @@ pub(super) fn stands_behind(
     let is_administrative = || effective::is_privileged(rows, account, user);
     Ok(may_repeat(rows, account, (link, &author), &command, is_administrative, now)?
         && !operator::yields_to(rows, account, user, in_person)?)
+}
+
+fn non_operators_key(link: ItemId) -> Vec<u8> {
+    link.to_bytes().into_iter().chain([0]).collect()
 }

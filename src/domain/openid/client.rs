@@ -12,6 +12,7 @@ use super::secret::{self, NewClientSecret, SecretTerms};
 use super::{cutoff, legacy_id, plain_http, resource, settings};
 use crate::configuration::{self, Object};
 use crate::credential::clients::{self, Cause};
+use crate::credential::redirects::RedirectTarget;
 use crate::rows::{self, tables};
 use crate::{
     AccountId, Context, Label, Lifetime, Noun, Permission, Read, Rejection, Reply, ServiceId, Stored,
@@ -460,6 +461,24 @@ pub(crate) fn touch(context: &mut Context<'_>, id: &ClientId) -> Result<(), Reje
 /// Removes `jwks` or `jwks_uri`.
 pub(crate) fn remove_keys(context: &mut Context<'_>, id: &ClientId) -> Result<(), Rejection> {
     let client = Client { keys: ClientKeys::None, updated_at: context.at, ..existing(context, id)? };
+    tables::OPENID_CLIENT.put(context.rows, context.account, id.as_str().as_bytes(), &client)
+}
+
+/// Unlike an update, it also works if another setting has become invalid.
+pub(crate) fn remove_redirects(
+    context: &mut Context<'_>,
+    id: &ClientId,
+    targets: &[RedirectTarget],
+) -> Result<(), Rejection> {
+    let mut client = Client { updated_at: context.at, ..existing(context, id)? };
+    let mut options = options::of(context.rows, context.account, id)?;
+    for target in targets {
+        let list = if target.is_prefix { &mut options.prefixes.redirect } else { &mut client.redirect_uris };
+        list.retain(|uri| *uri != target.uri);
+    }
+    options.remove_grants(&mut client, &[])?;
+
+    options::store(context, id, &options)?;
     tables::OPENID_CLIENT.put(context.rows, context.account, id.as_str().as_bytes(), &client)
 }
 

@@ -493,7 +493,11 @@ pub(super) fn save(context: &mut Context<'_>, client: &ClientId, options: &Optio
 }
 
 /// A default has no row.
-fn store(context: &mut Context<'_>, client: &ClientId, options: &Options) -> Result<(), Rejection> {
+pub(super) fn store(
+    context: &mut Context<'_>,
+    client: &ClientId,
+    options: &Options,
+) -> Result<(), Rejection> {
     fn unless_default<V: Default + PartialEq>(value: &V) -> Option<&V> {
         (*value != V::default()).then_some(value)
     }

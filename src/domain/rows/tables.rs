@@ -11,6 +11,7 @@ use crate::credential::machine::MachineAuthors;
 use crate::credential::origin::{AuthorSet, Authors};
 use crate::credential::promotion::PromotionSweep;
 use crate::credential::recovery::RepairStep;
+use crate::credential::redirects::RedirectAuthors;
 use crate::credential::{Cause, LastingRevocation};
 use crate::delegation::Manages;
 use crate::directory::Directory;
@@ -223,6 +224,10 @@ tables! {
     CREDENTIAL_AUTHORS: Authors = 0x2c, since GUARDS, restore Merge, times shift;
     /// By user id, in `default`: only if a holder of `*` who may not operate the cluster has set a credential.
     NON_OPERATOR_AUTHORS: Authors = 0xb5, since CREDENTIAL_REVIEWS, restore Merge, times shift;
+    /// In `default`: who, apart from operators, has changed a provider, a directory or the password source.
+    SOURCE_AUTHORS: AuthorSet = 0xb7, since CREDENTIAL_REVIEWS, restore KeepCurrent, times none;
+    /// By client id.
+    REDIRECT_AUTHORS: RedirectAuthors = 0xbc, since CREDENTIAL_REVIEWS, restore FromBackup, times none;
     /// By service account, then client. A restore keeps only machine credentials that the backup has too.
     MACHINE_AUTHORS: MachineAuthors = 0xb0, since CREDENTIAL_REVIEWS, restore FromBackup, times shift;
     /// The promotions that the leader is still reviewing. They come back with the rights that they gave.

@@ -129,6 +129,7 @@ scripts!(
     resource_guards,
     resources,
     reviewed_grants,
+    later_operators,
     saml_providers,
     roles,
     self_service,

@@ -205,6 +205,12 @@ impl App {
             let description = "`redirect_uri` does not match the authorization request.";
             return Ok(Err(OAuthError("invalid_grant", description)));
         }
+        // The session gets today's API access, which whoever added a former URI may lack.
+        if client.unregistered(&code.redirect_uri).is_some()
+            && api_scope::is_granted(view, account, client, &code.scopes)?
+        {
+            return Ok(Err(BAD_CODE));
+        }
         match (&code.challenge, shown.verifier) {
             (Some(challenge), Some(verifier))
                 if verify_slices_are_equal(challenge.as_bytes(), s256(verifier).as_bytes()).is_ok() => {}

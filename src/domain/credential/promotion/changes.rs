@@ -2,7 +2,8 @@
 //!
 //! # Why a grant by a user can be exempt
 //! Scripts have always created a user with a password, and then had an administrator assign roles. So those grants are reviewed only
-//! with the setting `review_manual_grants`. A service account looks at nobody, and is never exempt.
+//! with the setting `review_manual_grants`. A service account looks at nobody, and is never exempt. Nor are operator rights, which
+//! no script grants as a user.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,17 +36,16 @@ pub(crate) fn find(diff: &Diff<'_>, caller: &Caller, level: u32) -> Result<BTree
         Some(Principal::User(_)) if reviews_all => !sign_in::reviews_manual_grants(diff.after, diff.account)?,
         Some(_) => !reviews_all,
     };
-    if is_exempt {
-        return Ok(BTreeSet::new());
-    }
 
-    let mut grants = find_memberships(diff, reviews_all)?;
-    if reviews_all {
+    let mut grants = find_operators(diff)?;
+    if !is_exempt {
+        grants.extend(find_memberships(diff, reviews_all)?);
+    }
+    if !is_exempt && reviews_all {
         grants.extend(find_in_groups(diff)?);
         grants.extend(find_in_roles(diff)?);
         grants.extend(find_links(diff)?);
         grants.extend(find_in_api_access(diff)?);
-        grants.extend(find_operators(diff)?);
     }
     Ok(grants.into_iter().map(|(of, right)| Promotion { of, right, by }).collect())
 }
@@ -71,18 +71,20 @@ fn find_memberships(diff: &Diff<'_>, reviews_all: bool) -> Result<Grants, Reject
         }
     }
 
+    let administrative_groups =
+        group::select_administrative(diff.after, diff.account, joining.keys().copied())?;
+    let mut administrative_roles = role::AdministrativeRoles::new(diff.after, diff.account);
+
     let mut grants = Vec::new();
     for (id, members) in joining {
-        if group::is_administrative(diff.after, diff.account, id)? {
+        if administrative_groups.contains(&id) {
             grants.extend(members.into_iter().map(|member| (Promoted::Principal(member), Right::Group(id))));
         }
     }
 
     for change in diff.of(&tables::MEMBERSHIP)?.iter().filter(|one| one.is_added()) {
         let (member, name) = membership::parse_key(&change.key)?;
-        if needs_review(diff, member, reviews_all)?
-            && role::is_administrative(diff.after, diff.account, &name)?
-        {
+        if needs_review(diff, member, reviews_all)? && administrative_roles.contains(&name)? {
             grants.push((Promoted::Principal(member), Right::Role(name)));
         }
     }
@@ -94,11 +96,19 @@ fn find_in_groups(diff: &Diff<'_>) -> Result<Grants, Rejection> {
     let parse =
         |id: Option<&[u8; 16]>| id.map(|id| GroupId::new(Uuid::from_bytes(*id))).ok_or(Rejection::Damaged);
 
-    let mut grants = Vec::new();
+    let mut nestings = Vec::new();
     for change in diff.of(&tables::GROUP_CHILD)?.iter().filter(|one| one.is_added()) {
-        let outer = parse(change.key.first_chunk())?;
-        if group::is_administrative(diff.after, diff.account, outer)? {
-            grants.push((Promoted::Members(parse(change.key.last_chunk())?), Right::Group(outer)));
+        nestings.push((parse(change.key.first_chunk())?, parse(change.key.last_chunk())?));
+    }
+
+    let outer_groups = nestings.iter().map(|(outer, _)| *outer);
+    let administrative_groups = group::select_administrative(diff.after, diff.account, outer_groups)?;
+    let mut administrative_roles = role::AdministrativeRoles::new(diff.after, diff.account);
+
+    let mut grants = Vec::new();
+    for (outer, inner) in nestings {
+        if administrative_groups.contains(&outer) {
+            grants.push((Promoted::Members(inner), Right::Group(outer)));
         }
     }
 
@@ -106,7 +116,7 @@ fn find_in_groups(diff: &Diff<'_>) -> Result<Grants, Rejection> {
         let key = BindingKey::from_bytes(&change.key).ok_or(Rejection::Damaged)?;
         if let Grantee::Group(id) = key.grantee
             && key.on.is_all()
-            && role::is_administrative(diff.after, diff.account, &key.role)?
+            && administrative_roles.contains(&key.role)?
         {
             grants.push((Promoted::Members(id), Right::Role(key.role)));
         }
@@ -170,7 +180,7 @@ fn find_links(diff: &Diff<'_>) -> Result<Grants, Rejection> {
     Ok(grants)
 }
 
-/// Whoever has a credential of a client can get the tokens of its users. Only this list gives those any rights in Conclave: scopes do not.
+/// Whoever has a credential or a redirect URI of a client can get the tokens of its users. Only this list gives those any rights in Conclave: scopes do not.
 fn find_in_api_access(diff: &Diff<'_>) -> Result<Grants, Rejection> {
     let mut grants = Vec::new();
     for change in diff.of(&tables::CLIENT_API_ACCESS)? {
@@ -191,6 +201,7 @@ fn find_in_api_access(diff: &Diff<'_>) -> Result<Grants, Rejection> {
     Ok(grants)
 }
 
+/// Below [`level::CREDENTIAL_REVIEWS`], the diff shows none.
 fn find_operators(diff: &Diff<'_>) -> Result<Grants, Rejection> {
     let mut grants = Vec::new();
     for user in diff.written_operators()?.into_iter().map(Principal::User) {

@@ -1,11 +1,13 @@
 //! Decides what promotions mean for the credentials of a principal. It writes nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use super::{Promoted, Promotion, Right, users};
-use crate::authority::{Me, is_allowed};
+use crate::authority::{KnownRights, Me, is_allowed};
 use crate::credential::machine::{Machine, MachineCredential};
 use crate::credential::origin::{self, AuthorSet, Authors, non_operators};
+use crate::credential::redirects::{self, RedirectTarget};
 use crate::delegation::Manages;
 use crate::federation::groups;
 use crate::openid::client::{self, ClientId};
@@ -17,8 +19,16 @@ pub(super) struct Judge<'r> {
     rows: &'r dyn Read,
     account: AccountId,
     now: Timestamp,
-    /// Whether an author could grant a right. The members of a group mostly have the same authors.
-    decided: BTreeMap<(Principal, Right), bool>,
+    decided: Decisions,
+}
+
+/// By author. The members of a group mostly have the same authors.
+pub(super) type Decisions = BTreeMap<Principal, AuthorRights>;
+
+#[derive(Default)]
+pub(super) struct AuthorRights {
+    could_grant: BTreeMap<Right, bool>,
+    known: Rc<KnownRights>,
 }
 
 pub(super) enum Verdict {
@@ -38,6 +48,10 @@ pub(super) enum Verdict {
         machine: Machine,
         credentials: Vec<MachineCredential>,
     },
+    RevokeRedirects {
+        client: ClientId,
+        targets: Vec<RedirectTarget>,
+    },
     /// A credential with an unknown author stays.
     Warn(Principal),
     WarnClient(ClientId),
@@ -46,6 +60,15 @@ pub(super) enum Verdict {
 impl<'r> Judge<'r> {
     pub(super) const fn new(rows: &'r dyn Read, account: AccountId, now: Timestamp) -> Self {
         Self { rows, account, now, decided: BTreeMap::new() }
+    }
+
+    /// Goes on after writes that have not changed the rights of these authors.
+    pub(super) fn with_decisions(self, decided: Decisions) -> Self {
+        Self { decided, ..self }
+    }
+
+    pub(super) fn into_decisions(self) -> Decisions {
+        self.decided
     }
 
     /// All `promotions` must reach the principal. `machines` are those of a service account.
@@ -83,7 +106,19 @@ impl<'r> Judge<'r> {
             }
         }
 
+        let mut targets = Vec::new();
+        for (target, set) in redirects::read_authors(self.rows, self.account, id)? {
+            if self.could_grant_all(&set.principals, promotions)? {
+                has_unknown |= set.has_unknown;
+            } else {
+                targets.push(target);
+            }
+        }
+
         let mut verdicts = Vec::from_iter(has_unknown.then(|| Verdict::WarnClient(id.clone())));
+        if !targets.is_empty() {
+            verdicts.push(Verdict::RevokeRedirects { client: id.clone(), targets });
+        }
         if !credentials.is_empty() {
             verdicts.push(Verdict::RevokeMachine { machine, credentials });
         }
@@ -91,10 +126,14 @@ impl<'r> Judge<'r> {
     }
 
     fn decide_user(&mut self, user: UserId, promotions: &[&Promotion]) -> Result<Option<Verdict>, Rejection> {
-        if let Some(promotion) = promotions.iter().find(|one| matches!(one.right, Right::Operator(_)))
-            && let Some(authors) = non_operators::find(self.rows, self.account, user)?
-            && !self.could_grant_all(&authors.principals, &[*promotion])?
-        {
+        let Some(promotion) = promotions.iter().find(|one| matches!(one.right, Right::Operator(_))) else {
+            return self.decide_by_lesser_authors(user, promotions);
+        };
+        let Some(authors) = non_operators::find(self.rows, self.account, user)? else {
+            return self.decide_by_lesser_authors(user, promotions);
+        };
+
+        if !self.could_grant_all(&authors.principals, &[*promotion])? {
             let others = origin::authors_of(self.rows, self.account, user)?;
             return Ok(Some(Verdict::RevokeOperator {
                 user,
@@ -102,6 +141,15 @@ impl<'r> Judge<'r> {
             }));
         }
 
+        let warning = authors.has_unknown.then_some(Verdict::Warn(Principal::User(user)));
+        Ok(self.decide_by_lesser_authors(user, promotions)?.or(warning))
+    }
+
+    fn decide_by_lesser_authors(
+        &mut self,
+        user: UserId,
+        promotions: &[&Promotion],
+    ) -> Result<Option<Verdict>, Rejection> {
         let Some(authors) = origin::authors_of(self.rows, self.account, user)? else { return Ok(None) };
         let entitled = self.find_entitled(user, promotions)?;
         if promotions.is_empty() || !users::has_way_in(&authors, entitled) {
@@ -123,8 +171,14 @@ impl<'r> Judge<'r> {
         promotions: &[&Promotion],
     ) -> Result<Vec<Verdict>, Rejection> {
         let principal = Principal::Service(service);
-        // A key that the service account has rotated itself has the authors of the earlier ones.
-        let others = |set: &AuthorSet| &set.principals - &BTreeSet::from([principal]);
+        // A key that the service account has rotated itself has the authors of the earlier ones. A full list must stay full.
+        let others = |set: &AuthorSet| {
+            let mut all = set.principals.clone();
+            if all.len() < origin::MAX_AUTHORS {
+                all.remove(&principal);
+            }
+            all
+        };
 
         let mut verdicts = Vec::new();
         let mut has_unknown = false;
@@ -178,6 +232,11 @@ impl<'r> Judge<'r> {
         authors: &BTreeSet<Principal>,
         promotions: &[&Promotion],
     ) -> Result<bool, Rejection> {
+        // A full list may omit somebody, who could have filled it for that purpose.
+        if authors.len() >= origin::MAX_AUTHORS && level::of(self.rows)? >= level::CREDENTIAL_REVIEWS {
+            return Ok(false);
+        }
+
         for promotion in promotions {
             for author in authors {
                 if !self.could_grant(*author, &promotion.right)?
@@ -203,13 +262,14 @@ impl<'r> Judge<'r> {
     }
 
     fn could_grant(&mut self, author: Principal, right: &Right) -> Result<bool, Rejection> {
-        let key = (author, right.clone());
-        if let Some(known) = self.decided.get(&key) {
-            return Ok(*known);
+        let rights = self.decided.entry(author).or_default();
+        if let Some(could) = rights.could_grant.get(right) {
+            return Ok(*could);
         }
 
-        let could = is_allowed(Me::of(self.rows, self.account, &author).and_then(|me| grant(&me, right)))?;
-        self.decided.insert(key, could);
+        let me = Me::of(self.rows, self.account, &author);
+        let could = is_allowed(me.and_then(|me| grant(&me.knowing(&rights.known), right)))?;
+        rights.could_grant.insert(right.clone(), could);
         Ok(could)
     }
 }

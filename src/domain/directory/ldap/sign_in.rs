@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{provider_of, subject_of};
+use crate::credential::origin::non_operators;
 use crate::federation::sign_in::detail_for;
 use crate::federation::{Provider, Via, exclusive, identity, provider};
 use crate::openid::OpenIdCommand;
@@ -87,6 +88,7 @@ pub(super) fn migrate(
         let password = Password { hash: hash.clone(), set_at: context.at, previous: Vec::new() };
         tables::PASSWORD.put(context.rows, account, id.uuid().as_bytes(), &password)?;
         crate::password_source::forget(context, id);
+        non_operators::record_source(context, id)?;
     }
     Ok(Reply::Changed(may_migrate))
 }

@@ -6,6 +6,7 @@ use super::sync::{self, Mode, Report};
 use super::*;
 use crate::account::DefaultAccount;
 use crate::console::ConsoleCommand;
+use crate::credential::origin::AuthorSet;
 use crate::directory::{DirectoryCommand, ExternalName};
 use crate::end_date::{self, EndDateCommand};
 use crate::federation::{
@@ -226,6 +227,26 @@ fn the_directory_never_gets_the_rights_of_an_operator() {
     // With a new email address it could reset the password.
     world.store(world.now, BOB, with_email("1", "ann", "a@corp.test"));
     assert_eq!(operator::rights(&world.rows, ACCOUNT, &Principal::User(ANN)), Ok(None));
+}
+
+#[test]
+fn a_later_operator_loses_what_came_from_a_directory_that_a_non_operator_controls() {
+    for is_kept in [true, false] {
+        let mut world = World::new(true);
+        if !is_kept {
+            let authors = AuthorSet { principals: [Principal::User(BOB)].into(), has_unknown: false };
+            crate::rows::tables::SOURCE_AUTHORS.put(&mut world.rows, ACCOUNT, &[], &authors).unwrap();
+        }
+        let provider = world.provider.clone();
+        let password = PasswordHash::new("hash".to_owned());
+        let migrate = LdapSourceCommand::MigratePassword { provider, proof: world.proof(), password };
+        assert_eq!(world.run(Action::LdapSource(migrate)), Ok(Reply::Changed(true)));
+        world.store(world.now, BOB, with_email("1", "ann", "a@corp.test"));
+
+        world.make_operator();
+        assert_eq!((world.has_password(ANN), world.user(ANN).email.is_some()), (is_kept, is_kept));
+        assert_eq!(operator::has_lost_credentials(&world.rows, ANN), Ok(!is_kept));
+    }
 }
 
 #[test]

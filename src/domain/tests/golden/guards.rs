@@ -8,12 +8,14 @@ use crate::credential::machine::{MachineAuthors, MachineCredential};
 use crate::credential::origin::{AuthorSet, Authors};
 use crate::credential::promotion::{Promoted, Promotion, PromotionSweep, Right};
 use crate::credential::recovery::{RepairStep, Step};
+use crate::credential::redirects::{RedirectAuthors, RedirectTarget};
 use crate::credential::{Cause, LastingRevocation};
 use crate::ldap::app_password::AppPassword;
 use crate::openid::client::ClientId;
 use crate::openid::cutoff::{Cutoff, Expired};
 use crate::openid::federated::FederatedCredentialId;
 use crate::openid::logout::{Target, Terms};
+use crate::openid::redirect::RedirectUri;
 use crate::openid::secret::ClientSecretId;
 use crate::openid::session::Factor;
 use crate::operator::Rights;
@@ -42,6 +44,11 @@ pub(super) fn machine_authors() -> MachineAuthors {
         of_tokens: set,
         tokens_until: at(),
     }
+}
+
+pub(super) fn redirect_authors() -> RedirectAuthors {
+    let uri = RedirectUri::parse("https://wiki.example/").unwrap();
+    [(RedirectTarget { uri, is_prefix: true }, machine_authors().of_tokens)].into()
 }
 
 pub(super) fn promotion_sweep() -> PromotionSweep {

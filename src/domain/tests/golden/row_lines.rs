@@ -210,6 +210,8 @@ pub(super) fn lines(text: &mut String) {
         CREDENTIAL_AUTHORS(b"id") = guards::authors();
         MACHINE_AUTHORS(b"path") = guards::machine_authors();
         NON_OPERATOR_AUTHORS(b"id") = guards::authors();
+        SOURCE_AUTHORS(&[]) = guards::machine_authors().of_tokens;
+        REDIRECT_AUTHORS(b"id") = guards::redirect_authors();
         LINK_CO_AUTHORS(b"serial") = guards::machine_authors().of_tokens;
         PROMOTION_SWEEP(&[]) = guards::promotion_sweep();
         REVIEW_MANUAL_GRANTS(&[]) = true;

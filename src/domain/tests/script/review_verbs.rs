@@ -4,6 +4,8 @@
 //! job-secret deploy s1, revoke-job-secret deploy s1, link-job deploy robot
 //! job-keys deploy a,b            a key set with these keys
 //! job-api deploy iam:*           `api_access.user`
+//! job-uris deploy a,b            redirect URIs on these hosts; `job-prefixes` likewise
+//! job-redirects deploy           -> https://a/,https://b/
 //! job-credentials deploy         -> keys,secret
 //! authorship svc:robot           -> api_key:hal,public_keys:unknown!    `!` marks a risk
 //! ```
@@ -15,6 +17,8 @@ use crate::credential::{CredentialCommand, authorship};
 use crate::openid::OpenIdCommand;
 use crate::openid::client::{self, ClientId, ClientKeys, ClientSetting};
 use crate::openid::options::ClientOption;
+use crate::openid::prefix;
+use crate::openid::redirect::RedirectUri;
 use crate::openid::secret::{self as secrets, ClientSecretId, NewClientSecret};
 use crate::purge::PurgeCommand;
 use crate::sign_in::SignInSetting;
@@ -25,6 +29,9 @@ pub(super) fn action(words: &Words<'_>, labels: &mut Labels) -> Option<Action> {
     let secret_id = || ClientSecretId(*api_key(words.at(2)).uuid());
     let update =
         |setting| Action::OpenId(OpenIdCommand::UpdateClient { client: client(), settings: vec![setting] });
+    let uris = || -> Vec<_> {
+        words.at(2).split(',').map(|host| RedirectUri::parse(&format!("https://{host}/")).unwrap()).collect()
+    };
     let is_on = words.at(1) == "on";
 
     Some(match words.verb() {
@@ -39,6 +46,8 @@ pub(super) fn action(words: &Words<'_>, labels: &mut Labels) -> Option<Action> {
             let keys: Vec<_> = words.at(2).split(',').map(|key| format!("{key:_<43}")).collect();
             update(ClientSetting::Keys(ClientKeys::Inline(format!("{keys:?}"))))
         }
+        "job-uris" => update(ClientSetting::RedirectUris(uris())),
+        "job-prefixes" => update(ClientSetting::Option(ClientOption::RedirectPrefixes(uris()))),
         "job-api" => {
             let permissions = words.at(2).split(',').map(|text| Permission::parse(text).unwrap()).collect();
             update(ClientSetting::Option(ClientOption::ApiUser(Some(permissions))))
@@ -67,6 +76,12 @@ pub(super) fn answer(
             let has_keys = client::find(rows, account, &id).unwrap().unwrap().value.keys != ClientKeys::None;
             let found = secrets::list(rows, account, &id).unwrap();
             listed(found.iter().map(|_| "secret").chain(has_keys.then_some("keys")).map(str::to_owned))
+        }
+        "job-redirects" => {
+            let id = ClientId::parse(words.at(1)).unwrap();
+            let uris = client::find(rows, account, &id).unwrap().unwrap().value.redirect_uris;
+            let prefixes = prefix::of(rows, account, &id).unwrap().redirect;
+            listed(uris.iter().chain(&prefixes).map(|uri| uri.as_str().to_owned()))
         }
         "authorship" => {
             let found = authorship::list(rows, account, labels.principal(words.at(1)), at).unwrap();
