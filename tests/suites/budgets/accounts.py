@@ -16,6 +16,7 @@ from wire import Headers, bearer, call, sign_in
 PASSWORD = os.environ["PASSWORD"]
 MEMBER = "dev@example.com"
 CALLBACK = "https://app.example.com/callback"
+PROXIED_HOST = "wiki.example.com"
 ANCESTORS = 64
 TEAM_BINDINGS = 5
 
@@ -72,6 +73,8 @@ class LargeAccount(Account):
         self.nest_groups()
         self.create_applications()
         self.connect_other_systems(mock)
+        self.import_users()
+        self.call("PATCH", "/settings", {"status_lists": True})
 
         self.member = sign_in(url, self.id, MEMBER, PASSWORD)
         self.scim = self.create_scim_key()
@@ -85,7 +88,7 @@ class LargeAccount(Account):
         permissions = ["orders:read", *(f"record:action-{number}" for number in range(999))]
         self.create_all("/roles", ({"name": name, "permissions": permissions} for name in self.roles))
         self.call("POST", "/roles", {"name": "reader", "permissions": ["record:read"]})
-        chief = {"name": "chief", "permissions": ["iam:*", "admin:users", "admin:clients"], "manages": {"roles": ["reader"]}}
+        chief = {"name": "chief", "permissions": ["iam:*", "admin:users", "admin:clients", "read:profile"], "manages": {"roles": ["reader"]}}
         self.call("POST", "/roles", chief)
 
         top = self.chain[-1]
@@ -116,15 +119,26 @@ class LargeAccount(Account):
         client = {"redirect_uris": [CALLBACK], "access": access}
         for number in range(self.shape.applications):
             self.call("POST", "/clients", {"id": f"app-{number}", "name": f"App {number}", **client})
+        self.call("POST", "/clients", {"id": "portal", "name": "Portal", "type": "public", **client})
+        self.call("POST", "/clients", {"id": "mail", "name": "Mail", "ldap": {}, "access": access})
+
+        proxied = {"proxy": {"origins": [f"https://{PROXIED_HOST}"]}, "shared_groups": self.teams[:10], "access": access}
+        self.call("POST", "/clients", {"id": "wiki", "name": "Wiki", **proxied})
 
     def connect_other_systems(self, mock: str) -> None:
-        saml = {"entity_id": "https://app.example.com", "acs_urls": ["https://app.example.com/acs"]}
+        saml = {"entity_id": "https://app.example.com", "acs_urls": ["https://app.example.com/acs"], "idp_initiated": True}
         self.call("PATCH", "/clients/app-0", {"saml": saml})
         self.call("PUT", "/clients/app-0/provisioning", {"url": mock, "token": "of-the-mock", "groups": self.teams[:500]})
 
         provider = {"id": "corp", "kind": "oidc", "name": "Corp", "issuer": mock, "client_id": "conclave", "client_secret": "secret"}
         self.names["provider"] = self.call("POST", "/identity-providers", provider)["id"]
         self.names["webhook"] = self.call("POST", "/webhooks", {"url": mock, "types": ["role.delete"]})["id"]
+
+    def import_users(self) -> None:
+        """No email address is valid, so the report has a line for each."""
+        lines = ["email,first name", *(f"invalid {number},Ada" for number in range(10 * self.shape.colleagues))]
+        headers = self.root | {"content-type": "text/csv"}
+        self.names["import"] = call(self.url, "POST", f"{self.api}/imports", headers, "\n".join(lines))["id"]
 
     def create_scim_key(self) -> Headers:
         directory = self.call("POST", "/directories", {"name": "hr"})

@@ -1,4 +1,4 @@
-"""main.py URL PID quick|full [TEXT]: see run.sh. Times are only printed, because they depend on the machine."""
+"""main.py URL PID quick|full [TEXT]: see run.sh. Commas separate several texts. Times are only printed, because they depend on the machine."""
 
 import os
 import signal
@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPException
 from pathlib import Path
 
-from accounts import Account, LargeAccount, Shape, add
+from accounts import Account, LargeAccount, Shape
 from applications import (
     Applications,
     QuietAccount,
@@ -19,7 +19,8 @@ from applications import (
     time_deactivation,
 )
 from reads import Read, list_reads
-from wire import Response, call, send
+from wire import Response, send
+from writes import check_writes
 
 MEMORY_CAP_MIB = 1024
 BURST = 8
@@ -64,7 +65,7 @@ def is_page(response: Response) -> bool:
 
 
 def request_all(account: LargeAccount, pid: int, wanted: str, burst: int) -> None:
-    reads = [read for read in list_reads(account) if wanted in read.route]
+    reads = [read for read in list_reads(account) if any(text in read.route for text in wanted.split(","))]
     statuses: dict[str, Counter[int]] = {}
     slow_paths = set()
     for read in reads:
@@ -83,29 +84,12 @@ def request_all(account: LargeAccount, pid: int, wanted: str, burst: int) -> Non
         figures = f"{response.status} {response.seconds:4.1f} s {response.size / 1e6:5.1f} MB, peak {read_peak_mib(pid)} MiB"
         print(figures, read.route, read.path.partition("?")[2], f"as {read.caller}", dict(others) or "", flush=True)
 
-    # Routes about something that the account lacks, such as an import, end with 404. Those that require the key file end with 401.
+    # Routes about something that the account lacks, such as a logo, end with 404. Those that require the key file end with 401.
     unreached = [route for route, seen in statuses.items() if not seen.keys() & {200, 302, 303, 308, 422, 503}]
     for route in unreached:
         print("not reached:", route, sorted(statuses[route]))
     print(f"time: {account.shape.name}: {sum(seen.total() for seen in statuses.values())} requests to {len(statuses)} routes, {len(unreached)} not reached")
-    assert wanted or len(unreached) < len(statuses) / 3
-
-
-def check_writes(account: LargeAccount) -> None:
-    """All accounts wait for a command. The member is the most expensive caller, and the most expensive subject."""
-    joining = [add("service-accounts/payment-service", team) for team in account.teams[:10]]
-    for method, path, caller, body in [
-        ("POST", "/service-accounts/payment-service/keys", account.member, {}),
-        ("POST", "/transactions", account.member, {"actions": joining}),
-        ("DELETE", f"/groups/{account.teams[0]}/members/users/dev", account.member, None),
-        ("POST", "/users/dev/disable", account.root, None),
-        ("DELETE", f"/groups/{account.chain[0]}", account.root, None),
-    ]:
-        begun = time.monotonic()
-        call(account.url, method, account.api + path, caller, body)
-        print(f"{time.monotonic() - begun:.2f} s {method} {path}", flush=True)
-
-    assert send(account.url, "GET", f"{account.api}/users/me", account.member).status == 401
+    assert wanted or len(unreached) < len(statuses) / 6
 
 
 def time_read(account: Account) -> float:

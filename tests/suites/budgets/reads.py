@@ -11,11 +11,19 @@ from pathlib import Path
 from typing import Any
 from urllib.request import urlopen
 
-from accounts import CALLBACK, MEMBER, PASSWORD, LargeAccount, create_key_account
+from accounts import MEMBER, PASSWORD, LargeAccount, create_key_account
+from flows import (
+    AUTHORIZATION,
+    build_queries,
+    find_status_list,
+    issue_token,
+    sign_in_at_proxy,
+)
 from wire import Headers, Response, bearer, call, sign_in
 
 ROUTES = Path(__file__).parents[2] / "api/route_needs.golden"
-PKCE = f"code_challenge={'A' * 43}&code_challenge_method=S256"
+# It is not in the table of routes.
+FORWARD_AUTH = "GET /forward-auth/{account}/wiki"
 
 # Queries that make a route expensive, by the end of its pattern.
 QUERIES = {
@@ -37,7 +45,8 @@ QUERIES = {
     "/resources/delete": ["type=record&id=42"],
     "/resources/edit": ["type=record&id=42"],
     "/saml/preview": ["user=dev"],
-    "/authorize": [f"client_id=app-1&response_type=code&scope=openid&redirect_uri={CALLBACK}&{PKCE}"],
+    "/authorize": [AUTHORIZATION],
+    "/groups/{group}/end-date": ["member=colleague-0@example.com&from=group"],
 }
 
 
@@ -61,7 +70,7 @@ class Read:
 def list_routes() -> list[str]:
     lines = ROUTES.read_text().splitlines()
     is_read = re.compile(r"^GET |budget Read|/preview:|/plan:|/\.search:")
-    return [line.partition(": ")[0] for line in lines if is_read.search(line)]
+    return [line.partition(": ")[0] for line in lines if is_read.search(line)] + [FORWARD_AUTH]
 
 
 def list_reads(account: LargeAccount) -> Iterator[Read]:
@@ -69,6 +78,7 @@ def list_reads(account: LargeAccount) -> Iterator[Read]:
         operations = json.load(response)["paths"]
     special_callers = sign_in_elsewhere(account)
     bodies = build_bodies(account)
+    all_queries = QUERIES | build_queries(account)
 
     for route in list_routes():
         method, pattern = route.split()
@@ -80,7 +90,7 @@ def list_reads(account: LargeAccount) -> Iterator[Read]:
 
         is_paged = any(parameter.get("name") == "limit" for parameter in operation.get("parameters", []))
         queries = ["limit=200" if is_paged else ""]
-        queries += [query for end, some in QUERIES.items() if pattern.endswith(end) and method == "GET" for query in some]
+        queries += [query for end, some in all_queries.items() if pattern.endswith(end) and method == "GET" for query in some]
 
         usual = {"root": account.root, "member": account.member}
         callers = next((some for start, some in special_callers.items() if pattern.startswith(start)), usual)
@@ -95,10 +105,15 @@ def sign_in_elsewhere(account: LargeAccount) -> dict[str, dict[str, Headers]]:
     url = account.url
     grant = {"grant_type": "password", "username": "dev", "password": PASSWORD}
     token = call(url, "POST", "/api/v1/auth/token", {"x-account-id": account.id}, grant)["access_token"]
+    client = {"clientId": "trading", "name": "Trading", "scopes": ["orders:read"], "audiences": ["trading-api"]}
+    account.names["client_id"] = call(url, "POST", "/api/v1/admin/clients", bearer(token), client)["id"]
+
     operator = {"operator": sign_in(url, "default", "olga", PASSWORD)}
     return {
         "/api/v1/": {"member": bearer(token)},
         "/api/": {"key": create_key_account(url, account.shape.roles)},
+        "/oidc/{account}/userinfo": {"member": issue_token(account)},
+        "/forward-auth/": {"member": sign_in_at_proxy(account)},
         "/scim/": {"directory": account.scim},
         "/console/cluster": operator,
     }
@@ -108,7 +123,7 @@ def fill_pattern(pattern: str, account: LargeAccount) -> list[str]:
     """A parameter without a value in the account gets an ID that does not exist."""
     names = defaultdict(lambda: str(uuid.UUID(int=1)), account.names)
     names |= {"type": "record", "id": "42", "kind": "invitation", "language": "en", "sequence": "1", "node": "1"}
-    names |= {"user_id": names["user"], "client_id": "payment-service"}
+    names |= {"user_id": names["user"], "list": find_status_list(account.member)}
     if pattern.startswith("/scim/"):
         names["id"] = account.inner_group if "/Groups" in pattern else names["user"]
     elif pattern.startswith("/console/cluster/"):

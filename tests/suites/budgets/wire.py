@@ -27,9 +27,9 @@ class Response:
 
 
 def send(url: str, method: str, path: str, headers: Headers, body: Any = None) -> Response:
-    """A text as the body is a form."""
+    """A text as the body is a form, unless the headers name another type."""
     if isinstance(body, str):
-        headers = headers | {"content-type": "application/x-www-form-urlencoded", "origin": url}
+        headers = {"content-type": "application/x-www-form-urlencoded", "origin": url} | headers
     elif body is not None:
         headers = headers | {"content-type": "application/json"}
         body = json.dumps(body)
@@ -51,12 +51,13 @@ def send(url: str, method: str, path: str, headers: Headers, body: Any = None) -
 
 
 def call(url: str, method: str, path: str, headers: Headers, body: Any = None) -> Any:
-    """Sends a request that must succeed, and repeats it if a slow machine has timed out."""
+    """Sends a request that must succeed, and repeats it if a slow machine has timed out, or a sweep is pending."""
     headers = headers | {"idempotency-key": str(uuid.uuid4())}
     for _ in range(20):
         response = send(url, method, path, headers, body)
         if response.status != 503:
             break
+        time.sleep(1)
 
     assert response.status < 300, (method, path, response.status, response.body[:500])
     return json.loads(response.body or "null")
