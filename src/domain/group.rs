@@ -15,6 +15,7 @@ use crate::configuration::{self, Object};
 use crate::end_date::{self, Expiring};
 use crate::membership::Membership;
 use crate::openid::options;
+use crate::role::AdministrativeRoles;
 use crate::rows::tables;
 use crate::rows::void::{self, Range};
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, Spec};
@@ -330,38 +331,35 @@ pub(crate) fn select_giving_rights(
     account: AccountId,
     groups: impl IntoIterator<Item = GroupId>,
 ) -> Result<BTreeSet<GroupId>, Rejection> {
-    let mut giving = BTreeSet::new();
-    let mut known = None;
-    for group in groups {
-        let above = nested::above(rows, account, group)?;
-        if above.ids().any(|one| binding::has_any(rows, account, &Grantee::Group(one))) {
-            giving.insert(group);
-            continue;
-        }
+    let groups: BTreeSet<_> = groups.into_iter().collect();
+    let has_binding = |one| Ok(binding::has_any(rows, account, &Grantee::Group(one)));
+    let mut giving = nested::select_within(rows, account, &groups, has_binding)?;
 
-        let named = known.map_or_else(|| options::named_groups(rows, account), Ok)?;
-        if above.ids().any(|one| named.contains(&one)) {
-            giving.insert(group);
-        }
-        known = Some(named);
+    let others = &groups - &giving;
+    if !others.is_empty() {
+        let named = options::named_groups(rows, account)?;
+        giving.extend(nested::select_within(rows, account, &others, |one| Ok(named.contains(&one)))?);
     }
     Ok(giving)
 }
 
-/// Whether membership gives an administrative permission, or makes a manager.
-pub(crate) fn is_administrative(
+/// Those of the groups in which membership gives an administrative permission, or makes a manager.
+pub(crate) fn select_administrative(
     rows: &dyn Read,
     account: AccountId,
-    group: GroupId,
-) -> Result<bool, Rejection> {
-    for outer in nested::above(rows, account, group)?.ids() {
-        for (name, _) in binding::roles_on(rows, account, &Grantee::Group(outer), &binding::Target::all())? {
-            if crate::role::is_administrative(rows, account, &name)? {
+    groups: impl IntoIterator<Item = GroupId>,
+) -> Result<BTreeSet<GroupId>, Rejection> {
+    let groups: BTreeSet<_> = groups.into_iter().collect();
+    let mut administrative = AdministrativeRoles::new(rows, account);
+
+    nested::select_within(rows, account, &groups, |one| {
+        for (name, _) in binding::roles_on(rows, account, &Grantee::Group(one), &binding::Target::all())? {
+            if administrative.contains(&name)? {
                 return Ok(true);
             }
         }
-    }
-    Ok(false)
+        Ok(false)
+    })
 }
 
 /// Rejects an unknown group in the field of another resource.
@@ -398,10 +396,10 @@ fn is_renamed(
 
 pub(crate) fn may_remove(me: &Me<'_>, group: GroupId, members: &[Principal]) -> Result<(), Rejection> {
     me.remove_from_group(group)?;
-    if gives_rights(me.rows(), me.account(), group)? {
-        members.iter().try_for_each(|member| me.spare_root(member))?;
-    }
-    Ok(())
+
+    // In this order, only a removal of the root user costs a walk.
+    let spared = members.iter().try_for_each(|member| me.spare_root(member));
+    if spared.is_err() && gives_rights(me.rows(), me.account(), group)? { spared } else { Ok(()) }
 }
 
 /// Only real changes count: a member who stays gains nothing.

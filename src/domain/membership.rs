@@ -193,7 +193,7 @@ pub(super) fn set(
         if is_member(context.rows, context.account, principal, name) {
             continue;
         }
-        if role::find(context.rows, context.account, name)?.is_none() {
+        if !role::exists(context.rows, context.account, name) {
             return Err(Rejection::NotFound(Noun::Role));
         }
         is_changed |= add(context, principal, name)?;

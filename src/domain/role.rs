@@ -1,6 +1,6 @@
 //! Roles: named sets of permissions. Some APIs call a permission a scope.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -41,12 +41,40 @@ pub struct RoleChanges {
     pub remove: BTreeSet<Permission>,
 }
 
+/// Answers [`is_administrative`] for many grants, and decodes each role at most once.
+pub(crate) struct AdministrativeRoles<'r> {
+    rows: &'r dyn Read,
+    account: AccountId,
+    known: BTreeMap<RoleName, bool>,
+}
+
+impl<'r> AdministrativeRoles<'r> {
+    pub(crate) const fn new(rows: &'r dyn Read, account: AccountId) -> Self {
+        Self { rows, account, known: BTreeMap::new() }
+    }
+
+    pub(crate) fn contains(&mut self, name: &RoleName) -> Result<bool, Rejection> {
+        if let Some(known) = self.known.get(name) {
+            return Ok(*known);
+        }
+
+        let answer = is_administrative(self.rows, self.account, name)?;
+        self.known.insert(name.clone(), answer);
+        Ok(answer)
+    }
+}
+
 /// The most permissions in a role.
 pub const MAX_PERMISSIONS: usize = 1_000;
 
 /// The role with this name.
 pub fn find(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<Option<Stored<Role>>, Rejection> {
     tables::ROLE.get(rows, account, role.as_str().as_bytes())
+}
+
+/// Does not decode its permissions.
+pub(crate) fn exists(rows: &dyn Read, account: AccountId, role: &RoleName) -> bool {
+    tables::ROLE.has(rows, account, role.as_str().as_bytes())
 }
 
 /// At most `limit` roles that follow `after`, ordered by name.

@@ -11,6 +11,7 @@ use super::sensitive::is_sensitive;
 use super::{has_any, is_on, step_up};
 use crate::authority::Caller;
 use crate::federation::sessions;
+use crate::group::GroupCommand;
 use crate::openid::session as proofs;
 use crate::openid::session::Factor;
 use crate::{
@@ -25,10 +26,17 @@ pub(crate) fn check_proof(context: &Context<'_>, action: &Action) -> Result<(), 
     let Caller::SignedIn { principal: Principal::User(user), session, .. } = context.caller else {
         return Ok(());
     };
-    if !is_sensitive(context, action)? {
+    let (account, at) = (context.account, context.at);
+
+    // Whether a new member is sensitive costs a walk of the groups, for each action of a transaction. Most callers pass either way.
+    let adds_member =
+        matches!(action, Action::Group(GroupCommand::AddMember { .. } | GroupCommand::AddGroup { .. }));
+    let passes_anyway =
+        adds_member && has_recent_factor(context.rows, account, *user, *session, at) == Ok(true);
+    if passes_anyway || !is_sensitive(context, action)? {
         return Ok(());
     }
-    let (account, at) = (context.account, context.at);
+
     let changed = if let Action::Factor(command) = action { Some(command.user()) } else { None };
     let is_own_change = changed == Some(*user);
     let has_factor =

@@ -26,14 +26,10 @@ use crate::{IdentityId, ProviderUid, guard, level, user};
 
 /// Whether a provider sets the members of one of these groups, or of a group inside one.
 pub fn is_any_mapped(rows: &dyn Read, account: AccountId, groups: &[GroupId]) -> Result<bool, Rejection> {
-    for mapping in provider::list(rows, account)?.into_iter().filter_map(|row| row.value.groups) {
-        for mapped in mapping.map.into_values() {
-            if nested::above(rows, account, mapped)?.ids().any(|one| groups.contains(&one)) {
-                return Ok(true);
-            }
-        }
-    }
-    Ok(false)
+    let mappings = provider::list(rows, account)?.into_iter().filter_map(|row| row.value.groups);
+    let mapped = mappings.flat_map(|mapping| mapping.map.into_values()).collect();
+    let above = nested::above_any(rows, account, mapped)?;
+    Ok(groups.iter().any(|group| above.contains(*group)))
 }
 
 /// Sets the memberships, and ends the sessions that lose access by that.
@@ -185,15 +181,12 @@ pub(super) fn would_require_mfa(
     }
 
     let scope = sign_in::mfa_role_scope(rows, account)?;
-    for (group, _) in wanted(context, provider, assertion)?.into_iter().filter(|(_, is_wanted)| *is_wanted) {
-        let above = nested::above(rows, account, group)?;
-        if effective::any_bound_to(rows, account, above.ids().map(Grantee::Group), &demand.roles, scope)?
-            .is_some()
-        {
-            return Ok(true);
-        }
-    }
-    Ok(false)
+    let mut joined = wanted(context, provider, assertion)?;
+    joined.retain(|_, is_wanted| *is_wanted);
+
+    let above = nested::above_any(rows, account, joined.into_keys().collect())?;
+    let grantees = above.ids().map(Grantee::Group);
+    Ok(effective::any_bound_to(rows, account, grantees, &demand.roles, scope)?.is_some())
 }
 
 /// The mapped groups that exist and that no directory manages, and whether the user belongs in each. Several values

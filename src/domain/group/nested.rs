@@ -5,7 +5,7 @@
 //! always complete, and [`MAX_NESTINGS`] bounds their cost.
 
 use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -53,7 +53,64 @@ pub fn all_groups_of(
 
 /// The group, and all groups that contain it.
 pub fn above(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Reached, Rejection> {
-    walk(vec![group], |group| parents_of(rows, account, group))
+    above_any(rows, account, vec![group])
+}
+
+/// The groups, and all groups that contain one of them.
+pub(crate) fn above_any(
+    rows: &dyn Read,
+    account: AccountId,
+    groups: Vec<GroupId>,
+) -> Result<Reached, Rejection> {
+    walk(groups, |group| parents_of(rows, account, group))
+}
+
+/// Those of the groups that match, or are inside a group that matches. No group is visited twice.
+pub(crate) fn select_within(
+    rows: &dyn Read,
+    account: AccountId,
+    groups: &BTreeSet<GroupId>,
+    mut is_match: impl FnMut(GroupId) -> Result<bool, Rejection>,
+) -> Result<BTreeSet<GroupId>, Rejection> {
+    let mut matching = Vec::new();
+    let mut children = BTreeMap::<GroupId, Vec<GroupId>>::new();
+    walk(groups.iter().copied().collect(), |group| {
+        if is_match(group)? {
+            matching.push(group);
+            return Ok(Vec::new());
+        }
+
+        let parents = parents_of(rows, account, group)?;
+        for parent in &parents {
+            children.entry(*parent).or_default().push(group);
+        }
+        Ok(parents)
+    })?;
+
+    let within = walk(matching, |group| Ok(children.remove(&group).unwrap_or_default()))?;
+    Ok(groups.iter().copied().filter(|group| within.contains(*group)).collect())
+}
+
+/// Whether `inner` is `outer`, or inside it. It walks up from one and down from the other in turns, and ends with the shorter walk.
+pub(crate) fn is_within(
+    rows: &dyn Read,
+    account: AccountId,
+    inner: GroupId,
+    outer: GroupId,
+) -> Result<bool, Rejection> {
+    let mut upward = vec![inner];
+    let mut downward = vec![outer];
+    let mut seen_above = BTreeSet::new();
+    let mut seen_below = BTreeSet::new();
+
+    while let Some((higher, lower)) = upward.pop().zip(downward.pop()) {
+        if higher == outer || lower == inner {
+            return Ok(true);
+        }
+        upward.extend(parents_of(rows, account, higher)?.into_iter().filter(|one| seen_above.insert(*one)));
+        downward.extend(children_of(rows, account, lower)?.into_iter().filter(|one| seen_below.insert(*one)));
+    }
+    Ok(false)
 }
 
 /// All groups that contain the group.
@@ -106,7 +163,7 @@ pub(super) fn add(context: &mut Context<'_>, group: GroupId, child: GroupId) -> 
     if is_child(context.rows, context.account, group, child) {
         return Ok(Reply::Changed(false));
     }
-    if above(context.rows, context.account, group)?.contains(child) {
+    if is_within(context.rows, context.account, group, child)? {
         return Err(Rejection::GroupCycle);
     }
     if tables::GROUP_CHILD.count(context.rows, context.account, &[], MAX_NESTINGS) >= MAX_NESTINGS {
@@ -179,11 +236,44 @@ pub(crate) fn key(first: GroupId, second: GroupId) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
     use crate::authority::Caller;
     use crate::group::{self, NewGroup};
     use crate::testing::MemoryRows;
     use crate::{Label, Origin, Timestamp, level};
+
+    proptest! {
+        #[test]
+        fn shared_and_shortened_walks_agree_with_a_walk_from_each_group(
+            nestings in prop::collection::vec((0..10_u128, 0..10_u128), 0..20),
+            asked in prop::collection::vec(0..10_u128, 0..10),
+            marked in prop::collection::vec(0..10_u128, 0..4),
+        ) {
+            let mut rows = MemoryRows::default();
+            let account = AccountId::DEFAULT;
+            let id = |number: u128| GroupId::new(uuid::Uuid::from_u128(number));
+            let since = Membership { since: Timestamp(1) };
+            for (outer, inner) in nestings {
+                tables::GROUP_CHILD.put(&mut rows, account, &key(id(outer), id(inner)), &since).unwrap();
+                tables::GROUP_PARENT.put(&mut rows, account, &key(id(inner), id(outer)), &()).unwrap();
+            }
+            let asked: BTreeSet<_> = asked.into_iter().map(id).collect();
+            let marked: BTreeSet<_> = marked.into_iter().map(id).collect();
+
+            let selected = select_within(&rows, account, &asked, |one| Ok(marked.contains(&one))).unwrap();
+
+            prop_assert!(selected.is_subset(&asked));
+            for inner in asked {
+                let reached = above(&rows, account, inner).unwrap();
+                prop_assert_eq!(selected.contains(&inner), reached.ids().any(|one| marked.contains(&one)));
+                for outer in (0..10).map(id) {
+                    prop_assert_eq!(is_within(&rows, account, inner, outer), Ok(reached.contains(outer)));
+                }
+            }
+        }
+    }
 
     #[test]
     fn a_walk_is_complete_up_to_the_limit_of_nestings() {

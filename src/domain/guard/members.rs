@@ -91,7 +91,7 @@ fn find_changed(diff: &Diff<'_>, summarized: &BTreeSet<String>) -> Result<Vec<Ch
         }
         if !change.is_removed() {
             changed.push(Changed { action: "role.assign", target: format!("role/{name} to {member}") });
-        } else if role::find(rows, account, &name)?.is_some() {
+        } else if role::exists(rows, account, &name) {
             changed.push(Changed { action: "role.unassign", target: format!("role/{name} from {member}") });
         }
     }

@@ -4,8 +4,8 @@
 //! Every old system has a role `admin`, and so has this account. A match by name would create administrators by accident. The
 //! exception is a role that came with its permissions from an export of this product.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::report::{Part, Reason};
 use super::step::{Attempt, Step, recoverable};
@@ -24,6 +24,8 @@ pub(super) struct Grants {
     roles: BTreeMap<RoleName, Result<(), Reason>>,
     groups: BTreeMap<Label, Result<GroupId, Reason>>,
     group_names: BTreeMap<GroupId, String>,
+    /// The groups whose roles may be copied, with those of all groups around them.
+    copyable_groups: BTreeSet<GroupId>,
 }
 
 /// Whether an import from this source may give the role, if its author may.
@@ -125,7 +127,7 @@ impl Step<'_> {
         Ok(recoverable(self.me()?.give_new(std::slice::from_ref(name)))?.map_err(rejected))
     }
 
-    fn decide_group(&self, name: &Label) -> Result<Result<GroupId, Reason>, Rejection> {
+    fn decide_group(&mut self, name: &Label) -> Result<Result<GroupId, Reason>, Rejection> {
         let (rows, account) = (&*self.context.rows, self.context.account);
         let rejected = |rejection| Reason::Rejected { part: Part::Group, name: name.to_string(), rejection };
         let Some(id) = self.group_named(name)? else {
@@ -137,13 +139,31 @@ impl Step<'_> {
         if directory::of_group(rows, account, id)?.is_some() {
             return Ok(Err(rejected(Rejection::ManagedElsewhere)));
         }
-        for outer in nested::above(rows, account, id)?.ids() {
-            for bound in binding::roles_anywhere(rows, account, Grantee::Group(outer))? {
-                if !may_copy_role(rows, account, &self.plan.source, &bound)? {
-                    return Ok(Err(Reason::Administrative(name.to_string())));
-                }
-            }
+        if !self.may_copy_roles_of(id)? {
+            return Ok(Err(Reason::Administrative(name.to_string())));
         }
         Ok(recoverable(self.me()?.add_to_group(id))?.map(|()| id).map_err(rejected))
+    }
+
+    fn may_copy_roles_of(&mut self, id: GroupId) -> Result<bool, Rejection> {
+        let (rows, account) = (&*self.context.rows, self.context.account);
+        let above = nested::walk(vec![id], |inner| {
+            let mut parents = nested::parents_of(rows, account, inner)?;
+            parents.retain(|parent| !self.grants.copyable_groups.contains(parent));
+            Ok(parents)
+        })?;
+
+        let mut roles = BTreeSet::new();
+        for outer in above.ids() {
+            roles.extend(binding::roles_anywhere(rows, account, Grantee::Group(outer))?);
+        }
+        for name in &roles {
+            if !may_copy_role(rows, account, &self.plan.source, name)? {
+                return Ok(false);
+            }
+        }
+
+        self.grants.copyable_groups.extend(above.ids());
+        Ok(true)
     }
 }

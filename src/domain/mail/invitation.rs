@@ -161,12 +161,9 @@ fn gives_administration(
             return Ok(true);
         }
     }
-    for id in groups_of(rows, account, invitation.id)? {
-        if group::is_administrative(rows, account, id)? {
-            return Ok(true);
-        }
-    }
-    Ok(false)
+
+    let groups = groups_of(rows, account, invitation.id)?;
+    Ok(!group::select_administrative(rows, account, groups)?.is_empty())
 }
 
 fn may_give(

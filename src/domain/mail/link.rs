@@ -246,12 +246,9 @@ impl Rule for LinkCommand {
             Self::Invite { roles, .. } => !roles.is_empty(),
             Self::InviteWithProfile { profile, .. } if !profile.attributes.is_empty() => true,
             Self::InviteToGroups { roles, groups, .. } | Self::InviteWithProfile { roles, groups, .. } => {
-                let mut gives_rights = !roles.is_empty();
-                for group in groups {
-                    gives_rights =
-                        gives_rights || group::gives_rights(context.rows, context.account, *group)?;
-                }
-                gives_rights
+                let groups = groups.iter().copied();
+                !roles.is_empty()
+                    || !group::select_giving_rights(context.rows, context.account, groups)?.is_empty()
             }
             Self::CreatePasswordLink { .. }
             | Self::VerifyAddress { .. }

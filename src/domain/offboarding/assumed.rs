@@ -6,13 +6,12 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::uses::{self, Way};
-use crate::group::nested;
-use crate::openid::access::{self, Access, Match};
+use crate::openid::access::{self, Access, Applicant};
 use crate::openid::client::{self, Client, ClientId, GrantType};
 use crate::openid::{prefix, proxy};
 use crate::rows::tables;
 use crate::user::User;
-use crate::{AccountId, Principal, Read, Rejection, Rows, Timestamp, effective, ldap, saml};
+use crate::{AccountId, Principal, Read, Rejection, Rows, Timestamp, ldap, saml};
 
 /// An application that a user may have used.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,19 +50,14 @@ impl Candidates {
             self.0 = Some(list_candidates(rows, account, since)?);
         }
 
-        // `Access::admits` would read these again for each rule.
-        let principal = Principal::User(user.id);
-        let groups = nested::all_groups_of(rows, account, &principal)?;
-        let roles = effective::roles_of(rows, account, &principal)?;
-        let admits = |entry: Match| match entry {
-            Match::Everyone => true,
-            Match::User(id) => id == user.id,
-            Match::Group(id) => groups.contains(id),
-            Match::Role(name) => roles.contains(&name),
-        };
-
-        let admitting = self.0.iter().flatten().filter(|(_, rule)| rule.entries().any(admits));
-        Ok(admitting.map(|(assumed, _)| assumed.clone()).collect())
+        let mut applicant = Applicant::new(rows, account, Principal::User(user.id));
+        let mut selected = Vec::new();
+        for (assumed, rule) in self.0.iter().flatten() {
+            if applicant.find_match(rule)?.is_some() {
+                selected.push(assumed.clone());
+            }
+        }
+        Ok(selected)
     }
 }
 

@@ -7,6 +7,7 @@
 mod applications;
 mod ballast;
 mod end_dates;
+mod guards;
 mod heavy;
 mod products;
 mod purges;
