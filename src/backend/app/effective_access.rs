@@ -116,7 +116,9 @@ impl AccessReader {
     ) -> Result<UserPage, Failure> {
         let (audience, filter) = (audience.clone(), filter.clone());
         self.read_in_background(move |reader, max_steps| match reader.open_roster(&audience)? {
-            Some(roster) => reader.read_page(&roster, (&audience, &filter), after, limit, max_steps),
+            Some(roster) => {
+                reader.read_page(&roster, (&audience, &filter), after, limit, max_steps, &has_room)
+            }
             None => Ok(UserPage::default()),
         })
         .await
@@ -183,6 +185,7 @@ impl AccessReader {
         after: Option<UserId>,
         limit: usize,
         mut steps_left: usize,
+        may_continue: &dyn Fn() -> bool,
     ) -> Result<UserPage, Rejection> {
         // One user more than the page holds shows whether another page follows.
         let most = if filter.is_empty() { limit + 1 } else { MAX_EXAMINED.max(limit + 1) };
@@ -199,7 +202,7 @@ impl AccessReader {
         let goal = PathGoal::Audience(audience.clone());
         let mut page = UserPage::default();
         for id in candidates {
-            if page.next.is_some() && !has_room() {
+            if page.next.is_some() && !may_continue() {
                 return Ok(page);
             }
             if let Some(user) = self.describe_match(id, &goal, filter, &mut steps_left)? {

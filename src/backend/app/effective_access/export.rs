@@ -3,6 +3,7 @@
 use std::io;
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use conclave_import::export::spreadsheet;
@@ -52,6 +53,7 @@ const UNKNOWN: &str = "unknown";
 const USERS_AT_ONCE: usize = 2_000;
 const STEPS_AT_ONCE: usize = 20_000;
 const BINDINGS_AT_ONCE: usize = 1_000;
+const TIME_AT_ONCE: Duration = Duration::from_secs(1);
 
 impl App {
     /// Audits an export and starts it. `reading` counts it among the node's long reads until it ends.
@@ -139,8 +141,10 @@ impl AccessReader {
         let Some(roster) = self.open_roster(audience).map_err(io::Error::other)? else { return Ok(()) };
         let mut after = None;
         loop {
+            let begun = Instant::now();
+            let has_time = || begun.elapsed() < TIME_AT_ONCE;
             let page = self
-                .read_page(&roster, (audience, filter), after, USERS_AT_ONCE, STEPS_AT_ONCE)
+                .read_page(&roster, (audience, filter), after, USERS_AT_ONCE, STEPS_AT_ONCE, &has_time)
                 .map_err(io::Error::other)?;
             for user in &page.users {
                 let id = user.profile.user.id;
