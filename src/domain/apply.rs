@@ -5,7 +5,10 @@
 //! the command is applied, other log entries may have ended the session or removed a role. Only here are check and
 //! effect one step, so this check decides.
 
-use crate::authority::{self, Caller};
+use std::rc::Rc;
+
+use crate::authority::{self, Caller, KnownRights};
+use crate::credential::origin::non_operators;
 use crate::effective::Grantor;
 use crate::openid::revocation::ListedReview;
 use crate::rows::check_available;
@@ -99,11 +102,12 @@ fn perform_transaction(context: &mut Context<'_>, actions: &[Action]) -> Result<
         return Err(Rejection::invalid("actions", "a transaction has 1 to 100 actions"));
     }
 
+    let mut known = Rc::default();
     for action in actions {
         if let Some(why) = action.spec().standalone {
             return Err(Rejection::Misplaced(why.to_owned()));
         }
-        perform(context, action)?;
+        known = perform_next(context, action, known)?;
     }
     Ok(Reply::Done)
 }
@@ -124,7 +128,25 @@ fn check_rehashes(command: &Command) -> Result<(), Rejection> {
 
 /// Authorizes, applies and records one action.
 pub(crate) fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
-    authority::may(context.rows, context.account, context.caller, action)?;
+    perform_knowing(context, action, &Rc::default())
+}
+
+/// The same for one of several actions. Returns what is known for the next one.
+pub(crate) fn perform_next(
+    context: &mut Context<'_>,
+    action: &Action,
+    known: Rc<KnownRights>,
+) -> Result<Rc<KnownRights>, Rejection> {
+    perform_knowing(context, action, &known)?;
+    Ok(known.keep_after(action, context.caller))
+}
+
+fn perform_knowing(
+    context: &mut Context<'_>,
+    action: &Action,
+    known: &Rc<KnownRights>,
+) -> Result<Reply, Rejection> {
+    authority::authorize(context.rows, context.account, context.caller, action, known)?;
     factor::check_proof(context, action)?;
     perform_authorized(context, action)
 }
@@ -139,6 +161,9 @@ pub(crate) fn perform_authorized(context: &mut Context<'_>, action: &Action) -> 
         audit::append_change(context, action, &reply, &before)?;
     }
     touched.record(context, action, &reply)?;
+    if reply != Reply::Changed(false) {
+        non_operators::record_action(context, action)?;
+    }
     if let Some(user) = taken_over.filter(|_| reply != Reply::Changed(false)) {
         operator::revoke_rights(context, user)?;
     }

@@ -11,10 +11,11 @@
 
 pub(super) mod administrators;
 mod grants;
+mod known;
 pub mod permission;
 
-use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeSet;
+use std::rc::Rc;
 
 use crate::delegation::{self, Managed};
 use crate::group::nested::{self, Reached};
@@ -24,12 +25,13 @@ use crate::rule::Callers;
 use crate::settings::{Registration, SettingsChanges};
 use crate::user::UserStatus;
 use crate::{
-    AccountId, Action, Actor, Context, GroupId, Noun, Principal, Rejection, RoleName, SecretHash, SessionId,
+    AccountId, Action, Actor, Context, Noun, Principal, Rejection, RoleName, SecretHash, SessionId,
     Timestamp, UserId, account, directory, effective, holder, membership, role, self_service, session,
     sign_in,
 };
 pub use grants::givable;
 pub(crate) use grants::is_allowed;
+pub(crate) use known::KnownRights;
 
 /// The caller of a command, as found in the rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -113,11 +115,22 @@ pub fn holds(
 /// [`Rejection::Forbidden`] with the missing permission, [`Rejection::Unauthenticated`] for an anonymous
 /// caller, or [`Rejection::NotFound`] if the target does not exist.
 pub fn may(rows: &dyn Read, account: AccountId, caller: &Caller, action: &Action) -> Result<(), Rejection> {
+    authorize(rows, account, caller, action, &Rc::default())
+}
+
+/// Like [`may`], with what earlier decisions know about the same caller.
+pub(crate) fn authorize(
+    rows: &dyn Read,
+    account: AccountId,
+    caller: &Caller,
+    action: &Action,
+    known: &Rc<KnownRights>,
+) -> Result<(), Rejection> {
     if let Action::Transaction(actions) = action {
-        return actions.iter().try_for_each(|action| may(rows, account, caller, action));
+        return actions.iter().try_for_each(|action| authorize(rows, account, caller, action, known));
     }
     if let Action::Hosted { action, .. } = action {
-        return may(rows, account, caller, action);
+        return authorize(rows, account, caller, action, known);
     }
     if let Action::Observe(_) = action {
         system(caller)?;
@@ -134,8 +147,7 @@ pub fn may(rows: &dyn Read, account: AccountId, caller: &Caller, action: &Action
             Caller::SignedIn { principal, is_root, session } => {
                 crate::operator::check_provider_session(rows, account, *session, action)?;
                 let limit = api_access::limit_of(rows, account, *session)?;
-                Me { rows, account, principal, is_root: *is_root, limit, known: KnownRights::default() }
-                    .may(action)
+                Me { rows, account, principal, is_root: *is_root, limit, known: Rc::clone(known) }.may(action)
             }
         },
     }
@@ -149,9 +161,10 @@ pub(super) fn refused(
     caller: &Caller,
     action: &Action,
 ) -> Result<(), Rejection> {
+    let known = Rc::default();
     for action in action.each() {
         if let Err(refusal @ (Rejection::Forbidden(_) | Rejection::Unauthenticated)) =
-            may(rows, account, caller, action)
+            authorize(rows, account, caller, action, &known)
         {
             return Err(refusal);
         }
@@ -210,27 +223,14 @@ pub(super) struct Me<'a> {
     principal: &'a Principal,
     is_root: bool,
     limit: Option<Limit>,
-    known: KnownRights,
-}
-
-/// What one decision has found out so far. Without it, outranking a user costs the product of the user's groups, their roles, the
-/// permissions of these, and the caller's groups: hours, for which every node would stand still.
-#[derive(Default)]
-struct KnownRights {
-    managed: OnceCell<Managed>,
-    groups: OnceCell<Reached>,
-    group_roles: OnceCell<BTreeSet<RoleName>>,
-    /// The roles that the caller may give, each with whether that was as a part of a managed group.
-    givable_roles: RefCell<BTreeSet<(RoleName, bool)>>,
-    /// Likewise, the groups whose roles the caller may give, with those of all groups around them.
-    givable_groups: RefCell<BTreeSet<(GroupId, bool)>>,
+    known: Rc<KnownRights>,
 }
 
 impl<'a> Me<'a> {
     /// A principal outside of a session. Fails with [`Rejection::NotFound`] if it is disabled or deleted.
     pub(super) fn of(rows: &'a dyn Read, account: AccountId, who: &'a Principal) -> Result<Self, Rejection> {
         let is_root = who.standing(rows, account)?.is_root;
-        Ok(Self { rows, account, principal: who, is_root, limit: None, known: KnownRights::default() })
+        Ok(Self { rows, account, principal: who, is_root, limit: None, known: Rc::default() })
     }
 
     /// The caller of a command, if it is signed in.
@@ -240,9 +240,14 @@ impl<'a> Me<'a> {
         Ok(Some(Self::of(rows, account, principal)?.limited(api_access::limit_of(rows, account, *session)?)))
     }
 
+    /// With what earlier decisions know about the same principal and limit.
+    pub(super) fn knowing(self, known: &Rc<KnownRights>) -> Self {
+        Self { known: Rc::clone(known), ..self }
+    }
+
     /// The same principal with the limit of an application's token.
     pub(super) fn limited(self, limit: Option<Limit>) -> Self {
-        Self { limit, known: KnownRights::default(), ..self }
+        Self { limit, known: Rc::default(), ..self }
     }
 
     pub(super) fn rows(&self) -> &dyn Read {
@@ -393,7 +398,7 @@ impl<'a> Me<'a> {
         if let Some(roles) = self.known.group_roles.get() {
             return Ok(roles);
         }
-        let roles = effective::through_groups(self.rows, self.account, self.principal)?;
+        let roles = effective::roles_of_groups(self.rows, self.account, self.groups()?)?;
         Ok(self.known.group_roles.get_or_init(|| roles))
     }
 

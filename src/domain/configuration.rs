@@ -16,9 +16,11 @@ mod guesses;
 mod lockout;
 mod object;
 
+use std::rc::Rc;
+
 use serde::{Deserialize, Serialize};
 
-use crate::apply::perform;
+use crate::apply::perform_next;
 use crate::authority::Me;
 use crate::mail::outbox::MailCommand;
 use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
@@ -110,9 +112,10 @@ impl Plan {
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         self.check(context)?;
         let rights = Rights::of_caller(context)?;
-        let performed = self.actions.iter().try_for_each(|action| perform(context, action).map(drop));
+        let performed =
+            self.actions.iter().try_fold(Rc::default(), |known, action| perform_next(context, action, known));
         // An earlier action may have removed the permission that a later one requires.
-        if let (Some(rights), Ok(()) | Err(Rejection::Forbidden(_))) = (rights, &performed) {
+        if let (Some(rights), Ok(_) | Err(Rejection::Forbidden(_))) = (rights, &performed) {
             rights.must_remain(context)?;
         }
         performed?;

@@ -29,6 +29,7 @@ pub use path::{MAX_LISTED_STEPS, Path, PathGoal, Step, Tracer};
 pub use protocol::{Protocol, is_application};
 pub use user_access::{
     ApplicationAccess, GroupAccess, MAX_LISTED_BINDINGS, RoleAccess, UserAccess, access_of, list_holdings,
+    list_role_pages,
 };
 
 use crate::authority::permission::is_administrative;
@@ -100,8 +101,17 @@ pub fn through_groups(
     account: AccountId,
     principal: &Principal,
 ) -> Result<BTreeSet<RoleName>, Rejection> {
+    roles_of_groups(rows, account, &nested::all_groups_of(rows, account, principal)?)
+}
+
+/// The roles on `*` of these groups.
+pub(crate) fn roles_of_groups(
+    rows: &dyn Read,
+    account: AccountId,
+    groups: &nested::Reached,
+) -> Result<BTreeSet<RoleName>, Rejection> {
     let mut roles = BTreeSet::new();
-    for group in nested::all_groups_of(rows, account, principal)?.ids() {
+    for group in groups.ids() {
         let bound = binding::roles_on(rows, account, &Grantee::Group(group), &Target::all())?;
         roles.extend(bound.into_iter().map(|(role, _)| role));
     }
@@ -172,11 +182,9 @@ pub fn permissions_of(
 ) -> Result<BTreeSet<Permission>, Rejection> {
     let mut permissions = BTreeSet::new();
     for name in roles_of(rows, account, principal)? {
-        if let Some(role) = role::find(rows, account, &name)? {
-            permissions.extend(role.value.permissions);
-        }
+        permissions.extend(role::read_permissions(rows, account, &name)?.unwrap_or_default());
     }
-    Ok(permissions)
+    permissions.into_iter().map(Permission::parse).collect()
 }
 
 /// At most `limit` bindings of the principal and its groups, on any target, including expired ones. The principal's own come first.
@@ -291,8 +299,12 @@ pub(crate) fn has_administrative_rights(
     account: AccountId,
     principal: &Principal,
 ) -> Result<bool, Rejection> {
-    let permissions = permissions_of(rows, account, principal)?;
+    for name in roles_of(rows, account, principal)? {
+        if role::read_permissions(rows, account, &name)?.into_iter().flatten().any(is_administrative) {
+            return Ok(true);
+        }
+    }
+
     Ok(operator::rights(rows, account, principal)?.is_some()
-        || permissions.iter().any(|one| is_administrative(one.as_str()))
         || delegation::of_principal(rows, account, principal)? != delegation::Managed::default())
 }

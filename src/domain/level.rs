@@ -157,6 +157,8 @@ pub const RESOURCE_GUARDS: u32 = 8;
 pub const END_DATE_GRANTORS: u32 = 8;
 /// Offboardings remember the accounts of an earlier provisioning, and the tokens of sessions that a restore deletes.
 pub const LASTING_USES: u32 = 8;
+/// A sweep has shorter pages for principals in many groups.
+pub const WEIGHED_SWEEPS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

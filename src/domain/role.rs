@@ -25,6 +25,9 @@ pub struct Role {
     pub updated_at: Timestamp,
 }
 
+/// The fields of a [`Role`].
+type BorrowedRole<'r> = (&'r str, Option<&'r str>, Vec<&'r str>, Timestamp, Timestamp);
+
 /// The data of a new role.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewRole {
@@ -70,6 +73,17 @@ pub const MAX_PERMISSIONS: usize = 1_000;
 /// The role with this name.
 pub fn find(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<Option<Stored<Role>>, Rejection> {
     tables::ROLE.get(rows, account, role.as_str().as_bytes())
+}
+
+/// The sorted permissions of a role, without a copy of each: a request may ask for hundreds of roles with a thousand.
+pub(crate) fn read_permissions<'r>(
+    rows: &'r dyn Read,
+    account: AccountId,
+    role: &RoleName,
+) -> Result<Option<Vec<&'r str>>, Rejection> {
+    let found: Option<BorrowedRole<'r>> =
+        tables::ROLE.get_borrowed(rows, account, role.as_str().as_bytes())?;
+    Ok(found.map(|(_, _, permissions, ..)| permissions))
 }
 
 /// Does not decode its permissions.
@@ -172,8 +186,8 @@ pub(crate) fn is_administrative(
     account: AccountId,
     name: &RoleName,
 ) -> Result<bool, Rejection> {
-    let Some(role) = find(rows, account, name)? else { return Ok(false) };
-    Ok(role.value.permissions.iter().any(|one| permission::is_administrative(one.as_str()))
+    let Some(permissions) = read_permissions(rows, account, name)? else { return Ok(false) };
+    Ok(permissions.into_iter().any(permission::is_administrative)
         || delegation::of_role(rows, account, name)?.is_some())
 }
 

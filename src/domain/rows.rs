@@ -71,6 +71,17 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         self.get_raw(rows, account, rest).map(decode).transpose()
     }
 
+    /// Like [`Self::get`], as a type with the same encoding that borrows its texts from the row.
+    pub(crate) fn get_borrowed<'r, B: Deserialize<'r>>(
+        &self,
+        rows: &'r dyn Read,
+        account: AccountId,
+        rest: &[u8],
+    ) -> Result<Option<B>, Rejection> {
+        check_available(rows, account)?;
+        self.get_raw(rows, account, rest).map(|row| from_bytes(row.value)).transpose()
+    }
+
     fn get_raw<'r>(&self, rows: &'r dyn Read, account: AccountId, rest: &[u8]) -> Option<RawRow<'r>> {
         let key = self.key(account, rest);
         rows.get(&key).filter(|_| !void::is_hidden(rows, account, &key))

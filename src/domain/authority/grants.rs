@@ -96,22 +96,30 @@ impl Me<'_> {
         if self.is_unlimited_root() {
             return Ok(());
         }
-        let found = role::find(self.rows, self.account, name)?.ok_or(Rejection::NotFound(Noun::Role))?;
+        if !role::exists(self.rows, self.account, name) {
+            return Err(Rejection::NotFound(Noun::Role));
+        }
+
         let is_managed = is_in_managed_group || self.managed()?.has_role(name);
-        self.hold_all(found.value.permissions.iter(), is_managed)?;
+        let has_it_all = self.recall_permission(permission::EVERYTHING)? || self.has_role(name)?;
+        if !has_it_all && let Some(permissions) = role::read_permissions(self.rows, self.account, name)? {
+            self.hold_all(permissions.into_iter(), is_managed)?;
+        }
         if let Some(manages) = delegation::of_role(self.rows, self.account, name)? {
             self.delegate(&manages)?;
         }
-        if is_managed || !self.is_bound_by_strict()? {
-            return Ok(());
-        }
-        if self.uses_own_rights()
-            && (membership::is_member(self.rows, self.account, self.principal, name)
-                || self.group_roles()?.contains(name))
-        {
+
+        if is_managed || has_it_all || !self.is_strict()? {
             return Ok(());
         }
         Err(Rejection::Forbidden(format!("having or managing the role `{name}` (`strict_delegation`)")))
+    }
+
+    /// On `*`, directly or through a group.
+    fn has_role(&self, name: &RoleName) -> Result<bool, Rejection> {
+        Ok(self.uses_own_rights()
+            && (membership::is_member(self.rows, self.account, self.principal, name)
+                || self.group_roles()?.contains(name)))
     }
 
     /// Putting permissions into a role, or among the scopes of a client.
@@ -119,17 +127,32 @@ impl Me<'_> {
         &self,
         permissions: impl Iterator<Item = &'p Permission>,
     ) -> Result<(), Rejection> {
-        self.hold_all(permissions, self.managed()?.is_all)
+        self.hold_all(permissions.map(Permission::as_str), self.managed()?.is_all)
     }
 
     fn hold_all<'p>(
         &self,
-        permissions: impl Iterator<Item = &'p Permission>,
+        permissions: impl Iterator<Item = &'p str>,
         is_managed: bool,
     ) -> Result<(), Rejection> {
-        permissions
-            .filter(|one| !is_managed || permission::is_administrative(one.as_str()))
-            .try_for_each(|one| self.need(one.as_str()))
+        for one in permissions.filter(|one| !is_managed || permission::is_administrative(one)) {
+            // One lookup of `record:*` may settle a thousand permissions.
+            let wildcard = Permission::covering(one).last().unwrap_or_default();
+            if !self.recall_permission(&wildcard)? && !self.recall_permission(one)? {
+                return Err(Rejection::Forbidden(one.to_owned()));
+            }
+        }
+        Ok(())
+    }
+
+    /// Like [`Self::holds`], for permissions that recur in many roles.
+    fn recall_permission(&self, permission: &str) -> Result<bool, Rejection> {
+        if let Some(is_held) = self.known.permissions.borrow().get(permission) {
+            return Ok(*is_held);
+        }
+        let is_held = self.holds(permission)?;
+        self.known.permissions.borrow_mut().insert(permission.to_owned(), is_held);
+        Ok(is_held)
     }
 
     /// Making others managers. A named role or group needs no `iam:` permission, which `"all"` does. So a caller with

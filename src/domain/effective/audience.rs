@@ -180,9 +180,13 @@ impl<'r> Roster<'r> {
     }
 
     fn add_group(&mut self, group: GroupId) -> Result<(), Rejection> {
-        for inner in nested::below(self.rows, self.account, group)?.ids() {
+        // Many entries of a rule may contain the same groups.
+        let mut unvisited = vec![group];
+        while let Some(inner) = unvisited.pop() {
             let users = [inner.uuid().as_bytes().as_slice(), &[Principal::USER_TAG]].concat();
-            self.lists.insert(tables::GROUP_MEMBER.key(self.account, &users));
+            if self.lists.insert(tables::GROUP_MEMBER.key(self.account, &users)) {
+                unvisited.extend(nested::children_of(self.rows, self.account, inner)?);
+            }
         }
         Ok(())
     }
@@ -213,9 +217,10 @@ impl<'r> Roster<'r> {
         self.add_root()?;
         self.add_operators()?;
 
-        for row in role::list(self.rows, self.account, None, usize::MAX)? {
-            if role::is_administrative(self.rows, self.account, &row.value.name)? {
-                self.add_role(&row.value.name)?;
+        for (key, _) in tables::ROLE.revisions(self.rows, self.account) {
+            let name = role::name_in(&key, 0)?;
+            if role::is_administrative(self.rows, self.account, &name)? {
+                self.add_role(&name)?;
             }
         }
         Ok(())

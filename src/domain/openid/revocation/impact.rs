@@ -81,9 +81,13 @@ impl Impact {
 
     /// What all members of a group get: its outer groups, and its roles.
     fn add_group_rights(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        let mut nestings = Vec::new();
         for change in diff.of(&tables::GROUP_CHILD)? {
-            let outer = GroupId::new(first_id(&change.key)?);
-            self.side_of(&change).is_wide |= gives_rights(diff, outer)?;
+            nestings.push((GroupId::new(first_id(&change.key)?), change));
+        }
+        let giving = select_giving_rights(diff, nestings.iter().map(|(outer, _)| *outer).collect())?;
+        for (outer, change) in &nestings {
+            self.side_of(change).is_wide |= giving.contains(outer);
         }
 
         let mut known = None;

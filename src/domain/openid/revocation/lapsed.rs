@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use crate::credential::{Basis, Lapse};
 use crate::federation::sessions::{self as provider_sessions, Lost};
+use crate::group::nested;
 use crate::ldap::app_password::{self, AppPassword};
 use crate::openid::access::{self, Denial};
 use crate::openid::assurance::Assurance;
@@ -20,6 +21,8 @@ use crate::{
 
 /// The most rows of a table that a command reads for a sweep, or for one principal.
 const PAGE: usize = 500;
+/// Each row is judged by all groups of its principal. A search ends early once it has met this many.
+const MAX_GROUPS: usize = 50_000;
 
 /// What the rules reject, although its rows do not say so yet.
 #[derive(Default)]
@@ -43,12 +46,13 @@ pub(super) struct Search<'r> {
     level: u32,
     now: Timestamp,
     read: usize,
+    groups: usize,
     found: Lapsed,
 }
 
 impl<'r> Search<'r> {
     pub(super) fn new(rows: &'r dyn Read, account: AccountId, now: Timestamp) -> Result<Self, Rejection> {
-        Ok(Self { rows, account, level: level::of(rows)?, now, read: 0, found: Lapsed::default() })
+        Ok(Self { rows, account, level: level::of(rows)?, now, read: 0, groups: 0, found: Lapsed::default() })
     }
 
     pub(super) fn finish(self) -> Lapsed {
@@ -63,7 +67,7 @@ impl<'r> Search<'r> {
     ) -> Result<bool, Rejection> {
         let mut is_complete = true;
         for principal in principals.iter().collect::<BTreeSet<_>>() {
-            if self.read >= max_rows {
+            if self.read >= max_rows || self.is_exhausted() {
                 return Ok(false);
             }
             is_complete &= self.read_principal(principal)?;
@@ -90,7 +94,12 @@ impl<'r> Search<'r> {
     ) -> Result<Option<Vec<u8>>, Rejection> {
         let page = tables::LOGOUT_TARGET.scan(self.rows, self.account, prefix, after, PAGE)?;
         for (key, row) in &page {
-            self.check_target(TargetKey::from_bytes(key).ok_or(Rejection::Damaged)?, &row.value)?;
+            let target = TargetKey::from_bytes(key).ok_or(Rejection::Damaged)?;
+            self.count_groups(&Principal::User(target.user))?;
+            self.check_target(target, &row.value)?;
+            if self.is_exhausted() {
+                return Ok(Some(key.clone()));
+            }
         }
         Ok(self.count(page))
     }
@@ -105,7 +114,11 @@ impl<'r> Search<'r> {
             let id = SessionId::new(Uuid::from_bytes(*key.last_chunk().ok_or(Rejection::Damaged)?));
             let found = session::find(self.rows, self.account, id)?.map(|row| row.value);
             if let Some(open) = found.filter(|one| one.ended_at.is_none() && self.now < one.expires_at) {
+                self.count_groups(&open.principal)?;
                 self.check_session(&open)?;
+            }
+            if self.is_exhausted() {
+                return Ok(Some(key.clone()));
             }
         }
         Ok(self.count(page))
@@ -133,6 +146,18 @@ impl<'r> Search<'r> {
         self.read += page.len();
         let is_full = page.len() == PAGE;
         page.pop().filter(|_| is_full).map(|(key, _)| key)
+    }
+
+    /// Groups, and not lookups or time, because all nodes must end the page at the same row.
+    fn count_groups(&mut self, principal: &Principal) -> Result<(), Rejection> {
+        if self.level >= level::WEIGHED_SWEEPS {
+            self.groups += nested::all_groups_of(self.rows, self.account, principal)?.ids().count();
+        }
+        Ok(())
+    }
+
+    const fn is_exhausted(&self) -> bool {
+        self.groups >= MAX_GROUPS
     }
 
     fn check_target(&mut self, key: TargetKey, target: &Target) -> Result<(), Rejection> {

@@ -382,7 +382,7 @@ fn add_sign_in(context: &mut Context<'_>, user: UserId, via: Via, kind: Kind, n:
     expiry::put(context, &tables::LOGOUT_TARGET, &key, &target).unwrap();
 }
 
-fn open_session(context: &mut Context<'_>, principal: Principal, method: Method, id: Uuid) {
+pub(super) fn open_session(context: &mut Context<'_>, principal: Principal, method: Method, id: Uuid) {
     let profile = if method.via().is_some() { TokenProfile::OpenId } else { TokenProfile::Native };
     let opening = Opening {
         id: SessionId::new(id),

@@ -2,16 +2,22 @@
 
 use std::cell::Cell;
 use std::ops::ControlFlow;
+use std::rc::Rc;
 
 use super::ballast::{self, Kind, WORLD, id, label};
 use crate::apply::dispatch;
-use crate::authority::Me;
+use crate::authority::{self, Caller, Me};
 use crate::binding::{BindingCommand, BindingKey, Grantee, Target};
 use crate::group::{GroupCommand, NewGroup};
+use crate::openid::OpenIdCommand;
+use crate::openid::revocation::Sweep;
 use crate::role::{self, NewRole};
-use crate::rows::RawRow;
 use crate::rows::overlay::Changes;
-use crate::{Action, Context, GroupId, Permission, Principal, Read, RoleName, UserId};
+use crate::rows::{RawRow, tables};
+use crate::session::Method;
+use crate::{
+    Action, Context, GroupId, Permission, Principal, Read, Reply, RoleName, SessionId, UserId, membership,
+};
 
 struct CountedLookups<'r>(&'r dyn Read, Cell<usize>);
 
@@ -93,4 +99,47 @@ fn outranking_a_user_costs_the_sum_of_groups_and_roles() {
         lookups
     });
     assert!(many < few * 5 / 2, "{few} and {many} lookups");
+}
+
+#[test]
+fn the_actions_of_a_command_share_the_rights_of_their_caller() {
+    ballast::write(&WORLD.stage, &mut Changes::default(), |context| {
+        add_company(context, 100);
+        let name = RoleName::parse("nested-admin").unwrap();
+        let permissions = [Permission::parse("iam:*").unwrap()].into();
+        role::create(context, &NewRole { name: name.clone(), description: None, permissions }).unwrap();
+        membership::assign(context, &user(0), &name).unwrap();
+        let session = id(Kind::Session, 0);
+        ballast::open_session(context, user(0), Method::Password, session);
+
+        let caller =
+            Caller::SignedIn { principal: user(0), session: SessionId::new(session), is_root: false };
+        let mut known = Rc::default();
+        let mut lookups = Vec::new();
+        for team in [100, 101] {
+            let rows = CountedLookups(context.rows, Cell::new(0));
+            let action = Action::Group(GroupCommand::AddMember { group: group(team), member: user(1) });
+            authority::authorize(&rows, context.account, &caller, &action, &known).unwrap();
+            known = known.keep_after(&action, &caller);
+            lookups.push(rows.1.get());
+        }
+        assert!(lookups[1] < lookups[0] / 10, "{lookups:?}");
+    });
+}
+
+#[test]
+fn a_sweep_has_shorter_pages_for_a_user_in_many_groups() {
+    let pages = [1, 100].map(|size| {
+        ballast::write(&WORLD.stage, &mut Changes::default(), |context| {
+            add_company(context, size);
+            for number in 0..300 {
+                ballast::open_session(context, user(0), Method::Password, id(Kind::Session, number));
+            }
+            tables::REVOCATION_SWEEP.put(context.rows, context.account, &[], &Sweep::Sessions(None)).unwrap();
+
+            let next_page = Action::OpenId(OpenIdCommand::ContinueRevocation);
+            (0..10).take_while(|_| dispatch(context, &next_page) == Ok(Reply::Changed(true))).count()
+        })
+    });
+    assert_eq!(pages, [1, 2]);
 }
