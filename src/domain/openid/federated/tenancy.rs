@@ -51,8 +51,7 @@ const SHARED: &[SharedIssuer] = &[
     SharedIssuer::new("oidc-configuration.audit-log.githubusercontent.com", &[]),
     SharedIssuer::new("oidc.codefresh.io", &["account_id", "account_name", "pipeline_id"])
         .with_prefixes(&[("account:", ':')]),
-    SharedIssuer::new("oidc.modal.com", &["workspace_id", "environment_id", "app_id", "function_id"])
-        .with_prefixes(&[("modal:workspace_id:", ':')]),
+    SharedIssuer::new("oidc.modal.com", &["workspace_id"]).with_prefixes(&[("modal:workspace_id:", ':')]),
     SharedIssuer::new(VERCEL, &["owner_id", "owner", "project_id"]).with_prefixes(&[("owner:", ':')]),
     SharedIssuer::new("proidc.upbound.io", &[]).with_prefixes(&[("mcp:", '/')]),
     SharedIssuer::new("sandboxes.cloud", &["aud"]),
