@@ -93,7 +93,7 @@ struct Author {
     is_trusted: bool,
 }
 
-pub(super) const MAX_AUTHORS: usize = 16;
+pub(crate) const MAX_AUTHORS: usize = 16;
 
 /// # Errors
 /// [`Rejection::Damaged`] if the row cannot be read.

@@ -77,7 +77,8 @@ pub(crate) fn limit_of(
     }
 }
 
-/// The co-authors who can no longer sign in as the author, so that no review of the author finds them.
+/// The co-authors who can no longer sign in as the author, so that no review of the author finds them. A full list may omit
+/// one of them, so it stays full.
 pub(crate) fn list_former_co_authors(
     rows: &dyn Read,
     account: AccountId,
@@ -87,6 +88,9 @@ pub(crate) fn list_former_co_authors(
     let Some(stored) = tables::LINK_CO_AUTHORS.get(rows, account, &link.to_bytes())? else {
         return Ok(BTreeSet::new());
     };
+    if stored.value.principals.len() >= origin::MAX_AUTHORS {
+        return Ok(stored.value.principals);
+    }
 
     let current = origin::list_able_to_sign_in(rows, account, *author, now)?;
     Ok(&stored.value.principals - &current.principals)
@@ -145,7 +149,11 @@ pub(super) fn may_repeat(
         return Ok(false);
     }
 
-    for former in list_former_co_authors(rows, account, (link, author), now)? {
+    let co_authors = list_former_co_authors(rows, account, (link, author), now)?;
+    if co_authors.len() >= origin::MAX_AUTHORS {
+        return Ok(!is_administrative()?);
+    }
+    for former in co_authors {
         if !is_allowed(Me::of(rows, account, &former).and_then(|me| command.authorize(&me)))? {
             return Ok(!is_administrative()?);
         }
