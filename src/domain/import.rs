@@ -29,6 +29,7 @@ mod users;
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Caller, Me, permission};
+use crate::credential::origin::sources;
 use crate::leader_work::{self, Work};
 use crate::openid::api_access::{self, ApiSession};
 use crate::purge::Purge;
@@ -360,6 +361,8 @@ fn start(context: &mut Context<'_>, id: ImportId, plan: &Plan) -> Result<Reply, 
     let Caller::SignedIn { principal, session, .. } = *context.caller else {
         return Err(Rejection::Misplaced("an import has an author".to_owned()));
     };
+    sources::record_import(context)?;
+
     let has_old_report = Purge::ImportReport(id).pending_since(context.rows, account)?.is_some();
     if has_old_report || find(context.rows, account, id)?.is_some() {
         return Err(Rejection::IdTaken);

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::machine::client_in;
-use super::origin::{self, AuthorSet};
+use super::origin::{self, AuthorSet, sources};
 use crate::guard::Diff;
 use crate::openid::client::{self, ClientId};
 use crate::openid::prefix;
@@ -69,6 +69,10 @@ pub(crate) fn record_authors(
             authors.entry(target.clone()).or_default().merge(&caller);
         }
         store(context, &client, &authors)?;
+
+        if !after.is_subset(&before) {
+            sources::record_client_author(context, &client)?;
+        }
     }
     Ok(())
 }

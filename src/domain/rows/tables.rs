@@ -224,7 +224,8 @@ tables! {
     CREDENTIAL_AUTHORS: Authors = 0x2c, since GUARDS, restore Merge, times shift;
     /// By user id, in `default`: only if a holder of `*` who may not operate the cluster has set a credential.
     NON_OPERATOR_AUTHORS: Authors = 0xb5, since CREDENTIAL_REVIEWS, restore Merge, times shift;
-    /// In `default`: who, apart from operators, has changed a provider, a directory or the password source.
+    /// In `default`: who, apart from operators, has changed a provider, a directory or the password source. By client id: who
+    /// has added a credential or a redirect target. That row outlives its client, which a restore can bring back.
     SOURCE_AUTHORS: AuthorSet = 0xb7, since CREDENTIAL_REVIEWS, restore KeepCurrent, times none;
     /// By client id.
     REDIRECT_AUTHORS: RedirectAuthors = 0xbc, since CREDENTIAL_REVIEWS, restore FromBackup, times none;

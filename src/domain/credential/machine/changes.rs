@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 use super::{Machine, MachineAuthors, MachineCredential, client_in};
-use crate::credential::origin::{self, AuthorSet};
+use crate::credential::origin::{self, AuthorSet, sources};
 use crate::guard::Diff;
 use crate::openid::client::{self, ClientId, ClientKeys};
 use crate::rows::tables;
@@ -129,6 +129,10 @@ impl MachineChange {
             before.store(context, &MachineAuthors::NONE)?;
         }
         let Some(machine) = &self.after else { return Ok(()) };
+
+        if let Some(id) = machine.client().filter(|_| !self.written.is_empty()) {
+            sources::record_client_author(context, id)?;
+        }
 
         let mut former = std::mem::take(&mut authors.by_credential);
         for credential in machine.list_credentials(context.rows, context.account, context.at)? {

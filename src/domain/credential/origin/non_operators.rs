@@ -37,6 +37,7 @@ pub(crate) fn behind_caller(context: &Context<'_>) -> Result<AuthorSet, Rejectio
         // An import outlives its session, which may have been a provider's.
         all.principals = sources::read_authors(context)?.principals;
     }
+    all.merge(&sources::read_token_holders(context)?);
 
     // The authors of an operator's own credentials have passed a review.
     if let Principal::User(user) = principal
@@ -162,7 +163,7 @@ pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Reje
     store(context, user, None)
 }
 
-fn are_recorded(context: &Context<'_>) -> bool {
+pub(super) fn are_recorded(context: &Context<'_>) -> bool {
     context.level >= level::CREDENTIAL_REVIEWS && context.account == AccountId::DEFAULT
 }
 

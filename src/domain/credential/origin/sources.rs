@@ -3,10 +3,15 @@
 //!
 //! # Why all sources share one list, which never shrinks
 //! Whoever controls one can sign in as any administrator, and change the others in that name.
+//!
+//! # Why each client has its own list
+//! Whoever has added a credential or a redirect target may get the tokens of its users, but not those of other clients.
 
 use super::{AuthorSet, non_operators};
 use crate::authority::Caller;
 use crate::guard::{Change, Diff};
+use crate::openid::api_access;
+use crate::openid::client::ClientId;
 use crate::rows::tables;
 use crate::{AccountId, Context, Principal, Read, Rejection, ServiceId, directory};
 
@@ -45,6 +50,44 @@ pub(crate) fn record_author(context: &mut Context<'_>, change: SourceChange) -> 
         return Ok(());
     }
     tables::SOURCE_AUTHORS.put(context.rows, context.account, &[], &authors)
+}
+
+/// Call this if the caller has added a credential or a redirect target. The client may get API access later.
+pub(crate) fn record_client_author(context: &mut Context<'_>, id: &ClientId) -> Result<(), Rejection> {
+    let by = non_operators::of_caller(context)?;
+    if by.is_empty() {
+        return Ok(());
+    }
+
+    let mut authors = read_client_authors(context, id)?;
+    authors.merge(&by);
+    tables::SOURCE_AUTHORS.put(context.rows, context.account, id.as_str().as_bytes(), &authors)
+}
+
+/// Those who may have the caller's token, if an application acts for a user.
+pub(super) fn read_token_holders(context: &Context<'_>) -> Result<AuthorSet, Rejection> {
+    if let Some(session) = context.caller.session()
+        && let Some(mark) = api_access::mark_of(context.rows, context.account, session)?
+        && mark.is_of_user()
+    {
+        return read_client_authors(context, &mark.client);
+    }
+    Ok(AuthorSet::default())
+}
+
+/// An import that outlives its session has only the shared list, so the holders of its token join that.
+pub(crate) fn record_import(context: &mut Context<'_>) -> Result<(), Rejection> {
+    if !non_operators::are_recorded(context) || read_token_holders(context)?.is_empty() {
+        return Ok(());
+    }
+
+    let is_first = !has_source(context.rows, context.account);
+    record_author(context, SourceChange { is_first })
+}
+
+fn read_client_authors(context: &Context<'_>, id: &ClientId) -> Result<AuthorSet, Rejection> {
+    let stored = tables::SOURCE_AUTHORS.get(context.rows, context.account, id.as_str().as_bytes())?;
+    Ok(stored.map(|row| row.value).unwrap_or_default())
 }
 
 fn find(context: &Context<'_>) -> Result<Option<AuthorSet>, Rejection> {
