@@ -1,10 +1,12 @@
 //! A credential gains no rights after it was set.
 
+use conclave::auth::kek::Kek;
 use serde_json::json;
 use support::browser::{Browser, posted};
-use support::harness::{NEW_PASSWORD, OPENID_BASE, World};
+use support::harness::{Account, NEW_PASSWORD, OPENID_BASE, Own, PASSWORD, World};
 use support::openid::{Application, CALLBACK, account_with, code_in};
 use support::proofs::{Key, assertion};
+use support::scim::Directory;
 
 #[tokio::test]
 async fn a_restore_drops_a_key_that_is_newer_than_its_backup() {
@@ -128,4 +130,32 @@ async fn more_api_access_revokes_the_redirect_uri_of_a_lesser_administrator_with
         json!([own])
     );
     assert_eq!(portal.redeem(2, &code).await.is(400).json["error"], "invalid_grant");
+}
+
+#[tokio::test]
+async fn a_later_operator_loses_the_password_from_the_directory_of_a_non_operator() {
+    let node = Own::start(1, "").await;
+    let key = Kek::read_file(&node.data(0).with_file_name("conclave.kek")).unwrap();
+    let operator = key.operator_token().expose().clone();
+    let mut account =
+        Account { id: "default".to_owned(), email: String::new(), root: String::new(), token: String::new() };
+
+    // Only the first administrator operates the cluster.
+    for (admin, user, is_revoked) in [("boss", "ann", false), ("mal", "ben", true)] {
+        let body = json!({"username": admin, "password": PASSWORD});
+        node.post(0, "/v1/cluster/admins").by(&operator).json(&body).await.is(201);
+        account.token = account.sign_in(&node, 0, admin, PASSWORD).await.is(200).text("access_token");
+        let settings = json!({"name": format!("of-{admin}"), "passwords": true});
+        let directory = Directory::create(&node, &account, settings).await;
+        let id = directory.user(&json!({"userName": user, "password": NEW_PASSWORD})).await;
+        account.sign_in(&node, 0, user, NEW_PASSWORD).await.is(200);
+
+        let path = format!("/v1/cluster/operators/{user}");
+        node.put(0, &path).by(&operator).json(&json!({"rights": "read"})).await.is(204);
+
+        account.sign_in(&node, 0, user, NEW_PASSWORD).await.is(if is_revoked { 401 } else { 200 });
+        let listed = node.get(0, "/v1/cluster/operators").by(&operator).await.is(200).json;
+        let entry = listed["operators"].as_array().unwrap().iter().find(|one| one["id"] == id).unwrap();
+        assert_eq!(entry["credentials_revoked"], is_revoked);
+    }
 }
