@@ -3,8 +3,6 @@
 //! The client generates the key, which is a UUID. It is looked up by its hash, among all accounts. The account
 //! has an id of its own, so a rotation or recovery of the key does not move any data.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 
 use crate::account::{self, Owner};
@@ -59,16 +57,13 @@ pub struct Holdings {
 
 /// Counts the data of an account. This reads all of it, so call it only for rare operations.
 pub fn holdings(rows: &dyn Read, account: AccountId) -> Result<Holdings, Rejection> {
-    let members = tables::MEMBERSHIP.scan(rows, account, &[], None, usize::MAX)?;
-    let members: BTreeSet<_> =
-        members.iter().filter_map(|(key, _)| key.get(..Principal::KEY_BYTES)).collect();
-    let permissions = tables::PERMISSION_ROLE.scan(rows, account, &[], None, usize::MAX)?;
-    let permissions: BTreeSet<_> =
-        permissions.iter().filter_map(|(key, _)| key.split(|byte| *byte == 0).next()).collect();
+    let members = tables::MEMBERSHIP.count_heads(rows, account, |key| key.get(..Principal::KEY_BYTES));
+    let permissions =
+        tables::PERMISSION_ROLE.count_heads(rows, account, |key| key.split(|byte| *byte == 0).next());
     Ok(Holdings {
-        roles: tables::ROLE.scan(rows, account, &[], None, usize::MAX)?.len(),
-        members: members.len(),
-        permissions: permissions.len(),
+        roles: tables::ROLE.count(rows, account, &[], usize::MAX),
+        members,
+        permissions,
         subject_keys: subject_key::count(rows, account)?,
         has_settings: settings::find(rows, account)?.is_some(),
     })

@@ -196,6 +196,31 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         void::read_visible(rows, account, self.tag, |rows| rows.count(&self.key(account, prefix), limit))
     }
 
+    /// The number of different first parts among the keys. It keeps only the last one, and does not decode the rows.
+    pub(super) fn count_heads(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        head_of: impl Fn(&[u8]) -> Option<&[u8]>,
+    ) -> usize {
+        let prefix = self.key(account, &[]);
+        let mut last: Option<Vec<u8>> = None;
+        let mut count = 0;
+
+        void::read_visible(rows, account, self.tag, |rows| {
+            rows.scan(&prefix, None, &mut |key, _| {
+                if let Some(head) = head_of(key.get(prefix.len()..).unwrap_or_default())
+                    && last.as_deref() != Some(head)
+                {
+                    last = Some(head.to_vec());
+                    count += 1;
+                }
+                ControlFlow::Continue(())
+            });
+        });
+        count
+    }
+
     /// The rest and revision of each row, without decoding. They are equal as long as no row has changed.
     pub fn revisions(&self, rows: &dyn Read, account: AccountId) -> Vec<(Vec<u8>, u64)> {
         let prefix = self.key(account, &[]);
@@ -483,6 +508,18 @@ mod tests {
         assert!(table.revisions(&rows, account).is_empty());
         assert_eq!(table.count(&rows, account, &[], 1), 0);
         table.visit(&rows, account, &mut |_| panic!("the row is hidden"));
+    }
+
+    #[test]
+    fn keys_with_the_same_head_count_once() {
+        let mut rows = crate::testing::MemoryRows::default();
+        let account = AccountId::DEFAULT;
+        let table = &tables::PERMISSION_ROLE;
+        for (permission, role) in [("read", "a"), ("read:all", "a"), ("read", "z"), ("write", "a")] {
+            rows.put(&table.key(account, &joined(permission.as_bytes(), role.as_bytes())), &[]);
+        }
+
+        assert_eq!(table.count_heads(&rows, account, |key| key.split(|byte| *byte == 0).next()), 3);
     }
 
     #[test]

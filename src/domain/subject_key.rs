@@ -92,7 +92,8 @@ pub fn list(rows: &dyn Read, account: AccountId, subject: SubjectId) -> Result<V
 
 /// The number of keys of all subjects in the account.
 pub fn count(rows: &dyn Read, account: AccountId) -> Result<usize, Rejection> {
-    Ok(tables::SUBJECT_KEY.scan(rows, account, &[], None, usize::MAX)?.len())
+    crate::rows::check_available(rows, account)?;
+    Ok(tables::SUBJECT_KEY.count(rows, account, &[], usize::MAX))
 }
 
 /// Whether the subject has a valid key at `now`. A strict account requires this.
