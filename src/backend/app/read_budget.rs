@@ -239,9 +239,9 @@ impl Usage {
             BudgetClass::Write if is_modest => (usize::MAX, usize::MAX),
             // A form with an error shows its page again, however large that is.
             BudgetClass::Write | BudgetClass::LargeWrite => (quarters(9), quarters(6)),
-            BudgetClass::LargeRead if is_modest => (quarters(8), quarters(5)),
+            // An export must not keep out the usual reads of its account.
+            BudgetClass::Read | BudgetClass::LargeRead if is_modest => (quarters(8), quarters(5)),
             BudgetClass::LargeRead => (quarters(8), quarters(4)),
-            BudgetClass::Read if is_modest => (quarters(5), quarters(5)),
             BudgetClass::Read => (quarters(4), quarters(4)),
         };
 

@@ -105,6 +105,7 @@ async fn an_unsent_export_leaves_room_for_writes_and_other_accounts() {
     let body = first.run(pin!(async { read_with_memory(own, 30) })).await.unwrap();
     let unsent = first.count_response(body.into()).unwrap();
 
+    assert_eq!(read(BudgetClass::Read, own, 1).await, Ok(()));
     assert_eq!(read(BudgetClass::LargeRead, own, 3).await, Err(BudgetExceeded::SharedMemory));
     for class in [BudgetClass::Write, BudgetClass::LargeWrite] {
         assert_eq!(read(class, own, 5).await, Ok(()));
