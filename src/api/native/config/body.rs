@@ -16,6 +16,7 @@ use crate::domain::AccountId;
 use crate::handler::{Input, InputSource};
 use crate::http::json;
 use crate::http::problem::Problem;
+use crate::native::export::begin_long_read;
 use crate::signed::Signed;
 
 /// A caller, and its request with the whole body.
@@ -37,11 +38,15 @@ impl Authorized for Uploaded {
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let mut call = call.clone();
         call.context.deadline = Instant::now() + TIMEOUT;
-        let signed = Signed::authorize(api, &call).await;
-        let account = signed.as_ref().ok().map(|signed| signed.caller.account());
+        // Without a slot, any user could fill the account's memory with stalled uploads.
+        let admitted = Signed::authorize(api, &call)
+            .await
+            .and_then(|signed| Ok((begin_long_read(&api.app, &signed.caller)?, signed)));
+        let account = admitted.as_ref().ok().map(|(_, signed)| signed.caller.account());
+
         // A client that is still sending would see a broken connection, and not that its token has expired.
         let body = tokio::time::timeout(TIMEOUT, read(&call, account)).await;
-        let signed = signed?;
+        let (_slot, signed) = admitted?;
         call.set_body(body.map_err(|_| incomplete())??.into());
         call.context.deadline = Instant::now() + TIMEOUT;
         Ok(Self { signed, call })
