@@ -20,6 +20,7 @@ use crate::app::console::export::{Found, RecordsOf};
 use crate::app::feed::SLOWEST;
 use crate::app::permit::{ReadAudit, ReadClients, ReadGroups, ReadSessions, ReadUsers};
 use crate::app::read_budget::BudgetClass;
+use crate::app::read_budget::spawn_stream;
 use crate::app::record::{Lost, LostLine, RecordView};
 use crate::app::{App, Caller, Failure};
 use crate::domain::audit::{AuditRecord, Trail};
@@ -94,7 +95,7 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
     let tells_others = page.holds(permission::READ_AUDIT)?;
     let (app, session) = (Arc::clone(page.app), caller.session());
     let export = Export { app, account, user: id, session, tells_others, to };
-    tokio::spawn(export.run(beginning, reading));
+    spawn_stream(export.run(beginning, reading));
     let mut response = stream::reply("application/json", parts);
     let name = format!("attachment; filename=\"user-{id}.json\"");
     let name = HeaderValue::from_str(&name).map_err(|_| Problem::internal())?;

@@ -18,6 +18,7 @@ use tokio::time::timeout;
 use super::App;
 use super::admit::reads::LongRead;
 use super::feed::SLOWEST;
+use super::read_budget::spawn_stream;
 use super::scans::start_unqueued;
 use crate::domain::{AccountId, Rejection};
 
@@ -64,7 +65,7 @@ impl App {
         let writing = start_unqueued(move || write(written));
 
         let app = Arc::clone(self);
-        tokio::spawn(async move {
+        spawn_stream(async move {
             let sent = timeout(LONGEST, pass_on(from, &to, move || authorize(&app))).await;
             let ended = match sent.map_err(io::Error::from).flatten() {
                 Ok(()) => writing.await.map_err(io::Error::other).flatten(),

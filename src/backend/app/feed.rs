@@ -19,6 +19,7 @@ use conclave_cluster::state::View;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
+use super::read_budget::spawn_stream;
 use crate::app::permit::ReadAudit;
 use crate::app::slots::{Budget, Slot, Slots};
 use crate::app::{App, Caller, Failure};
@@ -166,7 +167,7 @@ impl App {
         };
         let (to, texts) = mpsc::channel(WAITING);
         let feed = Feed { subscription, write, to, at, app: Arc::clone(self), _slot: slot };
-        tokio::spawn(feed.run(first, applied));
+        spawn_stream(feed.run(first, applied));
         Ok(texts)
     }
 

@@ -1,7 +1,7 @@
 //! Gives each request a budget of rows, memory and time for its reads.
 //!
 //! The router and the LDAP server run every request in [`ReadBudget::run`], and scans inherit the budget. Views report their reads to it,
-//! so a handler does nothing. Tasks that a request spawns have no budget: downloads, feeds, imports and backups.
+//! so a handler does nothing. Tasks that a request spawns have no limits: downloads, feeds, imports and backups. See [`spawn_stream`].
 //!
 //! # Why a read is stopped by unwinding
 //! A view that ran out must not say "no such row": that row may be a revocation. An error would do the same wherever a caller treats
@@ -67,6 +67,8 @@ pub enum BudgetClass {
     LargeWrite,
     /// None: for streams, which have limits of their own, and for revocations whose reads grow with the account.
     Unlimited,
+    /// None either, but it takes turns with reads.
+    Stream,
 }
 
 /// Why a request was stopped.
@@ -231,7 +233,7 @@ impl Usage {
         // What the request's account may hold, and what all accounts but the largest may.
         let (own_limit, shared_limit) = match self.class {
             // An upload has limits of its own, and frees its memory on other threads.
-            BudgetClass::Unlimited => return Ok(()),
+            BudgetClass::Unlimited | BudgetClass::Stream => return Ok(()),
             BudgetClass::Read | BudgetClass::Write if self.bytes > node.max_bytes => {
                 return Err(BudgetExceeded::Memory(node.max_bytes));
             }
@@ -291,6 +293,22 @@ pub fn has_room() -> bool {
     !usage.class.limits_rows() || !(is_late || is_large)
 }
 
+/// Spawns the task that writes a download or a feed. Nothing stops it, but a long read leaves the worker to other tasks: such a
+/// task authorizes its caller again for each part.
+pub fn spawn_stream(stream: impl Future<Output = ()> + Send + 'static) {
+    const NEVER: Duration = Duration::from_hours(30 * 365 * 24);
+
+    let budget =
+        current_budget().map(|request| request.node.open(BudgetClass::Stream, Instant::now() + NEVER));
+    let mut stream = Box::pin(stream);
+    tokio::spawn(async move {
+        match budget {
+            Some(budget) => budget.run(stream.as_mut()).await.unwrap_or(()),
+            None => stream.await,
+        }
+    });
+}
+
 /// Counts the memory that the request has taken without reading a row. Like a read, this may unwind.
 pub fn charge_memory(account: AccountId) {
     count_as_rows(account, 0);
@@ -348,7 +366,7 @@ pub(super) fn record_command() {
     usage.class = match usage.class {
         BudgetClass::Read | BudgetClass::Write => BudgetClass::Write,
         BudgetClass::LargeRead | BudgetClass::LargeWrite => BudgetClass::LargeWrite,
-        BudgetClass::Unlimited => BudgetClass::Unlimited,
+        BudgetClass::Unlimited | BudgetClass::Stream => usage.class,
     };
     usage.has_written = true;
     usage.rows = 0;

@@ -20,6 +20,7 @@ use crate::api::sentence::names::{Name, Names};
 use crate::app::admit::reads::LongRead;
 use crate::app::feed::SLOWEST;
 use crate::app::permit::ReadAudit;
+use crate::app::read_budget::spawn_stream;
 use crate::app::record::{FORMAT, FirstLine, HeadView, Lost, LostLine, RecordView, TrailName};
 use crate::app::{App, Failure};
 use crate::csv;
@@ -73,7 +74,7 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
     let chain = Chain { account, trail: trail.into() };
     let (app, session) = (Arc::clone(page.app), page.caller.session());
     let export = Export { app, session, chain, trail, query, filter, format, to };
-    tokio::spawn(export.run(reading));
+    spawn_stream(export.run(reading));
     let (content_type, extension) = match format {
         Format::Csv => ("text/csv; charset=utf-8", "csv"),
         Format::Jsonl => ("application/jsonl", "jsonl"),

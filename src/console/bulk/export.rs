@@ -14,6 +14,7 @@ use crate::api::Answer;
 use crate::api::reply::time;
 use crate::app::feed::SLOWEST;
 use crate::app::permit::{ReadGroups, ReadUsers};
+use crate::app::read_budget::spawn_stream;
 use crate::app::user_list::{Wanted, locked_until};
 use crate::app::{App, Caller, Failure, Permit};
 use crate::csv;
@@ -58,7 +59,7 @@ pub(super) async fn all(page: &Page<'_>) -> Answer {
     let reading = page.begin_long_read()?;
     let (to, parts) = mpsc::channel(4);
     let (app, caller) = (Arc::clone(page.app), page.caller.clone());
-    tokio::spawn(async move {
+    spawn_stream(async move {
         let sent = send(&app, &caller, &filter, has_groups, &to).await;
         // A stalled download must not block another one.
         drop(reading);

@@ -12,7 +12,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::{block_in_place, spawn_blocking};
 use tokio::time::timeout_at;
 
-use super::{BudgetExceeded, ReadBudget};
+use super::{BudgetClass, BudgetExceeded, ReadBudget};
 use crate::app::slots::{Budget, Slot, Turns};
 use crate::domain::AccountId;
 
@@ -60,7 +60,8 @@ impl LaneTicket {
 
         let account = budget.lock().account.unwrap_or(AccountId::CLUSTER);
         let is_read = budget.is_read();
-        let lane = if is_read { &budget.node.read_lane } else { &budget.node.write_lane };
+        let is_stream = budget.lock().class == BudgetClass::Stream;
+        let lane = if is_read || is_stream { &budget.node.read_lane } else { &budget.node.write_lane };
         self.thread = self.thread.take().or_else(|| lane.threads.take(account, SHARED_THREADS));
         if self.thread.is_none() {
             return if is_read { Err(BudgetExceeded::SharedThreads) } else { Ok(()) };

@@ -188,6 +188,25 @@ async fn a_long_handler_lets_the_only_worker_run_other_tasks() {
     assert_eq!(request.await.unwrap(), Ok(()));
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_stream_outlasts_its_request_and_lets_the_only_worker_run_other_tasks() {
+    static OTHER_TASK_RAN: AtomicBool = AtomicBool::new(false);
+    let (end_request, request_ended) = oneshot::channel();
+    let (end_stream, stream_ended) = oneshot::channel();
+    let stream = async {
+        request_ended.await.unwrap();
+        tokio::spawn(async { OTHER_TASK_RAN.store(true, Ordering::Relaxed) });
+        while !OTHER_TASK_RAN.load(Ordering::Relaxed) {
+            read_rows(2 * ROWS);
+        }
+        end_stream.send(()).unwrap();
+    };
+
+    run(&create_node(ROWS), BudgetClass::Read, async { spawn_stream(stream) }).await.unwrap();
+    end_request.send(()).unwrap();
+    assert_eq!(stream_ended.await, Ok(()));
+}
+
 #[tokio::test]
 async fn a_write_goes_on_after_a_preview_an_index_and_each_command() {
     let write = async {
