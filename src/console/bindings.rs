@@ -100,6 +100,8 @@ impl Assignments {
         let mut is_cut = grants.len() > SHOWN;
         grants.truncate(SHOWN);
         let may_assign = page.holds(permission::ASSIGN_ROLES)?;
+        let is_allowed = page.prepare_decisions()?;
+
         let mut list = Vec::new();
         let mut links_left = MAX_LINKS;
         for grant in grants {
@@ -115,7 +117,7 @@ impl Assignments {
             let verb = if key.member().is_some() { "remove-role" } else { "unbind" };
             let remove = match path {
                 Some(path) if may_assign && through.is_empty() => {
-                    page.may(page.view, &key.clone().delete())?.then(|| format!("{path}/{verb}"))
+                    is_allowed(&key.clone().delete()).then(|| format!("{path}/{verb}"))
                 }
                 Some(_) | None => None,
             };
@@ -180,6 +182,7 @@ impl Grantees {
     }
 
     fn list(page: &Page<'_>, bindings: &[Binding], has_buttons: bool) -> Result<Self, Problem> {
+        let is_allowed = page.prepare_decisions()?;
         let (names, mut list) = (Names::new(page)?, Vec::new());
         for binding in bindings.iter().take(MAX_GRANTEES) {
             let holder = match &binding.key.grantee {
@@ -187,7 +190,7 @@ impl Grantees {
                 Grantee::Group(group) => Holder::Group(GroupLink::new(page, *group)?),
             };
             let key = &binding.key;
-            let may_remove = has_buttons && page.may(page.view, &key.clone().delete())?;
+            let may_remove = has_buttons && is_allowed(&key.clone().delete());
             let remove = may_remove.then(|| role_form::key_of(&key.grantee));
             list.push(Bound { holder, role: key.role.clone(), scope: Scope::new(page, binding)?, remove });
         }

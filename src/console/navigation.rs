@@ -151,7 +151,7 @@ impl Navigation {
             account,
             logo: brand.and_then(|(brand, revision)| brand.logo.map(|_| revision)),
             current,
-            groups: groups(view, page.caller)?,
+            groups: groups(view, page.caller, |permission| page.recall_permission(permission))?,
             is_operator,
             cluster_badge: is_operator.then(|| super::cluster::badge(page)).flatten(),
             user_id,
@@ -192,7 +192,7 @@ pub(super) fn elsewhere(page: &Page<'_>) -> Result<Vec<(String, String)>, Proble
 /// The start page of a user: the console. A user who may not see it gets My apps, or the profile if there is no tile.
 pub(super) fn home(view: &View, caller: &Caller) -> Result<String, Rejection> {
     let account = caller.account();
-    if !groups(view, caller)?.is_empty() {
+    if !groups(view, caller, |permission| caller.holds(view, permission))?.is_empty() {
         return Ok(format!("/console/{account}"));
     }
     if operator::rights_in(view, account, &caller.principal(), caller.session())?.is_some() {
@@ -207,12 +207,16 @@ pub(super) fn home(view: &View, caller: &Caller) -> Result<String, Rejection> {
 }
 
 /// The links that a user may follow, by heading.
-fn groups(view: &View, caller: &Caller) -> Result<Vec<(&'static str, Vec<&'static Link>)>, Rejection> {
+fn groups(
+    view: &View,
+    caller: &Caller,
+    holds: impl Fn(&str) -> Result<bool, Rejection>,
+) -> Result<Vec<(&'static str, Vec<&'static Link>)>, Rejection> {
     let (mut groups, managed) = (Vec::new(), caller.managed(view)?);
     for (heading, all) in GROUPS {
         let mut links = Vec::new();
         for link in all {
-            if managed.replaces_for_some(link.permission) || caller.holds(view, link.permission)? {
+            if managed.replaces_for_some(link.permission) || holds(link.permission)? {
                 links.push(link);
             }
         }

@@ -160,6 +160,10 @@ impl<'r> Page<'r> {
 impl Page<'_> {
     /// Whether the user has a permission of [`authority::permission`]. The navigation and the buttons depend on it.
     pub(super) fn holds(&self, permission: &str) -> Result<bool, Problem> {
+        Ok(self.recall_permission(permission)?)
+    }
+
+    pub(super) fn recall_permission(&self, permission: &str) -> Result<bool, Rejection> {
         let known = || self.known_permissions.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(holds) = known().get(permission) {
             return Ok(*holds);
@@ -193,6 +197,12 @@ impl Page<'_> {
     pub(super) fn may(&self, view: &View, action: &Action) -> Result<bool, Rejection> {
         let by = authority::caller(view, self.account, &self.caller.actor(), self.app.now(view))?;
         Ok(authority::may(view, self.account, &by, action).is_ok())
+    }
+
+    /// The same for the buttons of a list.
+    pub(super) fn prepare_decisions(&self) -> Result<impl Fn(&Action) -> bool, Rejection> {
+        let by = authority::caller(self.view, self.account, &self.caller.actor(), self.now())?;
+        Ok(authority::prepare_decisions(self.view, self.account, by))
     }
 
     /// The permit to read [`Page::rows`].

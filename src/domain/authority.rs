@@ -118,6 +118,12 @@ pub fn may(rows: &dyn Read, account: AccountId, caller: &Caller, action: &Action
     authorize(rows, account, caller, action, &Rc::default())
 }
 
+/// Answers [`may`] for any number of actions, and reads the caller's groups once.
+pub fn prepare_decisions(rows: &dyn Read, account: AccountId, caller: Caller) -> impl Fn(&Action) -> bool {
+    let known = Rc::default();
+    move |action| authorize(rows, account, &caller, action, &known).is_ok()
+}
+
 /// Like [`may`], with what earlier decisions know about the same caller.
 pub(crate) fn authorize(
     rows: &dyn Read,
