@@ -55,7 +55,10 @@ def call(url: str, method: str, path: str, headers: Headers, body: Any = None) -
     headers = headers | {"idempotency-key": str(uuid.uuid4())}
     for _ in range(20):
         response = send(url, method, path, headers, body)
-        if response.status != 503 and not (response.status == 409 and b"revocation_pending" in response.body):
+        if response.status == 409 and b"revocation_pending" in response.body:
+            # The same key would get the same rejection.
+            headers["idempotency-key"] = str(uuid.uuid4())
+        elif response.status != 503:
             break
         time.sleep(1)
 

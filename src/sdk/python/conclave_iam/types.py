@@ -1502,7 +1502,9 @@ class FederatedCredential(TypedDict):
     single_use: bool
     """Whether each token is accepted only once."""
     warning: NotRequired[str]
-    """Only if it accepts the tokens of other customers of its issuer: what it lacks. Replace such a credential."""
+    """Only if it names no tenant of a shared issuer: what it lacks. Such a credential accepts no token, so replace
+    it.
+    """
 
 
 class FederatedCredentialPage(TypedDict):
@@ -1522,8 +1524,8 @@ class FederatedTokenResult(TypedDict):
     credential: str
     """The credential's ID."""
     failed_rule: str | None
-    """The first rule that the token fails: `format`, `issuer`, `audience`, `expiry`, `claim`, `keys`, `signature` or
-    `single_use`. `null` if it is accepted.
+    """The first rule that the token fails: `format`, `issuer`, `audience`, `expiry`, `claim`, `tenant`, `keys`,
+    `signature` or `single_use`. `null` if it is accepted.
     """
     label: str
     """The credential's label."""
@@ -3596,6 +3598,10 @@ class OpenedAccount(TypedDict):
 
 
 class Operator(TypedDict):
+    credentials_revoked: bool
+    """Whether granting these rights revoked the user's credentials, because somebody without them may have set one."""
+    has_email: bool
+    """Whether the user has an email address, with which to reset the password."""
     id: str
     """The user's ID."""
     login: str

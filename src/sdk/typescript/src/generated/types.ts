@@ -1474,7 +1474,10 @@ export interface FederatedCredential {
   label: string;
   /** Whether each token is accepted only once. */
   single_use: boolean;
-  /** Only if it accepts the tokens of other customers of its issuer: what it lacks. Replace such a credential. */
+  /**
+   * Only if it names no tenant of a shared issuer: what it lacks. Such a credential accepts no token, so replace
+   * it.
+   */
   warning?: string;
 }
 
@@ -1493,8 +1496,8 @@ export interface FederatedTokenResult {
   /** The credential's ID. */
   credential: string;
   /**
-   * The first rule that the token fails: `format`, `issuer`, `audience`, `expiry`, `claim`, `keys`, `signature` or
-   * `single_use`. `null` if it is accepted.
+   * The first rule that the token fails: `format`, `issuer`, `audience`, `expiry`, `claim`, `tenant`, `keys`,
+   * `signature` or `single_use`. `null` if it is accepted.
    */
   failed_rule: string | null;
   /** The credential's label. */
@@ -3561,6 +3564,10 @@ export interface OpenedAccount {
 }
 
 export interface Operator {
+  /** Whether granting these rights revoked the user's credentials, because somebody without them may have set one. */
+  credentials_revoked: boolean;
+  /** Whether the user has an email address, with which to reset the password. */
+  has_email: boolean;
   /** The user's ID. */
   id: string;
   /** The user's username or email address. */
