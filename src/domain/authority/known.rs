@@ -35,10 +35,18 @@ impl KnownRights {
         match find_sole_grantee(action) {
             Some(Grantee::Principal(other)) if other != *me => self,
             Some(Grantee::Group(group)) if self.groups.get().is_some_and(|mine| !mine.contains(group)) => {
-                self.givable_groups.borrow_mut().clear();
+                self.forget_group(group);
                 self
             }
             Some(_) | None => Rc::default(),
+        }
+    }
+
+    /// All groups around a givable one are listed too, so no decision depends on a group that is not listed.
+    fn forget_group(&self, group: GroupId) {
+        let mut givable = self.givable_groups.borrow_mut();
+        if givable.contains(&(group, false)) || givable.contains(&(group, true)) {
+            givable.clear();
         }
     }
 }
