@@ -63,6 +63,8 @@ struct Operator {
     credentials_revoked: bool,
     #[serde(default)]
     has_email: bool,
+    #[serde(default)]
+    has_unknown_authors: bool,
 }
 
 const PATH: &str = "/v1/cluster/operators";
@@ -76,9 +78,16 @@ pub(super) async fn run(config: &Config, command: &OperatorCliCommand) -> Result
             operator::send(config, "PUT", &path_of(name), Some(&body)).await?;
             say(&format!("{name} can {does} the cluster in the console"));
 
-            for one in list(config).await? {
-                if one.credentials_revoked && !before.contains(&one) {
-                    note(&describe_revocation(&one));
+            for one in list(config).await?.iter().filter(|one| !before.contains(one)) {
+                if one.credentials_revoked {
+                    note(&describe_revocation(one));
+                }
+                if one.has_unknown_authors {
+                    note(&format!(
+                        "warning: credentials of {} may have an unknown author, and those were not reviewed. If in doubt, \
+                         recover the user as an operator.",
+                        printable(&one.login)
+                    ));
                 }
             }
         }
@@ -108,9 +117,9 @@ async fn list(config: &Config) -> Result<Vec<Operator>, Failure> {
 
 fn describe_revocation(of: &Operator) -> String {
     let next = if of.has_email {
-        "The user can reset the password by email, or an operator can set one."
+        "An operator can set a new password. With an SMTP server, the user can reset it by email."
     } else {
-        "The user has no email address now, so an operator must set a new password."
+        "The user has no email address, so an operator must set a new password."
     };
     format!(
         "warning: somebody without these rights may have set credentials of {}. Revoked: the password, sessions, links and \

@@ -192,6 +192,9 @@ pub(super) fn open_default(context: &mut Context<'_>, new: &DefaultAccount) -> R
         return Ok(Reply::Changed(false));
     }
     add(context, Owner::Cluster { has_had_admin: false })?;
+    if context.level >= level::CREDENTIAL_REVIEWS {
+        tables::AUTHORS_COMPLETE.put(context.rows, context.account, &[], &())?;
+    }
     key::add(context, &new.key)?;
     for role in &new.roles {
         role::create(context, role)?;

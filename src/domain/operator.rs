@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::audit::{self, Observation, Trail};
 use crate::authority::Me;
+use crate::credential::origin::{self, non_operators};
 use crate::credential::{self, Cause};
 use crate::factor;
 use crate::factor::phones;
@@ -240,6 +241,16 @@ pub fn has_lost_credentials(rows: &dyn Read, user: UserId) -> Result<bool, Rejec
     let granted_at = tables::OPERATOR.revision(rows, user.uuid().as_bytes());
     let last = credential::last_lasting(rows, AccountId::DEFAULT, user)?;
     Ok(last.is_some_and(|last| last.cause == Cause::Promoted && Some(last.recovered_at) == granted_at))
+}
+
+/// Whether somebody whom no row names may have set a credential of the user. In an account from an earlier release, that holds for
+/// new users too: its applications, providers and administrators' passwords have no authors.
+pub fn has_unknown_authors(rows: &dyn Read, user: UserId) -> Result<bool, Rejection> {
+    let account = AccountId::DEFAULT;
+    let recorded = [non_operators::find(rows, account, user)?, origin::authors_of(rows, account, user)?];
+
+    Ok(!tables::AUTHORS_COMPLETE.has(rows, account, &[])
+        || recorded.iter().flatten().any(|one| one.has_unknown))
 }
 
 /// Makes the user an operator, or changes the user's rights.

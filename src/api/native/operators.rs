@@ -66,6 +66,8 @@ struct OperatorView {
     credentials_revoked: bool,
     /// Whether the user has an email address, with which to reset the password.
     has_email: bool,
+    /// Whether a credential may have an author who was not recorded, as in an account from before 0.6.0. A grant does not revoke it.
+    has_unknown_authors: bool,
 }
 
 impl From<Rights> for RightsName {
@@ -100,6 +102,7 @@ async fn list(_: Operator, api: &Api, call: &Call) -> Result<Shown<Operators>, P
             rights: rights.into(),
             credentials_revoked,
             has_email,
+            has_unknown_authors: operator::has_unknown_authors(&rows, id)?,
         });
     }
     Ok(Shown::new(rows.revision(), &Operators { operators }))

@@ -68,7 +68,10 @@ async fn list_authors(api: &mut Connection, owner: &OwnerArgs) -> Result<(), Fai
 
     if !api.prints_json {
         if credentials.is_empty() {
-            note(&printable(&format!("The credentials of {} have no recorded authors.", owner.name())));
+            note(&printable(&format!(
+                "The credentials of {} have no recorded authors without `*`.",
+                owner.name()
+            )));
             return Ok(());
         }
         for credential in &mut credentials {

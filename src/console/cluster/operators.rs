@@ -117,7 +117,10 @@ async fn set_rights(page: &Page<'_>, user: UserId, operate: bool) -> Answer {
     }
 
     change(page, OperatorCommand::Set { user, rights }).await?;
-    let message = format!("{} {} now.", name_of(page, user)?, label(rights).to_lowercase());
+    let mut message = format!("{} {} now.", name_of(page, user)?, label(rights).to_lowercase());
+    if operator::has_unknown_authors(page.view, user)? {
+        message.push_str(" Their credentials may have an unknown author. If in doubt, recover the user.");
+    }
     page.done(HOME, &message, None)
 }
 

@@ -227,6 +227,8 @@ tables! {
     /// In `default`: who, apart from operators, has changed a provider, a directory or the password source. By client id: who
     /// has added a credential or a redirect target. That row outlives its client, which a restore can bring back.
     SOURCE_AUTHORS: AuthorSet = 0xb7, since CREDENTIAL_REVIEWS, restore KeepCurrent, times none;
+    /// In `default`: only if these authors were recorded since it was created. A backup of an earlier release lacks it.
+    AUTHORS_COMPLETE: () = 0xbf, since CREDENTIAL_REVIEWS, restore FromBackup, times none;
     /// By client id.
     REDIRECT_AUTHORS: RedirectAuthors = 0xbc, since CREDENTIAL_REVIEWS, restore FromBackup, times none;
     /// By service account, then client. A restore keeps only machine credentials that the backup has too.

@@ -130,6 +130,7 @@ scripts!(
     resources,
     reviewed_grants,
     later_operators,
+    upgraded_operators,
     saml_providers,
     roles,
     self_service,

@@ -211,6 +211,7 @@ pub(super) fn lines(text: &mut String) {
         MACHINE_AUTHORS(b"path") = guards::machine_authors();
         NON_OPERATOR_AUTHORS(b"id") = guards::authors();
         SOURCE_AUTHORS(&[]) = guards::machine_authors().of_tokens;
+        AUTHORS_COMPLETE(&[]) = ();
         REDIRECT_AUTHORS(b"id") = guards::redirect_authors();
         LINK_CO_AUTHORS(b"serial") = guards::machine_authors().of_tokens;
         PROMOTION_SWEEP(&[]) = guards::promotion_sweep();

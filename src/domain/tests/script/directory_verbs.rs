@@ -184,6 +184,9 @@ pub(super) fn answer(
             let found = user::find_password(rows, account, labels.user(first)).unwrap();
             return Some(found.map_or_else(|| "none".to_owned(), |row| row.value.hash.phc().to_owned()));
         }
+        "has-unknown-authors" => {
+            return Some(yes_no(crate::operator::has_unknown_authors(rows, labels.user(first)).unwrap()));
+        }
         "awaits-approval" => {
             let user = user::existing(rows, account, labels.user(first)).unwrap();
             return Some(yes_no(approval::is_pending(rows, account, &user).unwrap()));

@@ -3602,6 +3602,10 @@ class Operator(TypedDict):
     """Whether granting these rights revoked the user's credentials, because somebody without them may have set one."""
     has_email: bool
     """Whether the user has an email address, with which to reset the password."""
+    has_unknown_authors: bool
+    """Whether a credential may have an author who was not recorded, as in an account from before 0.6.0. A grant does
+    not revoke it.
+    """
     id: str
     """The user's ID."""
     login: str

@@ -3568,6 +3568,11 @@ export interface Operator {
   credentials_revoked: boolean;
   /** Whether the user has an email address, with which to reset the password. */
   has_email: boolean;
+  /**
+   * Whether a credential may have an author who was not recorded, as in an account from before 0.6.0. A grant does
+   * not revoke it.
+   */
+  has_unknown_authors: boolean;
   /** The user's ID. */
   id: string;
   /** The user's username or email address. */
