@@ -35,10 +35,15 @@ pub(super) fn read(text: &str) -> Result<Vec<Node>, SyntaxError> {
         // Hundreds of objects may share one anchor. The other limits bound what aliases expand to.
         budget.enforce_alias_anchor_ratio = false;
     }
-    serde_saphyr::from_multiple_with_options(text, options).map_err(|error| {
+    let documents: Vec<Node> = serde_saphyr::from_multiple_with_options(text, options).map_err(|error| {
         let line = error.location().map_or(1, |location| location.line());
-        SyntaxError { line, detail: explain(&error.render_with_formatter(&UserMessageFormatter), text, line) }
-    })
+        let detail = explain(&error.render_with_formatter(&UserMessageFormatter), text, line);
+        find_odd_space(text, line).unwrap_or(SyntaxError { line, detail })
+    })?;
+
+    // An indentation of such spaces is valid: it becomes a part of the key.
+    let indented = documents.iter().find_map(find_indented_key).and_then(|line| find_odd_space(text, line));
+    indented.map_or(Ok(documents), Err)
 }
 
 /// The version and the name come first, and an empty line separates the sections.
@@ -59,6 +64,32 @@ pub(super) fn write(config: &Value) -> Result<String, Failure> {
         text.push_str(&serde_saphyr::to_string_with_options(&json!({name: content}), options)?);
     }
     Ok(text)
+}
+
+/// The first space up to `last_line` that YAML takes for a letter, where it needs a space. The parser notices only later.
+fn find_odd_space(text: &str, last_line: u64) -> Option<SyntaxError> {
+    (1..=last_line).zip(text.lines()).find_map(|(line, source)| {
+        let content = source.trim_start_matches([' ', '-']);
+        let value =
+            content.split_once(':').filter(|_| !content.starts_with('#')).map_or("", |(_, value)| value);
+        let space =
+            [content, value].iter().filter_map(|part| part.chars().next()).find(|c| is_odd_space(*c))?;
+
+        let name = if matches!(space, '\u{a0}' | '\u{2007}' | '\u{202f}') { "no-break" } else { "Unicode" };
+        let detail =
+            format!("this line has a {name} space (U+{:04X}): YAML requires plain spaces", u32::from(space));
+        Some(SyntaxError { line, detail })
+    })
+}
+
+/// The line of the first section whose name begins with such a space.
+fn find_indented_key(document: &Node) -> Option<u64> {
+    let Node::Map(members) = document else { return None };
+    members.iter().find(|(_, key, _)| key.starts_with(is_odd_space)).map(|(line, ..)| *line)
+}
+
+fn is_odd_space(letter: char) -> bool {
+    letter.is_whitespace() && !letter.is_ascii()
 }
 
 fn explain(message: &str, text: &str, line: u64) -> String {
@@ -119,5 +150,22 @@ impl<'de> Visitor<'de> for NodeVisitor {
             members.push((key.referenced.line(), key.value, value));
         }
         Ok(Node::Map(members))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::read;
+
+    #[test]
+    fn a_no_break_space_is_named_with_its_own_line() {
+        for (text, line) in
+            [("version:\u{a0}1\nroles: {}\n", 1), ("version: 1\nroles:\n\u{a0}\u{a0}a: {}\n", 3)]
+        {
+            let error = read(text).err().unwrap();
+            assert_eq!(error.line, line);
+            assert!(error.detail.contains("no-break space (U+00A0)"), "{}", error.detail);
+        }
+        assert!(read("name: Prix\u{a0}:\u{a0}5\n").is_ok());
     }
 }
