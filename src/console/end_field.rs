@@ -55,17 +55,21 @@ const MAX_OFFSET: i16 = 14 * 60;
 impl EndField {
     /// The field in the submitted form, or an empty one.
     pub(super) fn read(page: &Page<'_>, texts: &'static EndTexts) -> Result<Self, Problem> {
-        let pairs = all_pairs(page.call.form_text()?);
+        Ok(Self::in_form(page.call.form_text()?, texts))
+    }
+
+    pub(super) fn in_form(form: &str, texts: &'static EndTexts) -> Self {
+        let pairs = all_pairs(form);
         let value = |field: &str| pairs.iter().find(|(name, _)| name == field).map(|(_, text)| text.clone());
 
         let offset = value(OFFSET).and_then(|text| text.parse::<i16>().ok());
-        Ok(Self {
+        Self {
             texts,
             text: value(FIELD).unwrap_or_default(),
             shown: value(SHOWN).unwrap_or_default(),
             offset: offset.filter(|minutes| (-MAX_OFFSET..=MAX_OFFSET).contains(minutes)).unwrap_or_default(),
             error: None,
-        })
+        }
     }
 
     /// The field for a date that is stored. It keeps what the user has typed instead.

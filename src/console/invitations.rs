@@ -10,6 +10,7 @@ use warp::http::StatusCode;
 
 use self::list::Invited;
 use super::attribute_rows::AttributeRows;
+use super::end_field::{self, EndField, EndTexts};
 use super::forms::{Errors, rule};
 use super::frame::{Frame, Section, Undo};
 use super::page::{Page, page};
@@ -26,7 +27,7 @@ use crate::domain::mail::invitation::{self, Invitation, MAX_A_DAY, MAX_AT_ONCE, 
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::{self, ItemId};
 use crate::domain::{
-    Action, Email, GroupId, Label, Noun, Rejection, RoleName, UserName, level, operator, user,
+    Action, Email, GroupId, Label, Noun, Rejection, RoleName, Timestamp, UserName, level, operator, user,
 };
 use crate::http::problem::Problem;
 use crate::http::query::{self, encode};
@@ -58,6 +59,8 @@ struct Invitations {
     language: LanguageField,
     /// `None` during a rolling upgrade, until all nodes can store a profile.
     profile: Option<ProfileFields>,
+    /// The same for the end date.
+    end: Option<EndField>,
     errors: Errors,
     /// The links to pass on, each with its address.
     links: Vec<(String, String)>,
@@ -79,6 +82,7 @@ struct Terms {
     groups: Vec<GroupId>,
     language: Option<Label>,
     profile: Profile,
+    end_date: Option<Timestamp>,
 }
 
 /// A new invitation.
@@ -109,6 +113,11 @@ struct Cursor {
 const PAGE: usize = 50;
 /// The maximum number of fields in the form behind "Undo".
 const MAX_UNDO: usize = 20;
+const END: EndTexts = EndTexts {
+    id: end_field::FIELD,
+    label: "End date",
+    hint: "The users are disabled then, as at the end of a contract.",
+};
 
 fn path_of(page: &Page<'_>) -> String {
     format!("/console/{}/invitations", page.account)
@@ -157,6 +166,7 @@ impl Invitations {
             groups,
             language: LanguageField::new(text),
             profile: (level::of(rows)? >= level::INVITATION_PROFILES).then_some(profile),
+            end: (level::of(rows)? >= level::INVITATION_END_DATES).then(|| EndField::in_form(text, &END)),
             errors: Errors::default(),
             links: Vec::new(),
             list,
@@ -206,12 +216,13 @@ async fn send(page: &Page<'_>) -> Answer {
         Ok(emails) => emails,
     };
     let profile = template.resolve_profile(page, &emails, &request)?;
+    let end = template.errors.check(end_field::FIELD, EndField::read(page, &END)?.parse(page));
     let is_valid = template.error.is_none() && template.roles.is_valid() && template.groups.error.is_none();
-    let Some(profile) = profile.filter(|_| is_valid) else {
+    let Some((profile, end)) = profile.zip(end).filter(|_| is_valid) else {
         return page.invalid(&template);
     };
 
-    let terms = Terms { roles, groups, language, profile };
+    let terms = Terms { roles, groups, language, profile, end_date: end.map(|end| end.time) };
     let mut report = Report::default();
     report.invite(page, &emails, &terms, &request).await?;
     report.respond(page, page.call.form_text()?).await
@@ -254,6 +265,7 @@ impl Report {
                 terms.groups.clone(),
                 terms.language.clone(),
                 terms.profile.clone(),
+                terms.end_date,
             );
             let result = match self.failure.take() {
                 Some(failure) => Err(failure),
@@ -354,7 +366,8 @@ async fn send_again(page: &Page<'_>) -> Answer {
     for Invitation { id, email, roles, language, .. } in chosen.into_iter().filter(|one| one.by.is_some()) {
         if user::find_by_login(page.view, page.account, email.as_str())?.is_none() {
             let groups = invitation::groups_of(page.view, page.account, id)?;
-            let terms = Terms { roles, groups, language, profile: repeatable_profile(page, id)? };
+            let end_date = invitation::end_date_of(page.view, page.account, id)?;
+            let terms = Terms { roles, groups, language, profile: repeatable_profile(page, id)?, end_date };
             match alike.iter_mut().find(|(known, _)| *known == terms && terms.profile.name.is_none()) {
                 Some((_, emails)) => emails.push(email),
                 None => alike.push((terms, vec![email])),
@@ -414,6 +427,9 @@ fn undo_of_revocation(page: &Page<'_>, invitation: &Invitation) -> Option<Undo> 
     let language = invitation.language.iter().map(|tag| ("language".to_owned(), tag.to_string()));
     let groups = invitation::groups_of(page.view, page.account, invitation.id).ok()?;
     let groups = groups.iter().map(|group| ("groups".to_owned(), group.to_string()));
-    let fields: Vec<_> = [email].into_iter().chain(name).chain(language).chain(roles).chain(groups).collect();
+    let end_date = invitation::end_date_of(page.view, page.account, invitation.id).ok()?;
+    let end = end_field::undo_fields(page, end_date, None);
+    let fields: Vec<_> =
+        [email].into_iter().chain(name).chain(language).chain(roles).chain(groups).chain(end).collect();
     (fields.len() <= MAX_UNDO).then(|| Undo { action: format!("{}/send", path_of(page)), fields })
 }

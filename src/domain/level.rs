@@ -159,6 +159,8 @@ pub const END_DATE_GRANTORS: u32 = 8;
 pub const LASTING_USES: u32 = 8;
 /// A sweep has shorter pages for principals in many groups.
 pub const WEIGHED_SWEEPS: u32 = 8;
+/// An invitation can give its user an end date.
+pub const INVITATION_END_DATES: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -131,3 +131,26 @@ async fn the_forms_give_groups_and_attributes_and_need_no_password() {
     assert!(second["id"] != first["id"] && second["groups"] == json!([staff]), "{second}");
     assert_eq!((&second["name"], &second["attributes"]), (&json!("bo"), &json!({"team": "Sales"})));
 }
+
+#[tokio::test]
+async fn an_invitation_keeps_its_end_date_when_it_is_sent_again() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let form = |date| [("emails", "ida@x.example"), ("expires_at", date)];
+    let read_id = async || {
+        let listed = account.ask(&world, 0, "GET", "/invitations").await.is(200).json;
+        assert!(
+            listed["items"][0]["user_expires_at"].as_str().unwrap().starts_with("2099-03-31"),
+            "{listed}"
+        );
+        listed["items"][0]["id"].as_str().unwrap().to_owned()
+    };
+
+    ada.post("/invitations/send", &form("2001-03-31")).await.answers(422, "must be in the future");
+    ada.post("/invitations/send", &form("2099-03-31 12:00")).await.says("ida@x.example");
+    let first = read_id().await;
+
+    ada.post("/invitations/again", &[("invitation", &first)]).await.says("ida@x.example");
+    assert_ne!(read_id().await, first);
+}

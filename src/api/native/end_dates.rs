@@ -66,8 +66,12 @@ async fn add_member(
 
 /// The time to store for `expires_at`.
 pub(super) fn parse(app: &App, text: &str) -> Result<Timestamp, Problem> {
+    parse_field(app, "expires_at", text)
+}
+
+pub(super) fn parse_field(app: &App, field: &'static str, text: &str) -> Result<Timestamp, Problem> {
     let date = crate::date::parse_end(text, &|_| 0).map_err(|error| {
-        Problem::bad_request("invalid_value", format!("expires_at: {error}")).with("field", "expires_at")
+        Problem::bad_request("invalid_value", format!("{field}: {error}")).with("field", field)
     })?;
     Ok(app.time_of(&app.cluster.view(), Timestamp(date)))
 }

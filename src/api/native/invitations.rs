@@ -1,5 +1,6 @@
 //! Invitations: people become users with a link that is mailed to them.
 
+use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::{IntoParams, ToSchema};
@@ -7,8 +8,9 @@ use utoipa::{IntoParams, ToSchema};
 use super::openid::language_of;
 use super::user_attributes::{self, UserAttributes};
 use super::users::UserView;
-use super::{Api, Call, Operation, PASSWORDS, location, references, route};
+use super::{Api, Call, Operation, PASSWORDS, end_dates, location, references, route};
 use crate::access::Anonymous;
+use crate::app::App;
 use crate::app::links::NewPerson;
 use crate::app::passwords::WantedPassword;
 use crate::app::permit::ReadUsers;
@@ -17,7 +19,7 @@ use crate::domain::mail::ItemId;
 use crate::domain::mail::invitation::profile::{self, Profile};
 use crate::domain::mail::invitation::{self, Invitation, MAX_AT_ONCE};
 use crate::domain::mail::link::LinkCommand;
-use crate::domain::{AccountId, Action, Label, Read, Rejection, RoleName, UserName, user};
+use crate::domain::{AccountId, Action, Label, Rejection, RoleName, UserName, user};
 use crate::fields::{
     EmailText, LabelText, LanguageTag, PageSizeText, PasswordText, Rfc3339, RoleNameText, UserNameText,
 };
@@ -53,7 +55,7 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/v1/accounts/{account}/invitations/accept" => accept, account)
             .write("acceptInvitation", "Accepts an invitation and creates its user")
             .about(
-                "The user has the email address, roles, groups and attributes of the invitation. If the invitation has a \
+                "The user has the email address, roles, groups, attributes and end date of the invitation. If the invitation has a \
                  username that is still free, it replaces `name`. If the password violates the \
                  policy, the error `weak_password` lists the rules in `breaches`, and the link still works.",
             )
@@ -86,6 +88,9 @@ struct NewInvitations {
     /// accepted.
     #[schema(value_type = Option<Object>)]
     attributes: Option<Map<String, Value>>,
+    /// The end date of each new user: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. The link does
+    /// not work after it.
+    user_expires_at: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -115,6 +120,10 @@ struct InvitationView {
     created_at: Rfc3339,
     /// When the link expires (RFC 3339).
     expires_at: Rfc3339,
+    /// The end date of the new user (RFC 3339), if the invitation sets one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    user_expires_at: Option<Rfc3339>,
     /// The link to pass on, if no email is sent. Only the response that creates the invitation has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -122,7 +131,7 @@ struct InvitationView {
 }
 
 impl InvitationView {
-    fn new(rows: &dyn Read, account: AccountId, invitation: &Invitation) -> Result<Self, Rejection> {
+    fn new(app: &App, rows: &View, account: AccountId, invitation: &Invitation) -> Result<Self, Rejection> {
         let groups = invitation::groups_of(rows, account, invitation.id)?;
         let Profile { name, attributes } = profile::of(rows, account, invitation.id)?;
         Ok(Self {
@@ -135,6 +144,11 @@ impl InvitationView {
             by: invitation.by.as_ref().map(ToString::to_string),
             created_at: Rfc3339::from(invitation.created_at),
             expires_at: Rfc3339::from(invitation.expires_at),
+            user_expires_at: end_dates::show(
+                app,
+                rows,
+                invitation::end_date_of(rows, account, invitation.id)?,
+            ),
             link: None,
         })
     }
@@ -193,16 +207,21 @@ async fn invite(
     let name = given(body.name.as_deref(), UserName::parse)?;
     name.iter().try_for_each(|name| must_be_free(&rows, by.account(), name))?;
     let attributes = body.attributes.map(user_attributes::parse).transpose()?.unwrap_or_default();
+    let end_date = body
+        .user_expires_at
+        .map(|text| end_dates::parse_field(&by.app, "user_expires_at", &text))
+        .transpose()?;
 
     let profile = Profile { name, attributes };
-    let action = Action::Link(LinkCommand::invite(emails.clone(), roles, groups, language, profile));
+    let action =
+        Action::Link(LinkCommand::invite(emails.clone(), roles, groups, language, profile, end_date));
     let done = by.execute(action).await?;
 
     // The id of an invitation has the revision of the command that created it.
     let before = ItemId { revision: done.revision.saturating_sub(1), number: u16::MAX };
     let mut made = invitation::list(&done.view, by.account(), Some(before), MAX_AT_ONCE, done.at)?;
     made.retain(|invitation| invitation.id.revision == done.revision);
-    let items = made.iter().map(|one| InvitationView::new(&done.view, by.account(), one));
+    let items = made.iter().map(|one| InvitationView::new(&by.app, &done.view, by.account(), one));
     let mut items = items.collect::<Result<Vec<_>, _>>()?;
     for (item, invitation) in items.iter_mut().zip(&made) {
         let shown = by.app.shown_link(&done.view, by.account(), invitation.id)?;
@@ -235,7 +254,7 @@ async fn list(
     };
     let found = api.app.scans.run(account, list).await??;
 
-    let views = found.iter().map(|one| InvitationView::new(permit.rows(), permit.account(), one));
+    let views = found.iter().map(|one| InvitationView::new(&api.app, permit.rows(), permit.account(), one));
     let page = Page::new(views.collect::<Result<Vec<_>, _>>()?, limit, |one| one.id.clone(), |one| one);
     Ok(Listed::new(signed.rows.revision(), &page))
 }

@@ -68,6 +68,8 @@ pub(crate) enum UserCommand {
         #[command(flatten)]
         access: Access,
         #[command(flatten)]
+        end: ExpiresArg,
+        #[command(flatten)]
         set: SetArgs,
     },
     /// Disable a user. Conclave rejects their sessions and tokens at once; applications may keep their own.
@@ -240,9 +242,9 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
         }
         UserCommand::Delete { user, restorable: true } => user_deletion::schedule(api, &user.user).await,
         UserCommand::Restore(UserArg { user }) => user_deletion::restore(api, &user).await,
-        UserCommand::Invite { emails, name, access, set } => {
-            let body = access.body().list("emails", &emails).with("name", name).finish(&set)?;
-            invite(api, body).await
+        UserCommand::Invite { emails, name, access, end, set } => {
+            let body = access.body().list("emails", &emails).with("name", name);
+            invite(api, body.with("user_expires_at", end.expires).finish(&set)?, end).await
         }
         UserCommand::Disable(UserArg { user }) => offboarding::disable(api, &user).await,
         UserCommand::Offboard(args) => offboarding::offboard(api, args).await,
@@ -407,15 +409,20 @@ async fn recover(api: &mut Connection, args: RecoverArgs) -> Result<(), Failure>
     lines.iter().try_for_each(|line| print::line(line))
 }
 
-async fn invite(api: &mut Connection, body: Value) -> Result<(), Failure> {
-    let sent = api.send(Request::new(Method::POST, &["invitations"]).json(body)).await?;
+async fn invite(api: &mut Connection, body: Value, end: ExpiresArg) -> Result<(), Failure> {
+    let sent = end.send(api, Request::new(Method::POST, &["invitations"]).json(body)).await?;
     if api.prints_json {
         print::json(&sent)?;
     } else {
         for invitation in items(&sent) {
             let link = invitation.get("link").and_then(Value::as_str);
             let link = link.map(|link| format!(". Send them this link: {link}"));
-            print::line(&format!("Invited {}{}", text(invitation, "email"), link.unwrap_or_default()))?;
+            print::line(&format!(
+                "Invited {}{}{}",
+                text(invitation, "email"),
+                end.remark(),
+                link.unwrap_or_default()
+            ))?;
         }
     }
     let skipped = sent.get("skipped").and_then(Value::as_array).into_iter().flatten();

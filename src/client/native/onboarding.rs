@@ -57,6 +57,9 @@ pub struct InvitationExtras {
     /// Their attributes.
     #[serde(skip_serializing_if = "Attributes::is_empty")]
     pub attributes: Attributes,
+    /// Their end date. A request takes RFC 3339 or a day such as `2036-03-31`, a response has RFC 3339.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user_expires_at: Option<String>,
 }
 
 /// An invitation with everything that it gives.

@@ -6,6 +6,7 @@ use crate::domain::authority::permission;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::invitation::{self, Invitation, profile};
 use crate::domain::{GroupId, RoleName, UserName, group, user};
+use crate::end_field;
 use crate::http::problem::Problem;
 use crate::members::Names;
 use crate::page::Page;
@@ -23,6 +24,8 @@ pub(super) struct Invited {
     pub(super) groups: Vec<(GroupId, Option<String>)>,
     pub(super) by: String,
     pub(super) ends: Moment,
+    /// That of the new user.
+    pub(super) end_date: Option<Moment>,
     /// Why the link does not work, if so.
     pub(super) fault: Option<&'static str>,
 }
@@ -60,6 +63,8 @@ impl Invited {
                     None => "Self-registration".to_owned(),
                 },
                 ends: Moment::new(invitation.expires_at, page.now()),
+                end_date: invitation::end_date_of(rows, page.account, invitation.id)?
+                    .map(|date| end_field::show(page, date)),
                 fault: find_fault(page, rows, invitation)?,
             });
         }
@@ -72,7 +77,10 @@ fn find_fault(
     rows: &View,
     invitation: &Invitation,
 ) -> Result<Option<&'static str>, Problem> {
-    Ok(if invitation.expires_at <= page.now() {
+    let end_date = invitation::end_date_of(rows, page.account, invitation.id)?;
+    Ok(if end_date.is_some_and(|date| date <= page.now()) {
+        Some("End date passed")
+    } else if invitation.expires_at <= page.now() {
         Some("Expired")
     } else if invitation::find(rows, page.account, invitation.id, page.now())?.is_none() {
         Some("Inviter lost access")

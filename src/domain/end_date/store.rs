@@ -17,15 +17,20 @@ pub(super) fn set(context: &mut Context<'_>, of: Expiring, date: Option<Timestam
     note_work(context.rows, context.account)
 }
 
-/// Gives a user the date of an earlier user of the same person.
-pub(crate) fn inherit(context: &mut Context<'_>, id: UserId, date: Timestamp) -> Result<(), Rejection> {
+/// Gives a user the date of an earlier user of the same person, or that of an invitation.
+pub(crate) fn inherit(
+    context: &mut Context<'_>,
+    id: UserId,
+    date: Timestamp,
+    cause: &'static str,
+) -> Result<(), Rejection> {
     let before = audit::facts_of(context, Audited::UserEndDate(id))?;
     set(context, Expiring::User(id), Some(date))?;
     user::touch(context, id)?;
     let after = audit::facts_of(context, Audited::UserEndDate(id))?;
 
     let target = Principal::User(id).to_string();
-    audit::append_caused(context, "user.set-end-date", &target, audit::changes::BY_IDENTITY, &before, &after)
+    audit::append_caused(context, "user.set-end-date", &target, cause, &before, &after)
 }
 
 /// Nobody applies the date of a deleted user. But it holds for the user's identities, and if a restore brings the user back.

@@ -6,6 +6,7 @@
 
 use super::identity::{self, id_of, owner_key};
 use super::link::Denial;
+use crate::audit::changes::BY_IDENTITY;
 use crate::rows::tables;
 use crate::{
     AccountId, Context, IdentityId, ProviderUid, Read, Rejection, Timestamp, UserId, end_date, level,
@@ -79,7 +80,7 @@ pub(super) fn pass_on_date(
         if date <= context.at {
             return Err(Denial::EndDatePassed.into());
         }
-        end_date::inherit(context, user, date)?;
+        end_date::inherit(context, user, date, BY_IDENTITY)?;
     }
     forget(context, provider, id)
 }

@@ -16,6 +16,7 @@ use super::outbox::{self, Content};
 use super::queue::{self, Recipient};
 use super::sent::{self, DAY, Kind};
 use super::{ItemId, address, author, is_configured, must_be_configured, must_have_address, password};
+use crate::audit::changes::BY_INVITATION;
 use crate::authority::{self, Caller};
 use crate::credential::origin::{self, Chosen};
 use crate::effective::{Grantor, Source};
@@ -23,7 +24,7 @@ use crate::rows::tables;
 use crate::user::{self, NewUser};
 use crate::{
     AccountId, Context, Email, GroupId, Label, Noun, Principal, Read, Rejection, Reply, RoleName, Timestamp,
-    UserId, account, directory, group, guard, level, openid, role,
+    UserId, account, directory, end_date, group, guard, level, openid, role,
 };
 
 /// A person who was invited, or who wants to register.
@@ -74,6 +75,11 @@ pub fn groups_of(rows: &dyn Read, account: AccountId, id: ItemId) -> Result<Vec<
     let mut groups = stored.map(|row| row.value).unwrap_or_default();
     groups.retain(|group| tables::GROUP.has(rows, account, group.uuid().as_bytes()));
     Ok(groups)
+}
+
+/// The end date of the new user. The invitation cannot be accepted after it.
+pub fn end_date_of(rows: &dyn Read, account: AccountId, id: ItemId) -> Result<Option<Timestamp>, Rejection> {
+    Ok(tables::INVITATION_END_DATE.get(rows, account, &id.to_bytes())?.map(|row| row.value))
 }
 
 /// At most `limit` valid invitations that follow `after`, the oldest first.
@@ -142,7 +148,9 @@ fn is_valid(
     invitation: &Invitation,
     now: Timestamp,
 ) -> Result<bool, Rejection> {
-    if invitation.expires_at <= now {
+    if invitation.expires_at <= now
+        || end_date_of(rows, account, invitation.id)?.is_some_and(|date| date <= now)
+    {
         return Ok(false);
     }
     match &invitation.by {
@@ -176,7 +184,7 @@ fn may_give(
     if level::of(rows)? >= level::ADDRESSES {
         let groups = groups_of(rows, account, invitation.id)?;
         let profile = profile::of(rows, account, invitation.id)?;
-        let invite = LinkCommand::invite(Vec::new(), invitation.roles.clone(), groups, None, profile);
+        let invite = LinkCommand::invite(Vec::new(), invitation.roles.clone(), groups, None, profile, None);
         let is_administrative = || gives_administration(rows, account, invitation);
         return author::may_repeat(rows, account, (invitation.id, by), &invite, is_administrative, now);
     }
@@ -204,6 +212,7 @@ pub(super) fn invite(
     groups: &[GroupId],
     language: Option<&Label>,
     profile: &Profile,
+    end_date: Option<Timestamp>,
 ) -> Result<Reply, Rejection> {
     must_have_address(context.rows)?;
     if emails.is_empty() {
@@ -221,6 +230,9 @@ pub(super) fn invite(
     let Caller::SignedIn { principal, .. } = context.caller else { return Err(Rejection::Unauthenticated) };
     must_be_few(context, emails.len(), true)?;
     profile.check(context, emails)?;
+    if end_date.is_some_and(|date| date <= context.at) {
+        return Err(Rejection::invalid("user_expires_at", "the end date must be in the future"));
+    }
 
     for email in emails {
         if user::find_as_written(context.rows, context.account, email.as_str())?.is_some() {
@@ -230,6 +242,9 @@ pub(super) fn invite(
         if let Some(new) = add(context, email, roles, Some(*principal), language)? {
             end(context, email, |other| other != new)?;
             profile.store(context, new)?;
+            if let Some(date) = &end_date {
+                tables::INVITATION_END_DATE.put(context.rows, context.account, &new.to_bytes(), date)?;
+            }
             if !groups.is_empty() {
                 tables::INVITATION_GROUPS.put(
                     context.rows,
@@ -390,6 +405,9 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
         profile.create_user(context, NewUser { email: Some(email.clone()), roles, ..new.clone() })?;
         join_groups(context, new.id, accepted)
     })?;
+    if let Some(date) = end_date_of(context.rows, context.account, accepted)? {
+        end_date::inherit(context, new.id, date, BY_INVITATION)?;
+    }
     if by.is_none() {
         account::await_approval(context, new.id)?;
     }
@@ -445,9 +463,18 @@ pub fn count_with_role(rows: &dyn Read, account: AccountId, role: &RoleName) -> 
     Ok(list_matching(rows, account, None, usize::MAX, has_role)?.len())
 }
 
+/// The number of invitations that administrators have sent, and whose links have not expired.
+pub(crate) fn count_open(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<usize, Rejection> {
+    let is_open = |one: &Invitation| Ok(expired::is_unanswered(one) && now < one.expires_at);
+    Ok(list_matching(rows, account, None, usize::MAX, is_open)?.len())
+}
+
 pub(super) fn forget(context: &mut Context<'_>, id: ItemId) {
     tables::INVITATION.delete(context.rows, context.account, &id.to_bytes());
     profile::forget(context, id);
+    if tables::INVITATION_END_DATE.has(context.rows, context.account, &id.to_bytes()) {
+        tables::INVITATION_END_DATE.delete(context.rows, context.account, &id.to_bytes());
+    }
     if tables::INVITATION_GROUPS.has(context.rows, context.account, &id.to_bytes()) {
         tables::INVITATION_GROUPS.delete(context.rows, context.account, &id.to_bytes());
     }

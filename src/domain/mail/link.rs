@@ -101,6 +101,15 @@ pub enum LinkCommand {
         language: Option<Label>,
         profile: Profile,
     },
+    /// Like [`LinkCommand::InviteWithProfile`]. The new users also get an end date.
+    InviteUntil {
+        emails: Vec<Email>,
+        roles: Vec<RoleName>,
+        groups: Vec<GroupId>,
+        language: Option<Label>,
+        profile: Profile,
+        end_date: Timestamp,
+    },
 }
 
 /// How long the code in a mail can be used instead of the link.
@@ -155,8 +164,11 @@ impl LinkCommand {
         groups: Vec<GroupId>,
         language: Option<Label>,
         profile: Profile,
+        end_date: Option<Timestamp>,
     ) -> Self {
-        if !profile.is_empty() {
+        if let Some(end_date) = end_date {
+            Self::InviteUntil { emails, roles, groups, language, profile, end_date }
+        } else if !profile.is_empty() {
             Self::InviteWithProfile { emails, roles, groups, language, profile }
         } else if groups.is_empty() {
             Self::Invite { emails, roles, language }
@@ -193,6 +205,7 @@ impl Rule for LinkCommand {
             | Self::CreatePasswordLink { .. } => standalone(level::MAILS, Callers::SignedIn),
             Self::InviteToGroups { .. } => standalone(level::ONBOARDING, Callers::SignedIn),
             Self::InviteWithProfile { .. } => standalone(level::INVITATION_PROFILES, Callers::SignedIn),
+            Self::InviteUntil { .. } => standalone(level::INVITATION_END_DATES, Callers::SignedIn),
             Self::VerifyAddress { .. } => standalone(level::ADDRESSES, Callers::SignedIn),
             Self::AskStepUpCode { .. } => standalone(level::STEP_UP, Callers::SignedIn),
             Self::AskSupport { .. } | Self::RemoveSupport => {
@@ -222,7 +235,8 @@ impl Rule for LinkCommand {
             Self::RefuseCode { user, .. } | Self::AskStepUpCode { user, .. } => me.must_be(*user),
             Self::Invite { roles, .. } => may_invite(me, roles, &[]),
             Self::InviteToGroups { roles, groups, .. } => may_invite(me, roles, groups),
-            Self::InviteWithProfile { roles, groups, profile, .. } => {
+            Self::InviteWithProfile { roles, groups, profile, .. }
+            | Self::InviteUntil { roles, groups, profile, .. } => {
                 may_invite(me, roles, groups)?;
                 profile.authorize(me)
             }
@@ -244,8 +258,14 @@ impl Rule for LinkCommand {
         Ok(match self {
             Self::AskAddress { user, email, .. } => factor::is_new_email(context, *user, email)?,
             Self::Invite { roles, .. } => !roles.is_empty(),
-            Self::InviteWithProfile { profile, .. } if !profile.attributes.is_empty() => true,
-            Self::InviteToGroups { roles, groups, .. } | Self::InviteWithProfile { roles, groups, .. } => {
+            Self::InviteWithProfile { profile, .. } | Self::InviteUntil { profile, .. }
+                if !profile.attributes.is_empty() =>
+            {
+                true
+            }
+            Self::InviteToGroups { roles, groups, .. }
+            | Self::InviteWithProfile { roles, groups, .. }
+            | Self::InviteUntil { roles, groups, .. } => {
                 let groups = groups.iter().copied();
                 !roles.is_empty()
                     || !group::select_giving_rights(context.rows, context.account, groups)?.is_empty()
@@ -290,7 +310,7 @@ impl Rule for LinkCommand {
             Self::Invite { emails, .. } | Self::InviteToGroups { emails, .. } => {
                 emails.iter().map(Effect::SendsEmailTo).collect()
             }
-            Self::InviteWithProfile { emails, .. } => {
+            Self::InviteWithProfile { emails, .. } | Self::InviteUntil { emails, .. } => {
                 let attributes = Effect::Changes(Audited::NewInvitations);
                 emails.iter().map(Effect::SendsEmailTo).chain([attributes]).collect()
             }
@@ -326,14 +346,29 @@ impl Rule for LinkCommand {
             Self::RefuseCode { user, link } => address::refuse_code(context, *user, *link),
             Self::UndoAddress { user, link } => address::undo(context, *user, *link),
             Self::Invite { emails, roles, language } => {
-                invitation::invite(context, emails, roles, &[], language.as_ref(), &Profile::default())
+                invitation::invite(context, emails, roles, &[], language.as_ref(), &Profile::default(), None)
             }
-            Self::InviteToGroups { emails, roles, groups, language } => {
-                invitation::invite(context, emails, roles, groups, language.as_ref(), &Profile::default())
-            }
+            Self::InviteToGroups { emails, roles, groups, language } => invitation::invite(
+                context,
+                emails,
+                roles,
+                groups,
+                language.as_ref(),
+                &Profile::default(),
+                None,
+            ),
             Self::InviteWithProfile { emails, roles, groups, language, profile } => {
-                invitation::invite(context, emails, roles, groups, language.as_ref(), profile)
+                invitation::invite(context, emails, roles, groups, language.as_ref(), profile, None)
             }
+            Self::InviteUntil { emails, roles, groups, language, profile, end_date } => invitation::invite(
+                context,
+                emails,
+                roles,
+                groups,
+                language.as_ref(),
+                profile,
+                Some(*end_date),
+            ),
             Self::Uninvite { invitation } => invitation::withdraw(context, *invitation),
             Self::AskRegistration { email, language } => invitation::ask(context, email, language.as_ref()),
             Self::AcceptInvitation { invitation, user } => invitation::accept(context, *invitation, user),
@@ -371,7 +406,9 @@ impl Rule for LinkCommand {
                 let roles: Vec<_> = roles.iter().map(|role| format!("role/{role}")).collect();
                 ("user.invite", roles.join(" "))
             }
-            Self::InviteToGroups { roles, groups, .. } | Self::InviteWithProfile { roles, groups, .. } => {
+            Self::InviteToGroups { roles, groups, .. }
+            | Self::InviteWithProfile { roles, groups, .. }
+            | Self::InviteUntil { roles, groups, .. } => {
                 let roles = roles.iter().map(|role| format!("role/{role}"));
                 let groups = groups.iter().map(|group| format!("group/{group}"));
                 ("user.invite", roles.chain(groups).collect::<Vec<_>>().join(" "))

@@ -339,7 +339,8 @@ impl LinkCommand {
             | Self::AskSupport { .. }
             | Self::ConfirmSupport { .. }
             | Self::InviteToGroups { .. }
-            | Self::InviteWithProfile { .. } => false,
+            | Self::InviteWithProfile { .. }
+            | Self::InviteUntil { .. } => false,
         }
     }
 }

@@ -101,8 +101,16 @@ pub(super) fn link_commands() -> Vec<LinkCommand> {
         LinkCommand::AskSupport { email: email(), language: Some(label()) },
         LinkCommand::ConfirmSupport { link },
         LinkCommand::RemoveSupport,
-        LinkCommand::invite(vec![email()], vec![role()], vec![group()], Some(label()), Profile::default()),
-        LinkCommand::invite(vec![email()], vec![role()], vec![group()], Some(label()), profile()),
+        LinkCommand::invite(
+            vec![email()],
+            vec![role()],
+            vec![group()],
+            Some(label()),
+            Profile::default(),
+            None,
+        ),
+        LinkCommand::invite(vec![email()], vec![role()], vec![group()], Some(label()), profile(), None),
+        LinkCommand::invite(vec![email()], vec![role()], vec![group()], Some(label()), profile(), Some(at())),
     ]
 }
 

@@ -3,7 +3,7 @@
 
 use super::directory_verbs::title;
 use super::runner::{listed, yes_no};
-use super::words::{Labels, Words, sealed};
+use super::words::{Labels, Words, moment, sealed};
 use crate::lockout::{RefusedSignIn, Why};
 use crate::mail::invitation::profile::Profile;
 use crate::mail::link::{LinkCommand, Purpose};
@@ -110,7 +110,14 @@ fn link_command(
                 name: words.option("name").map(|name| UserName::parse(name).unwrap()),
                 attributes: words.option("title").map(title).unwrap_or_default(),
             };
-            LinkCommand::invite(emails, words.roles(), Vec::new(), language, profile)
+            LinkCommand::invite(
+                emails,
+                words.roles(),
+                Vec::new(),
+                language,
+                profile,
+                words.option("end").map(moment),
+            )
         }
         "ask-support" => LinkCommand::AskSupport { email: email(first), language },
         "confirm-support" => {

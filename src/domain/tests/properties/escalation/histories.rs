@@ -136,7 +136,8 @@ fn newcomers() -> BoxedStrategy<Action> {
     let invited =
         (links::of_newcomers(), prop::collection::vec(any_group(), 0..2)).prop_map(|(action, groups)| {
             let Action::Link(LinkCommand::Invite { emails, roles, language }) = action else { return action };
-            Action::Link(LinkCommand::invite(emails, roles, groups, language, Profile::default()))
+            let end_date = (roles.len() % 2 == 1).then_some(crate::Timestamp(4_000_000_000_000));
+            Action::Link(LinkCommand::invite(emails, roles, groups, language, Profile::default(), end_date))
         });
     let passwordless =
         steps::new_user().prop_map(|NewUser { id, name, email, first_name, last_name, roles, .. }| {

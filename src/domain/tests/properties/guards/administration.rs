@@ -380,8 +380,14 @@ impl Company {
     fn invite(&mut self, seat: usize, by: Staff, mailbox: Person) {
         let (emails, groups) = (vec![mailbox.mailbox(seat)], vec![Team::Employees.id()]);
         let name = crate::UserName::parse(&Person::Owner.name(seat)).ok().filter(|_| seat % 2 == 1);
-        let invite =
-            LinkCommand::invite(emails, Vec::new(), groups, None, Profile { name, ..Profile::default() });
+        let invite = LinkCommand::invite(
+            emails,
+            Vec::new(),
+            groups,
+            None,
+            Profile { name, ..Profile::default() },
+            None,
+        );
         if self.run_as(by, Action::Link(invite)).is_err() {
             return;
         }
