@@ -126,6 +126,7 @@ const LEFT_TO_DO: &str = "The backup knows nothing of later changes. Left to do:
   - Create new API keys, client secrets and federated credentials.
   - Create new keys for SCIM directories, and restart provisioning there: they send only changes.
   - Resume the webhooks.
+  - Send open invitations again.
   - Disable and delete again whoever has left since the backup, and recover users who were taken over.
   - Then preview and start the provisioning of applications.
   - Repeat later changes of identity providers, their certificates, identities and SAML keys.

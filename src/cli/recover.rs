@@ -84,7 +84,10 @@ fn recover(config: &Config, args: &RecoverArgs) -> Result<(), Failure> {
     }
     println!("Node {} is alone in the new cluster {}.", done.identity.node, done.identity.cluster);
     println!("revision  {}", done.revision);
-    println!("dropped   {} sessions, {} recovery secrets", dropped.sessions, dropped.recovery_secrets);
+    println!(
+        "dropped   {} sessions, {} recovery secrets, {} open invitations",
+        dropped.sessions, dropped.recovery_secrets, dropped.invitations
+    );
     if let Some(lost) = &lost {
         println!("lost      {}", in_words(lost));
     }

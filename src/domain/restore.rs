@@ -79,6 +79,7 @@ use crate::key::SigningKey;
 use crate::ldap::posix;
 use crate::leader_work::{self, Work};
 use crate::level::{self, LEVEL};
+use crate::mail::invitation;
 use crate::purge::Position;
 use crate::rows::{Page, RestoreRule, check_available, from_bytes, is_row, next_account, prefix_of, tables};
 use crate::subject::Subject;
@@ -163,6 +164,8 @@ pub struct Dropped {
     /// Keys of service accounts and subjects, and secrets of clients.
     pub api_keys: u64,
     pub recovery_secrets: u64,
+    /// Those that administrators have sent, and that could still be accepted.
+    pub invitations: u64,
 }
 
 /// The most rows that one command can restore.
@@ -199,6 +202,7 @@ pub fn renew(
     while let Some(account) = next_account(rows, after) {
         after = Some(account);
         dropped.accounts += u64::from(account != AccountId::CLUSTER);
+        dropped.invitations += invitation::count_open(rows, account, at)? as u64;
         dropped.sessions += clear(rows, account, tables::SESSION.tag());
         for table in tables::OF_ACCOUNTS {
             let is_dropped = matches!(table.restore, RestoreRule::Never | RestoreRule::OnlyCurrent);

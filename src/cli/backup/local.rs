@@ -99,11 +99,10 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
     };
     let made = seed(&plan, put_files, rows, change);
     let (identity, (dropped, pending)) = made.map_err(|error| failed(&error))?;
-    let Dropped { accounts, sessions, api_keys, recovery_secrets } = dropped;
+    let Dropped { accounts, sessions, api_keys, recovery_secrets, invitations } = dropped;
     let revision = header.revision + 1;
     if json {
-        let dropped =
-            json!({"sessions": sessions, "api_keys": api_keys, "recovery_secrets": recovery_secrets});
+        let dropped = json!({"sessions": sessions, "api_keys": api_keys, "recovery_secrets": recovery_secrets, "invitations": invitations});
         let report = json!({
             "cluster": identity.cluster.to_string(), "node": identity.node.0, "data": config.data_dir,
             "revision": revision, "accounts": accounts, "dropped": dropped,
@@ -123,7 +122,8 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
     println!("revision  {revision} (backup revision {})", header.revision);
     println!("holds     {accounts} accounts");
     println!(
-        "dropped   {sessions} sessions, {api_keys} API keys and client secrets, {recovery_secrets} recovery secrets"
+        "dropped   {sessions} sessions, {api_keys} API keys and client secrets, {recovery_secrets} recovery secrets, \
+         {invitations} open invitations"
     );
     println!(
         "waiting   {} directories without a key, {} paused webhooks, {} applications with stopped provisioning",

@@ -65,7 +65,7 @@ fn what_a_new_cluster_drops_is_counted() {
         let holder = KeyHolder { key: SecretHash::new([1; 32]), recovery: Some(SecretHash::new([2; 32])) };
         tables::HOLDER.put(&mut rows, account, &[], &holder).unwrap();
     }
-    let of_all = Dropped { accounts: 2, sessions: 4, api_keys: 8, recovery_secrets: 2 };
+    let of_all = Dropped { accounts: 2, sessions: 4, api_keys: 8, recovery_secrets: 2, invitations: 0 };
     let why = Renewal::Restored { keep_api_keys: true };
     assert_eq!(renew(&mut rows.clone(), AT, 1, why, ""), Ok(Dropped { api_keys: 0, ..of_all }));
     let why = Renewal::Restored { keep_api_keys: false };

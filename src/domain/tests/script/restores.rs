@@ -661,3 +661,19 @@ fn a_new_cluster_knows_used_assertions_and_directories_without_a_key() {
         .unwrap();
     assert!(!tables::USED_ASSERTION.has(&runner.rows, account, &[1; 16]));
 }
+
+#[test]
+fn a_new_cluster_counts_the_open_invitations_that_it_drops() {
+    let mut runner = Runner::start(
+        "in cluster
+        [system] cluster-address https://id.example -> Changed
+        [system] mail-server -> Changed
+        in acme
+        [root r1] invite ann@x,ben@x,cy@x -> Done
+        accept ann ann@x -> Done",
+    );
+
+    let why = Renewal::Restored { keep_api_keys: false };
+    let dropped = restore::renew(&mut runner.rows, runner.at, 1_000, why, "").unwrap();
+    assert_eq!(dropped.invitations, 2);
+}
