@@ -8,7 +8,7 @@ mod sources;
 mod substitution;
 mod yaml;
 
-use std::io::{self, IsTerminal};
+use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
@@ -109,7 +109,12 @@ async fn export(args: &ExportArgs) -> Result<(), Failure> {
     let text = if is_json { format!("{config:#}\n") } else { yaml::write(&config)? };
     let mut output = Output::create(&args.out)?;
     output.write(text.as_bytes())?;
-    output.finish()
+    output.finish()?;
+
+    let note =
+        "A configuration has no users, members or bindings with an end date: `conclave export` has them.";
+    let _ = writeln!(io::stderr(), "{note}");
+    Ok(())
 }
 
 async fn diff(args: &PlanArgs) -> Result<(), Failure> {

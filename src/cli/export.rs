@@ -6,7 +6,10 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use conclave_client::native::ExportOptions;
-use conclave_import::export::{ExportFormat, PASSWORD_LEFT_OUT, Received, Totals, USER_LEFT_OUT};
+use conclave_import::export::{
+    END_DATE_NOT_ENFORCED, ExportFormat, GROUPS_LEFT_OUT, PASSWORD_LEFT_OUT, RESTRICTIONS_LEFT_OUT, Received,
+    Totals, USER_LEFT_OUT,
+};
 
 use super::output::{Output, is_standard_stream};
 use super::remote::{Remote, RemoteArgs};
@@ -68,6 +71,26 @@ pub(super) async fn run(args: &ExportArgs) -> Result<(), Failure> {
                 writeln!(stderr, "! Left out: {}. Search the file for {mark}.", counted(count as u64, noun));
         }
     }
+    for (count, what, mark) in [
+        (
+            totals.end_dates_not_enforced,
+            "The other system will not enforce the end date",
+            END_DATE_NOT_ENFORCED,
+        ),
+        (totals.groups_left_out, "Left out: the temporary group memberships", GROUPS_LEFT_OUT),
+        (totals.restrictions_left_out, "Left out: the lockout or password expiry", RESTRICTIONS_LEFT_OUT),
+    ] {
+        if count > 0 {
+            let _ = writeln!(
+                stderr,
+                "! {what} of {}. Search the file for {mark}.",
+                counted(count as u64, "user")
+            );
+        }
+    }
+    if args.with_passwords {
+        let _ = writeln!(stderr, "{WITHOUT_POLICIES}");
+    }
     Ok(())
 }
 
@@ -100,6 +123,7 @@ async fn download(
     Ok((export.revision(), received.totals()))
 }
 
+const WITHOUT_POLICIES: &str = "The file has no MFA policy, enforced SSO or directories. Set them up first, or a password alone signs in.";
 const BROKEN_OFF: &str = "the download broke off before the end of the export: run the command again";
 
 fn format_of(file: &Path) -> ExportFormat {

@@ -198,6 +198,11 @@ pub fn check(
     if must_wait { Err(Rejection::ExpiryPending) } else { Ok(()) }
 }
 
+/// Whether the account has a date that has not been applied yet.
+pub fn is_any_pending(rows: &dyn Read, account: AccountId) -> bool {
+    tables::END_DATE_DUE.count(rows, account, &[], 1) > 0
+}
+
 /// Whether the members of a group can have dates.
 pub fn is_allowed_in(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<bool, Rejection> {
     match guard::check_unmanaged(rows, account, group) {
@@ -239,6 +244,6 @@ fn members_prefix(group: GroupId) -> Vec<u8> {
 }
 
 /// Orders dates by how long they last: none is the latest.
-fn or_never(date: Option<Timestamp>) -> Timestamp {
+pub(crate) fn or_never(date: Option<Timestamp>) -> Timestamp {
     date.unwrap_or(Timestamp(u64::MAX))
 }

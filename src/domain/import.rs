@@ -12,6 +12,7 @@
 //! mark instead, so sending the same files again continues where the last import stopped.
 
 mod definitions;
+mod end_dates;
 mod grants;
 mod invitations;
 mod leavers;
@@ -40,10 +41,11 @@ use crate::{
     Timestamp, audit, level, mail,
 };
 pub use definitions::is_role_deleted;
+pub use end_dates::ImportedEndDates;
 pub use grants::may_copy_role;
 pub use marks::arrived_at;
 pub(crate) use marks::{UserMark, forget_user};
-pub use recognition::needs_password;
+pub use recognition::{is_known_only_without_id, needs_password};
 pub use record::{
     DetailedRecord, Digests, EmailState, Entry, ImportedGrantee, ImportedUser, Record, Unstated,
 };
@@ -247,6 +249,12 @@ impl Rule for ImportCommand {
         let spec = |level, callers| Spec::new(level, callers).standalone("an import has commands of its own");
         match self {
             Self::Start { .. } | Self::Stop { .. } => spec(level::IMPORTS, Callers::SignedIn),
+            Self::Step { records, .. } if records.iter().any(Record::has_end_dates) => {
+                spec(level::IMPORTED_END_DATES, Callers::System).unaudited()
+            }
+            Self::DetailedStep { records, .. } if records.iter().any(|one| one.record.has_end_dates()) => {
+                spec(level::IMPORTED_END_DATES, Callers::System).unaudited()
+            }
             Self::Step { records, .. }
                 if records.iter().any(|one| matches!(one.entry, Entry::Supplement(_))) =>
             {

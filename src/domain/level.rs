@@ -159,6 +159,10 @@ pub const END_DATE_GRANTORS: u32 = 8;
 pub const LASTING_USES: u32 = 8;
 /// A sweep has shorter pages for principals in many groups.
 pub const WEIGHED_SWEEPS: u32 = 8;
+/// Only evidence ends an item of an offboarding. Provisioning holds doubtful accounts, and deactivates orphaned ones.
+pub const EVIDENCE: u32 = 8;
+/// An import sets the end dates of users and memberships.
+pub const IMPORTED_END_DATES: u32 = 8;
 /// An invitation can give its user an end date.
 pub const INVITATION_END_DATES: u32 = 8;
 

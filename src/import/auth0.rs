@@ -1,11 +1,13 @@
 //! Reads Auth0: the password hashes from its support, its export of users, and its files for bulk imports.
 //!
-//! A hash and the profile with the same user ID make one user.
+//! A hash and the profile with the same user ID make one user. A hash without any ID is joined by its email address.
 
 use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use crate::end_date::End;
+use crate::export::END_DATE_NOT_ENFORCED;
 use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::record::{self, Record, member};
@@ -16,7 +18,7 @@ pub(crate) fn recognizes(head: &Head<'_>) -> bool {
     let any = |keys: &[&str]| keys.iter().any(|key| head.has(key));
     (head.has("_id") && any(&["passwordHash", "connection", "identifiers", "tenant"]))
         || any(&["user_id", "custom_password_hash", "Email Verified"])
-        || (head.has("email") && any(&["email_verified", "password_hash"]))
+        || (head.has("email") && any(&["email_verified", "password_hash", "passwordHash"]))
 }
 
 pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), Error> {
@@ -50,12 +52,62 @@ pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), E
         }
     }
 
+    join_by_address(&mut profiles, out)?;
+
     // The first user with an address gets it, and only a profile says whether that user is blocked.
     for json in profiles.into_iter().flatten().chain(without_profile) {
         let record = Record::parse(json)?;
         read_user(&record, &record, out)?;
     }
     Ok(())
+}
+
+/// Takes each hash without an ID out of `records`, together with the only database profile that has its address and no hash.
+fn join_by_address(records: &mut [Option<Json<'_>>], out: &mut Output<'_>) -> Result<(), Error> {
+    let has = |json: Json<'_>, keys: &[&str]| keys.iter().any(|key| json.get(key).is_some());
+    if !records.iter().flatten().any(|json| !has(*json, ID) && has(*json, HASH)) {
+        return Ok(());
+    }
+
+    let mut by_address = BTreeMap::<String, (Vec<usize>, Vec<usize>)>::new();
+    for (index, json) in records.iter().enumerate() {
+        let Some(record) = json.map(Record::parse).transpose()? else { continue };
+        let Some(address) = record.text(EMAIL) else { continue };
+        let has_hash = !record.get(HASH).is_null();
+        let (profiles, hashes) = by_address.entry(address.to_ascii_lowercase()).or_default();
+        match record.text(ID).map(with_prefix) {
+            // Anybody can register a password for the address of a social account.
+            Some(id) if id.starts_with("auth0|") && !has_hash => profiles.push(index),
+            None if has_hash => hashes.push(index),
+            Some(_) | None => {}
+        }
+    }
+
+    for (profiles, hashes) in by_address.values() {
+        let ([profile], [hash]) = (profiles.as_slice(), hashes.as_slice()) else { continue };
+        let pair = [*profile, *hash].map(|index| records.get_mut(index).and_then(Option::take));
+        let [Some(profile), Some(hash)] = pair else { continue };
+        let profile = Record::parse(profile)?;
+        let hash = Record::parse(hash)?;
+
+        if is_same_account(&profile, &hash)? {
+            read_user(&profile, &hash, out)?;
+        } else {
+            read_user(&profile, &profile, out)?;
+            read_user(&hash, &hash, out)?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether nothing in a hash contradicts the profile with its address.
+fn is_same_account(profile: &Record<'_>, hash: &Record<'_>) -> Result<bool, Error> {
+    let names_connection = profile.text(&["connection"]).is_some()
+        || profile.list(IDENTITIES).iter().any(|identity| member(identity, "connection").is_some());
+    let connection = hash.text(&["connection"]).filter(|_| names_connection);
+
+    Ok(connection.is_none_or(|name| is_in_connection(&name, profile, profile))
+        && (hash.flag(&["blocked"])? != Some(true) || profile.flag(&["blocked"])? == Some(true)))
 }
 
 /// The index of each profile by its ID, and by those of its linked database accounts.
@@ -124,6 +176,9 @@ fn read_user(profile: &Record<'_>, hash: &Record<'_>, out: &mut Output<'_>) -> R
         return out.skip(user.position, "other_connection", user.login(), detail);
     }
     export::auth0::read_metadata(&mut user, profile.get(&["app_metadata"]));
+    if let Some(end) = profile.get(&["app_metadata"]).get(END_DATE_NOT_ENFORCED) {
+        out.set_end_date(&mut user, END_DATE_NOT_ENFORCED, end.as_str().and_then(End::parse))?;
+    }
     if [profile, hash].iter().any(|record| record.flag(VERIFIED).is_err()) {
         return out.skip_unreadable(user, "email_verified");
     }
@@ -191,4 +246,5 @@ const ID: &[&str] = &["user_id", "Id"];
 const EMAIL: &[&str] = &["email", "Email"];
 const VERIFIED: &[&str] = &["email_verified", "Email Verified"];
 const USERNAME: &[&str] = &["username", "Username"];
+const HASH: &[&str] = &["passwordHash", "password_hash", "custom_password_hash"];
 const IDENTITIES: &[&str] = &["identities"];

@@ -12,3 +12,5 @@ pub(crate) use write::Lines;
 
 /// Raise it when an older reader would misunderstand a file. Readers ignore new members, and report new types of records.
 const VERSION: u32 = 1;
+/// Only for an account with end dates, which a reader of version 1 would drop.
+const VERSION_WITH_END_DATES: u32 = 2;

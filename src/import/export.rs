@@ -31,6 +31,12 @@ pub use received::{Received, Totals};
 pub const PASSWORD_LEFT_OUT: &str = "password_left_out";
 /// The word that marks a user whom the format cannot describe.
 pub const USER_LEFT_OUT: &str = "user_left_out";
+/// Has the end date of a user, in the format of a system that knows none. Our import reads it back.
+pub const END_DATE_NOT_ENFORCED: &str = "end_date_not_enforced";
+/// Has the number of a user's memberships that such a system would make permanent.
+pub const GROUPS_LEFT_OUT: &str = "temporary_groups_left_out";
+/// Has [`User::lost_restrictions`].
+pub const RESTRICTIONS_LEFT_OUT: &str = "restrictions_left_out";
 /// Marks a user who has MFA, in a format without a field for that.
 pub(crate) const MFA_REQUIRED: &str = "mfa_required";
 /// The attribute of a Keycloak client that admits only some users here.
@@ -96,6 +102,8 @@ pub struct Settings {
     /// The name of the realm, for Keycloak.
     pub account: String,
     pub with_passwords: bool,
+    /// Whether a user or a membership may have an end date that is still to come.
+    pub has_end_dates: bool,
     pub ldap_domain: Domain,
 }
 
@@ -112,7 +120,7 @@ pub enum Entry<'a> {
     Binding(&'a Binding),
 }
 
-/// A direct member of the last group.
+/// A direct member of the last group, without an end date.
 #[derive(Clone, Copy, Debug)]
 pub enum Member<'a> {
     /// By `uid`: the username, else an email address that is not just claimed, else the ID.
@@ -137,6 +145,27 @@ impl<'a> ExportedUser<'a> {
             None => return Ok(None),
         };
         convert(&hash).map(Some).ok_or(hash.name())
+    }
+
+    /// The memberships for a system without end dates.
+    fn permanent_groups(self) -> Vec<String> {
+        self.user
+            .groups
+            .iter()
+            .filter(|name| !self.user.end_dates.groups.contains_key(*name))
+            .cloned()
+            .collect()
+    }
+
+    /// The marks, with their values, that say what such a system loses.
+    fn losses(self) -> Vec<(&'static str, String)> {
+        let dates = &self.user.end_dates;
+        let marks = [
+            (END_DATE_NOT_ENFORCED, dates.user.map(time)),
+            (GROUPS_LEFT_OUT, (!dates.groups.is_empty()).then(|| dates.groups.len().to_string())),
+            (RESTRICTIONS_LEFT_OUT, self.user.lost_restrictions.clone()),
+        ];
+        marks.into_iter().filter_map(|(mark, value)| Some((mark, value?))).collect()
     }
 
     fn login(self) -> &'a str {
@@ -191,7 +220,7 @@ pub(crate) fn write_json(value: &impl Serialize, out: &mut Vec<u8>) {
 }
 
 /// RFC 3339 for milliseconds since 1970.
-pub(crate) fn time(ms: u64) -> String {
+pub fn time(ms: u64) -> String {
     const END_OF_9999: u64 = 253_402_300_799_999;
     humantime::format_rfc3339_millis(UNIX_EPOCH + Duration::from_millis(ms.min(END_OF_9999))).to_string()
 }

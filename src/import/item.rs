@@ -3,6 +3,8 @@
 use std::fmt;
 use std::num::NonZeroU32;
 
+use crate::EndDates;
+
 /// One thing that a file holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Item {
@@ -35,6 +37,8 @@ pub struct User {
     pub position: Position,
     /// The ID at the source, as applications know it.
     pub id: Option<String>,
+    /// Whether `id` is read only because of [`crate::Options::is_source_named`].
+    pub has_list_id: bool,
     /// Only for the format `conclave`, where `id` is a UUID: the ID at an earlier source.
     pub legacy_id: Option<String>,
     pub name: Option<String>,
@@ -46,6 +50,9 @@ pub struct User {
     /// The login that the source expects with a password, if that is neither `name` nor, without one, `email`.
     pub source_login: Option<String>,
     pub is_disabled: bool,
+    pub end_dates: EndDates,
+    /// Only in an export: what holds the user back, and no format can carry.
+    pub lost_restrictions: Option<String>,
     pub unstated: Unstated,
     /// In milliseconds since 1970.
     pub created_at: Option<u64>,

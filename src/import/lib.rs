@@ -11,6 +11,7 @@ mod date;
 mod detect;
 mod django;
 mod encoding;
+mod end_date;
 pub mod export;
 mod firebase;
 #[cfg(any(test, feature = "fuzzing"))]
@@ -38,6 +39,7 @@ use std::fmt::Display;
 use output::Output;
 use source::Source;
 
+pub use end_date::EndDates;
 pub use item::{
     AwaitedPassword, Binding, Client, EmailState, Grantee, Group, HashKey, Identity, Item, Manages, Password,
     Position, Problem, Role, Secret, Unstated, User,
@@ -68,6 +70,8 @@ pub struct Options {
     /// For Auth0.
     pub only_connection: Option<String>,
     pub plain_passwords: bool,
+    /// Whether the caller has named the source, within which any ID then means one user.
+    pub is_source_named: bool,
     /// In seconds since 1970: decides whether a ban or an expiry has passed.
     pub now: u64,
 }

@@ -33,7 +33,14 @@ impl<'a> Output<'a> {
         }
     }
 
-    pub(crate) fn item(&mut self, item: Item) -> Result<(), Error> {
+    pub(crate) fn item(&mut self, mut item: Item) -> Result<(), Error> {
+        if let Item::User(user) | Item::Skipped(user) = &mut item
+            && user.end_dates.has_passed(self.options.now)
+        {
+            user.is_disabled = true;
+            user.unstated.status = false;
+        }
+
         if matches!(item, Item::User(_) | Item::Problem(Problem { is_skipped: true, .. })) {
             self.users += 1;
         } else {
@@ -137,7 +144,7 @@ fn size(item: &Item) -> (usize, usize) {
             let texts =
                 [&user.id, &user.name, &user.email, &user.first_name, &user.last_name, &user.attributes];
             (
-                count + user.identities.len(),
+                count + user.identities.len() + user.end_dates.groups.len(),
                 bytes + texts.into_iter().flatten().map(String::len).sum::<usize>(),
             )
         }

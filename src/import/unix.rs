@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::end_date::End;
 use crate::limits::{MAX_GROUPS, MAX_MEMBERSHIPS, MAX_USERS};
 use crate::output::Output;
 use crate::source::Source;
@@ -100,11 +101,6 @@ pub(crate) fn set_crypt(user: &mut User, field: &str, out: &mut Output<'_>) -> R
     out.set_password(user, hash)
 }
 
-/// Whether an account that expires on this day since 1970 has expired.
-pub(crate) fn has_expired(day: &str, now: u64) -> bool {
-    day.parse::<u64>().is_ok_and(|day| day <= now / 86_400)
-}
-
 /// `groups` is `None` without a group file. `lacks_groups` if one of its lines cannot be read.
 fn read_user(
     account: Line<'_>,
@@ -119,7 +115,6 @@ fn read_user(
         name: text::some(account.field(0)),
         first_name,
         last_name,
-        is_disabled: shadow.is_some_and(|shadow| has_expired(shadow.field(7), out.options.now)),
         unstated: Unstated {
             status: shadow.is_none() && account.field(1) == "x",
             groups: groups.is_none() || lacks_groups,
@@ -128,6 +123,9 @@ fn read_user(
         groups: groups.into_iter().flatten().map(str::to_owned).collect(),
         ..User::default()
     };
+    if let Some(shadow) = shadow {
+        out.set_end_date(&mut user, "the expiry field in shadow", End::parse_days(shadow.field(7)))?;
+    }
     if user.groups.iter().any(|group| ["sudo", "wheel", "admin", "root"].contains(&group.as_str())) {
         out.administrator_not_copied(&user)?;
     }

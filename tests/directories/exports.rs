@@ -4,6 +4,7 @@ mod access;
 mod applications;
 mod commands;
 mod crash;
+mod end_dates;
 mod names;
 mod round_trip;
 

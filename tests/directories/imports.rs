@@ -5,6 +5,7 @@ mod leavers;
 mod meetings;
 mod products;
 mod samples;
+mod staff_lists;
 mod tenants;
 mod update;
 

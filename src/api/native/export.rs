@@ -119,6 +119,12 @@ impl ExportQuery {
             .ok_or_else(|| Rejection::invalid("ldap_domain", "must be a domain name, such as example.com"))?;
         let slug = slug::of(rows, caller.account())?;
         let account = slug.map_or_else(|| caller.account().to_string(), |slug| slug.as_str().to_owned());
-        Ok(Settings { format, account, with_passwords: self.passwords.unwrap_or_default(), ldap_domain })
+        Ok(Settings {
+            format,
+            account,
+            with_passwords: self.passwords.unwrap_or_default(),
+            ldap_domain,
+            ..Settings::default()
+        })
     }
 }

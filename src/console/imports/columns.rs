@@ -107,6 +107,7 @@ impl Arrival {
             let given = user.email.clone().or_else(|| user.name.clone()).unwrap_or_default();
             return Self::skipped(given, vec!["The row has no valid username or email address.".to_owned()]);
         };
+        remarks.extend(user.end_dates.user.map(|end| format!("End date: {}.", file::export::time(end))));
         let names: Vec<_> =
             [&user.first_name, &user.last_name].into_iter().flatten().map(String::as_str).collect();
         let (tone, status) = if user.is_disabled { ("off", "Disabled") } else { ("", "Active") };
@@ -146,6 +147,7 @@ impl ColumnsPage {
         column.doubt.map(|doubt| match doubt {
             Doubt::Address => "May hold the email addresses",
             Doubt::State => "May say who is disabled",
+            Doubt::EndDate => "May hold end dates",
             Doubt::Factor => "May say who has MFA",
         })
     }

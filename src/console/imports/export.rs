@@ -52,10 +52,18 @@ const fn described(format: ExportFormat) -> (&'static str, &'static str, &'stati
         ExportFormat::Conclave => {
             ("Conclave", "JSON Lines with permissions and applications, for another account or cluster")
         }
-        ExportFormat::Keycloak => ("Keycloak", "A realm file with users, groups, roles and clients"),
-        ExportFormat::Auth0 => ("Auth0", "A tar archive of files for the bulk user import"),
+        ExportFormat::Keycloak => (
+            "Keycloak",
+            "A realm file with users, groups, roles and clients. End dates are not enforced there",
+        ),
+        ExportFormat::Auth0 => {
+            ("Auth0", "A tar archive of files for the bulk user import. End dates are not enforced there")
+        }
         ExportFormat::Csv => ("CSV", "One row for each user, for spreadsheets"),
-        ExportFormat::Ldif => ("LDIF", "Users and groups, for OpenLDAP and other directory servers"),
+        ExportFormat::Ldif => (
+            "LDIF",
+            "Users and groups, for OpenLDAP and other directory servers. End dates are not enforced there",
+        ),
     };
     (format.name(), label, text)
 }

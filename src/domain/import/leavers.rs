@@ -82,14 +82,14 @@ impl Step<'_> {
         marks::save_user(&mut self.context, key, &after)
     }
 
-    fn find_own_mark(&self, new: &ImportedUser) -> Result<Option<(Key, UserMark)>, Rejection> {
+    pub(super) fn find_own_mark(&self, new: &ImportedUser) -> Result<Option<(Key, UserMark)>, Rejection> {
         let found = recognition::find_mark(self.context.rows, self.context.account, self.plan, new)?;
         let Some((key, mark)) = found else { return Ok(None) };
         Ok((self.doubt_identity(&mark, new)? != Some(Doubt::AnotherPerson)).then_some((key, mark)))
     }
 
     /// The user whom an import has brought for this record, or else who has one of its logins.
-    fn find_namesake(&self, new: &ImportedUser) -> Result<Option<User>, Rejection> {
+    pub(super) fn find_namesake(&self, new: &ImportedUser) -> Result<Option<User>, Rejection> {
         let imported = self.find_own_mark(new)?.map(|(_, mark)| mark.user);
         let by_name = self.find_holder(new.name.as_ref().map(UserName::as_str))?;
         let by_email = self.find_holder(new.email.as_ref().map(Email::as_str))?;

@@ -2,7 +2,7 @@
 
 use super::marks::{self, Key, UserMark};
 use super::step::Step;
-use super::{EmailState, ImportedUser, Plan};
+use super::{EmailState, ImportedUser, Mode, Plan, Source};
 use crate::openid::legacy_id;
 use crate::user::User;
 use crate::{AccountId, Email, Read, Rejection, UserName, level};
@@ -28,6 +28,28 @@ pub fn needs_password(
     Ok(mark.is_none_or(|(_, mark)| plan.mode.updates && mark.digests.password != user.digests.password))
 }
 
+/// Whether an import that did not read the ID has brought this user, who with the ID would seem new.
+pub fn is_known_only_without_id(
+    rows: &dyn Read,
+    account: AccountId,
+    source: &Source,
+    mode: Mode,
+    user: &ImportedUser,
+) -> Result<bool, Rejection> {
+    if find_mark_in(rows, account, source, mode, user)?.is_some() {
+        return Ok(false);
+    }
+
+    let without_id = ImportedUser { source_id: None, ..user.clone() };
+    let found = find_mark_in(rows, account, source, mode, &without_id)?;
+    // A login that its user has given up may be another person's by now.
+    Ok(found.is_some_and(|(_, mark)| {
+        is_kept(mark.digests.name, user.digests.name)
+            || is_kept(mark.digests.email, user.digests.email)
+            || (user.name.is_none() && user.source_login.is_some())
+    }))
+}
+
 /// The mark under the record's ID, or else under a login: the earlier import may have read fewer columns.
 pub(super) fn find_mark(
     rows: &dyn Read,
@@ -35,22 +57,32 @@ pub(super) fn find_mark(
     plan: &Plan,
     new: &ImportedUser,
 ) -> Result<Option<(Key, UserMark)>, Rejection> {
-    let own_key = marks::user_key(&plan.source, new);
+    find_mark_in(rows, account, &plan.source, plan.mode, new)
+}
+
+fn find_mark_in(
+    rows: &dyn Read,
+    account: AccountId,
+    source: &Source,
+    mode: Mode,
+    new: &ImportedUser,
+) -> Result<Option<(Key, UserMark)>, Rejection> {
+    let own_key = marks::user_key(source, new);
     if let Some(found) = marks::resolve_user(rows, account, own_key)? {
         return Ok(Some(found));
     }
-    if plan.mode.matches_email || level::of(rows)? < level::IMPORT_DETAILS {
+    if mode.matches_email || level::of(rows)? < level::IMPORT_DETAILS {
         return Ok(None);
     }
 
-    if let Some(key) = lasting_key(plan, new).filter(|key| *key != own_key)
+    if let Some(key) = lasting_key(source, new).filter(|key| *key != own_key)
         && let Some(found) = marks::resolve_user(rows, account, key)?
     {
         return Ok(Some(found));
     }
 
     let logins = [new.name.as_ref().map(UserName::folded), new.email.as_ref().map(Email::folded)];
-    let keys = logins.iter().flatten().map(|login| marks::login_key(&plan.source, login));
+    let keys = logins.iter().flatten().map(|login| marks::login_key(source, login));
     for key in keys.filter(|key| *key != own_key) {
         if let Some(mark) = marks::find_user(rows, account, &key)?.filter(|mark| is_corroborated(mark, new)) {
             return Ok(Some((key, mark)));
@@ -61,15 +93,15 @@ pub(super) fn find_mark(
 
 /// What still names the user when the source changes or removes the email address: the ID, or else the login there, such as a
 /// user principal name.
-fn lasting_key(plan: &Plan, new: &ImportedUser) -> Option<Key> {
-    let by_id = new.source_id.as_ref().map(|id| marks::id_key(&plan.source, id));
-    by_id.or_else(|| Some(marks::login_key(&plan.source, &new.source_login.as_ref()?.to_ascii_lowercase())))
+fn lasting_key(source: &Source, new: &ImportedUser) -> Option<Key> {
+    let by_id = new.source_id.as_ref().map(|id| marks::id_key(source, id));
+    by_id.or_else(|| Some(marks::login_key(source, &new.source_login.as_ref()?.to_ascii_lowercase())))
 }
 
 impl Step<'_> {
     /// Call this after the record is imported.
     pub(super) fn remember_alias(&mut self, new: &ImportedUser) -> Result<(), Rejection> {
-        let Some(alias) = lasting_key(self.plan, new) else { return Ok(()) };
+        let Some(alias) = lasting_key(&self.plan.source, new) else { return Ok(()) };
         let found = find_mark(self.context.rows, self.context.account, self.plan, new)?;
         found.map_or(Ok(()), |(key, _)| marks::save_alias(&mut self.context, &alias, &key))
     }

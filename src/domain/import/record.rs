@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Supplement;
 use super::report::{Position, Reason};
+use super::{ImportedEndDates, Supplement};
 use crate::binding::Target;
 use crate::factor::TotpSecret;
 use crate::federation::provider::ProviderId;
@@ -84,6 +84,8 @@ pub enum Entry {
         named: Option<(Vec<RoleName>, Vec<Label>)>,
     },
     Supplement(Supplement),
+    /// Instead of [`Self::User`]: one record, so that no step ends between a user and the dates.
+    DatedUser(Box<ImportedUser>, ImportedEndDates),
 }
 
 /// New variants go at the end.
@@ -143,6 +145,12 @@ pub struct Digests {
     pub last_name: u32,
     pub password: u32,
     pub attributes: u32,
+}
+
+impl Record {
+    pub(super) const fn has_end_dates(&self) -> bool {
+        matches!(self.entry, Entry::DatedUser(..))
+    }
 }
 
 impl From<Record> for DetailedRecord {

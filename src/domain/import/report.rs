@@ -109,6 +109,8 @@ pub enum Reason {
     /// An earlier import brought this role or group.
     DefinitionDeletedHere,
     PosixNumberLeftOut,
+    /// The file ends the user or a membership earlier than this account does.
+    EndsLaterHere,
 }
 
 /// New variants go at the end.
@@ -136,6 +138,7 @@ impl Reason {
             Self::IdReused => "id_reused",
             Self::DeletedHere | Self::DefinitionDeletedHere => "deleted_here",
             Self::ActiveHere => "active_here",
+            Self::EndsLaterHere => "ends_later_here",
             Self::OnlyDisabled => "only_disabled",
             Self::LoginDiffers => "login_differs",
             Self::LegacyIdTaken => "legacy_id_taken",
@@ -173,6 +176,7 @@ impl Reason {
             | Self::DisabledHere
             | Self::ActiveHere
             | Self::OnlyDisabled
+            | Self::EndsLaterHere
             | Self::LoginDiffers
             | Self::DefinitionDeletedHere => false,
         }

@@ -84,6 +84,7 @@ impl Step<'_> {
             }
             Entry::User(user) if detailed.is_skipped => return self.restrict_user(user, detailed.unstated),
             Entry::User(user) => return self.import_user(user, detailed.unstated),
+            Entry::DatedUser(user, dates) => return self.import_dated_user(user, dates, detailed),
             Entry::Supplement(supplement) => return self.apply_supplement(supplement),
             Entry::HashKey { id, key } => self.add_hash_key(id, key)?,
             Entry::Role { role, source_name } => self.create_role(role, source_name.as_ref())?,

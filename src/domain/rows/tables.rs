@@ -41,8 +41,8 @@ use crate::level::{
     HOSTED_FLOWS, IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING,
     OPENID, RESOURCE_GUARDS, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
-use crate::level::{END_DATES, GUARDS, PURGES, RESOURCES, WORKLOADS};
-use crate::level::{KEPT_END_DATES, REVOKED_MIGRATIONS, TOMBSTONES};
+use crate::level::{END_DATES, GUARDS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
+use crate::level::{INVITATION_END_DATES, KEPT_END_DATES, REVOKED_MIGRATIONS, TOMBSTONES};
 use crate::level::{LASTING_USES, OFFBOARDING};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -124,6 +124,8 @@ use crate::{IdentityId, ProviderUid};
 /// | `restore` | a [`RestoreRule`] |
 /// | `times` | what a new cluster does with times in the future: `shift` them (see `has_times!`); `none` if the rows have no times; `dropped` if it deletes the rows; `chain` for audit records |
 /// | `check` | only if the type got new variants later: whether a cluster of a given level can decode a value |
+///
+/// Each table also needs an export rule, in `tests/golden/export_rules.rs`.
 macro_rules! tables {
     ($(
         $(#[$doc:meta])*
@@ -517,6 +519,8 @@ tables! {
     INVITATION_GROUPS: Vec<GroupId> = 0xda, since ONBOARDING, restore Never, times dropped;
     /// By the id of an unanswered invitation; only if it has a username or attributes.
     INVITATION_PROFILE: invitation::profile::Profile = 0x8c, since INVITATION_PROFILES, restore Never, times dropped;
+    /// By invitation id: only if its user gets an end date.
+    INVITATION_END_DATE: Timestamp = 0x8e, since INVITATION_END_DATES, restore Never, times dropped;
     FIRST_PASSWORD_COUNT: DailyCount = 0xdb, since ONBOARDING, restore Never, times dropped;
     /// By session id.
     API_SESSION: ApiSession = 0xcf, since CLIENT_OPTIONS, restore Never, times dropped;
@@ -544,6 +548,8 @@ tables! {
     IMPORTED_GROUP: GroupId = 0xdc, since IMPORT_DETAILS, restore FromBackup, times none;
     /// By a hash of the source and a further ID or login of a user: the key in `IMPORTED_USER`.
     IMPORTED_USER_ALIAS: [u8; 16] = 0xd9, since IMPORT_DETAILS, restore FromBackup, times none;
+    /// By a hash of the source and the key in `END_DATE`: the date that the last import has set.
+    IMPORTED_END_DATE: Timestamp = 0x6d, since IMPORTED_END_DATES, restore FromBackup, times shift;
     /// By the key of a line of the report: its row in a spreadsheet.
     IMPORT_LINE_ROW: u32 = 0xdd, since IMPORT_DETAILS, restore OnlyCurrent, times dropped;
     /// By import id: how many users it has disabled, if any.

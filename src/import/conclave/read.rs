@@ -2,13 +2,13 @@
 
 use serde_json::Value;
 
-use super::{VERSION, record};
+use super::{VERSION, VERSION_WITH_END_DATES, record};
 use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::source::Source;
 use crate::{
-    AwaitedPassword, Binding, Client, EmailState, Error, Grantee, Group, HashKey, Identity, Item, Manages,
-    Only, Role, Secret, User, count, date, hash, text,
+    AwaitedPassword, Binding, Client, EmailState, EndDates, Error, Grantee, Group, HashKey, Identity, Item,
+    Manages, Only, Role, Secret, User, count, date, hash, text,
 };
 
 const FIRST: &str = "conclave_export";
@@ -36,9 +36,9 @@ fn read_file(source: &Source<'_>, out: &mut Output<'_>) -> Result<(), Error> {
     let first =
         first.ok_or_else(|| source.error("this is not the start of a Conclave export; check the format"))?;
     let version = first.parse::<record::Head>()?.version;
-    if version != VERSION {
+    if !(VERSION..=VERSION_WITH_END_DATES).contains(&version) {
         return Err(source.error(format_args!(
-            "the export has version {version}, but this release reads version {VERSION}; upgrade the cluster"
+            "the export has version {version}, but this release reads up to version {VERSION_WITH_END_DATES}; upgrade the cluster"
         )));
     }
     let mut records = 0;
@@ -50,7 +50,7 @@ fn read_file(source: &Source<'_>, out: &mut Output<'_>) -> Result<(), Error> {
         }
         records += 1;
         if out.options.only.is_none_or(|only| (only == Only::Clients) == (kind == "client")) {
-            read_record(&kind, json, out)?;
+            read_record(&kind, json, version, out)?;
         }
     }
     Err(source.error("the export is cut off before its last line; export it again"))
@@ -71,10 +71,10 @@ fn check_end(end: Json<'_>, records: u64, next: Option<Json<'_>>) -> Result<(), 
     )))
 }
 
-fn read_record(kind: &str, json: Json<'_>, out: &mut Output<'_>) -> Result<(), Error> {
+fn read_record(kind: &str, json: Json<'_>, version: u32, out: &mut Output<'_>) -> Result<(), Error> {
     let position = json.position();
     let item = match kind {
-        "user" => return read_user(json, out),
+        "user" => return read_user(json, version, out),
         "role" => {
             let record::Role { name, description, permissions, manages } = json.parse()?;
             let manages = manages.map(|manages| match manages {
@@ -115,7 +115,7 @@ fn read_record(kind: &str, json: Json<'_>, out: &mut Output<'_>) -> Result<(), E
     out.item(item)
 }
 
-fn read_user(json: Json<'_>, out: &mut Output<'_>) -> Result<(), Error> {
+fn read_user(json: Json<'_>, version: u32, out: &mut Output<'_>) -> Result<(), Error> {
     let (record, position): (record::User, _) = (json.parse()?, json.position());
     let login = record.name.as_deref().or(record.email.as_deref()).unwrap_or_default();
     let password = match record.password_hash.map(|text| hash::parse_hash(&text, out.options)).transpose() {
@@ -128,6 +128,22 @@ fn read_user(json: Json<'_>, out: &mut Output<'_>) -> Result<(), Error> {
     if record.password_left_out.is_some() {
         out.warn(position, "password_left_out", login, "The export does not contain this user's password.")?;
     }
+    if let Some(restrictions) = &record.restrictions_left_out {
+        let detail = format!(
+            "The user's password signs in here, although the source had: {}.",
+            text::shorten(restrictions)
+        );
+        out.warn(position, "restrictions_left_out", login, detail)?;
+    }
+
+    let invalid =
+        || json.error("a value of `groups_expire_at` is not a time; write it like 2030-01-31T12:00:00Z");
+    let end_dates = EndDates {
+        user: time(json, "expires_at", record.expires_at.as_deref())?,
+        groups: EndDates::read_groups(record.groups_expire_at).ok_or_else(invalid)?,
+        states_user: version >= VERSION_WITH_END_DATES,
+        states_groups: version >= VERSION_WITH_END_DATES,
+    };
     let identity = |record::Identity { provider, subject }| Identity { provider, subject };
     out.user(User {
         position,
@@ -144,6 +160,7 @@ fn read_user(json: Json<'_>, out: &mut Output<'_>) -> Result<(), Error> {
         last_name: record.last_name,
         password,
         is_disabled: record.disabled,
+        end_dates,
         created_at: time(json, "created_at", record.created_at.as_deref())?,
         language: record.language,
         attributes: record.attributes.map(|members| Value::Object(members).to_string()),
@@ -172,7 +189,7 @@ fn binding(json: Json<'_>) -> Result<Binding, Error> {
     Ok(Binding { position: json.position(), grantee, role, resource: on, expires_at })
 }
 
-/// An unreadable time is an error: without its end, a binding would last forever.
+/// An unreadable time is an error: without its end, a user or a binding would last forever.
 fn time(json: Json<'_>, member: &str, text: Option<&str>) -> Result<Option<u64>, Error> {
     let invalid = || json.error(format_args!("`{member}` is not a time; write it like 2030-01-31T12:00:00Z"));
     text.map(|text| date::parse(text).ok_or_else(invalid)).transpose()

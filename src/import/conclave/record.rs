@@ -1,5 +1,7 @@
 //! The lines of a file. Their members are an interface, which `docs/reference/export-formats.md` describes.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -103,6 +105,8 @@ pub(super) struct User {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) disabled: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) expires_at: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) created_at: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) language: Option<String>,
@@ -110,6 +114,9 @@ pub(super) struct User {
     pub(super) attributes: Option<Map<String, Value>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) groups: Vec<String>,
+    /// By the name of the group.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) groups_expire_at: BTreeMap<String, String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) roles: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -121,6 +128,8 @@ pub(super) struct User {
     pub(super) password_hash: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) password_left_out: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) restrictions_left_out: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) lazy_migration: Option<LazyMigration>,
     #[serde(skip_serializing_if = "Option::is_none")]

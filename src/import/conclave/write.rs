@@ -3,8 +3,8 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use super::VERSION;
 use super::record::{self, Keyword, Record};
+use super::{VERSION, VERSION_WITH_END_DATES};
 use crate::export::{Entry, ExportedUser, Layout, Settings, time, write_json};
 use crate::{AwaitedPassword, Binding, EmailState, Grantee, Group, Identity, Manages, Role};
 
@@ -14,10 +14,8 @@ pub(crate) struct Lines {
 
 impl Lines {
     pub(crate) fn begin(settings: &Settings, out: &mut Vec<u8>) -> Self {
-        line(
-            &Record::ConclaveExport(record::Head { version: VERSION, passwords: settings.with_passwords }),
-            out,
-        );
+        let version = if settings.has_end_dates { VERSION_WITH_END_DATES } else { VERSION };
+        line(&Record::ConclaveExport(record::Head { version, passwords: settings.with_passwords }), out);
         Self { records: 0 }
     }
 }
@@ -81,6 +79,9 @@ fn user(exported: ExportedUser<'_>) -> record::User {
         first_name: user.first_name,
         last_name: user.last_name,
         disabled: user.is_disabled,
+        expires_at: user.end_dates.user.map(time),
+        groups_expire_at: user.end_dates.write_groups(),
+        restrictions_left_out: user.lost_restrictions,
         created_at: user.created_at.map(time),
         language: user.language,
         attributes: user.attributes.and_then(|json| serde_json::from_str(&json).ok()),

@@ -98,8 +98,9 @@ impl<'a> Profile<'a> {
         let (user, hash) = (exported.user, exported.hash(custom_hash));
         // Auth0 adds the prefix again, so users who came from there get their old ID back.
         let old_id = user.legacy_id.as_deref().and_then(|id| id.strip_prefix("auth0|"));
+        let groups = exported.permanent_groups();
         let metadata = [
-            ("groups", (!user.groups.is_empty()).then(|| json!(user.groups))),
+            ("groups", (!groups.is_empty()).then(|| json!(groups))),
             ("roles", (!user.roles.is_empty()).then(|| json!(user.roles))),
             // Nested, because Auth0 reserves names such as `email` at the top.
             ("attributes", user.attributes.as_deref().and_then(|text| serde_json::from_str(text).ok())),
@@ -119,6 +120,12 @@ impl<'a> Profile<'a> {
             app_metadata: metadata
                 .into_iter()
                 .filter_map(|(key, value)| Some((key.to_owned(), value?)))
+                .chain(
+                    exported
+                        .losses()
+                        .into_iter()
+                        .map(|(mark, value)| (mark.to_owned(), Value::String(value))),
+                )
                 .collect(),
         }
     }

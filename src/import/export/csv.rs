@@ -1,11 +1,11 @@
 //! A table of users, with headings that our import of CSV knows.
 
-use super::{Entry, Layout, PASSWORD_LEFT_OUT, spreadsheet, time};
+use super::{Entry, Layout, PASSWORD_LEFT_OUT, RESTRICTIONS_LEFT_OUT, spreadsheet, time};
 use crate::EmailState;
 
 pub(super) struct Table;
 
-const COLUMNS: [&str; 14] = [
+const COLUMNS: [&str; 16] = [
     "id",
     "email",
     "email_verified",
@@ -20,7 +20,11 @@ const COLUMNS: [&str; 14] = [
     "password_hash",
     "note",
     "mfa_enabled",
+    "expires_at",
+    "groups_expire_at",
 ];
+/// The exports of earlier releases end before the dates.
+const EARLIER_COLUMNS: usize = 14;
 
 impl Table {
     pub(super) fn begin(out: &mut Vec<u8>) -> Self {
@@ -35,6 +39,13 @@ impl Layout for Table {
         let user = exported.user;
         let hash = exported.hash(|hash| hash.key_id().is_none().then(|| hash.to_text()));
         let flag = |is_set: bool| if is_set { "true" } else { "false" };
+        let group_ends = user.end_dates.write_groups();
+        let group_ends = (!group_ends.is_empty()).then(|| serde_json::json!(group_ends).to_string());
+        let notes = [
+            hash.as_ref().err().map(|why| format!("{PASSWORD_LEFT_OUT}: {why}")),
+            user.lost_restrictions.as_ref().map(|names| format!("{RESTRICTIONS_LEFT_OUT}: {names}")),
+        ];
+
         let line = spreadsheet::line([
             user.id.as_deref().unwrap_or_default(),
             user.email.as_deref().unwrap_or_default(),
@@ -48,8 +59,10 @@ impl Layout for Table {
             user.language.as_deref().unwrap_or_default(),
             &user.created_at.map(time).unwrap_or_default(),
             hash.as_ref().ok().and_then(Option::as_deref).unwrap_or_default(),
-            &hash.as_ref().err().map(|why| format!("{PASSWORD_LEFT_OUT}: {why}")).unwrap_or_default(),
+            &notes.into_iter().flatten().collect::<Vec<_>>().join("; "),
             flag(user.loses_factor),
+            &user.end_dates.user.map(time).unwrap_or_default(),
+            &group_ends.unwrap_or_default(),
         ]);
         out.extend(line.bytes());
     }
@@ -59,5 +72,6 @@ impl Layout for Table {
 
 /// Whether a table is an export of this product. Its cells are text, even if they look like `NULL` or a formula's error.
 pub(crate) fn is_own_header<'h>(headings: impl Iterator<Item = &'h str>) -> bool {
-    headings.eq(COLUMNS)
+    let headings: Vec<_> = headings.collect();
+    [EARLIER_COLUMNS, COLUMNS.len()].contains(&headings.len()) && COLUMNS.starts_with(&headings)
 }

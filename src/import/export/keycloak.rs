@@ -128,6 +128,7 @@ impl Realm {
         attributes.extend(user.language.clone().map(|tag| ("locale".to_owned(), vec![tag])));
         attributes
             .extend(hash.as_ref().err().map(|why| (PASSWORD_LEFT_OUT.to_owned(), vec![(*why).to_owned()])));
+        attributes.extend(exported.losses().into_iter().map(|(mark, value)| (mark.to_owned(), vec![value])));
         let identities = user.identities.iter().map(|identity| {
             json!({"identityProvider": identity.provider, "userId": identity.subject, "userName": exported.login()})
         });
@@ -144,7 +145,7 @@ impl Realm {
             "credentials": hash.ok().flatten().as_slice(),
             "requiredActions": user.loses_factor.then_some(["CONFIGURE_TOTP"]),
             "federatedIdentities": identities.collect::<Value>(),
-            "groups": self.groups.paths_of(&user.groups),
+            "groups": self.groups.paths_of(&exported.permanent_groups()),
         }));
         // Keycloak gives its default roles only to users who are created in it. They include the account console.
         let default = format!("default-roles-{}", self.name.to_lowercase());

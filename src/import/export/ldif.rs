@@ -104,6 +104,9 @@ impl Directory {
                 line(name, value, out);
             }
         }
+        for (mark, value) in exported.losses() {
+            line("employeeType", &format!("{mark} {value}"), out);
+        }
         if let Err(why) = hash {
             out.extend(format!("# {PASSWORD_LEFT_OUT}: {why}\n").bytes());
         }

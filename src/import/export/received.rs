@@ -2,7 +2,10 @@
 
 use memchr::memmem;
 
-use super::{ExportFormat, PASSWORD_LEFT_OUT, USER_LEFT_OUT, keycloak, ldif, tar};
+use super::{
+    END_DATE_NOT_ENFORCED, ExportFormat, GROUPS_LEFT_OUT, PASSWORD_LEFT_OUT, RESTRICTIONS_LEFT_OUT,
+    USER_LEFT_OUT, keycloak, ldif, tar,
+};
 
 /// The part of an export that has arrived.
 pub struct Received {
@@ -19,6 +22,12 @@ pub struct Totals {
     pub passwords_left_out: usize,
     /// How often the file has [`USER_LEFT_OUT`].
     pub users_left_out: usize,
+    /// How often the file has [`END_DATE_NOT_ENFORCED`].
+    pub end_dates_not_enforced: usize,
+    /// How often the file has [`GROUPS_LEFT_OUT`].
+    pub groups_left_out: usize,
+    /// How often the file has [`RESTRICTIONS_LEFT_OUT`].
+    pub restrictions_left_out: usize,
 }
 
 impl Received {
@@ -36,6 +45,9 @@ impl Received {
         };
         self.totals.passwords_left_out += count(PASSWORD_LEFT_OUT);
         self.totals.users_left_out += count(USER_LEFT_OUT);
+        self.totals.end_dates_not_enforced += count(END_DATE_NOT_ENFORCED);
+        self.totals.groups_left_out += count(GROUPS_LEFT_OUT);
+        self.totals.restrictions_left_out += count(RESTRICTIONS_LEFT_OUT);
         self.totals.bytes += part.len() as u64;
         self.tail.drain(..self.tail.len().saturating_sub(tar::END.len()));
     }

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 
 use super::ExportFormat::{self, Auth0, Conclave, Csv, Keycloak, Ldif};
 use super::tests::{BCRYPT, SHA_CRYPT, read, unpack};
-use crate::{EmailState, Group, Item, Position, Unstated, User, text};
-use account::{Account, Random, SCRYPT};
+use crate::{EmailState, EndDates, Group, Item, Position, Unstated, User, text};
+use account::{Account, ENDS, Random, SCRYPT};
 
 #[test]
 fn each_format_is_imported_unchanged_and_gives_nobody_more_access() {
@@ -30,12 +30,19 @@ fn each_format_is_imported_unchanged_and_gives_nobody_more_access() {
 
 /// The user as the format gives it back, if at all.
 fn carried_user(format: ExportFormat, account: &Account, mut user: User) -> Option<User> {
+    // The file only warns of these.
+    user.lost_restrictions = None;
     if format == Conclave {
         return Some(user);
     }
 
     // What only our own format has a place for.
     (user.legacy_id, user.posix_number, user.awaited_password) = (None, None, None);
+    if format != Csv {
+        // These systems would make a temporary membership permanent.
+        user = user_at(&user, u64::MAX);
+        user.end_dates.groups.clear();
+    }
     if format != Keycloak {
         user.identities.clear();
     }
@@ -151,10 +158,25 @@ fn assert_no_gain(account: &Account, copy: &Account, context: &str) {
         assert!(after.email.is_none() || after.email == before.email, "{context}");
         assert!(after.name.is_none() || after.name == before.name || after.name == before.id, "{context}");
         assert!(trust(after) <= trust(before), "{context}");
+        assert!(
+            after.end_dates.user.unwrap_or(u64::MAX) <= before.end_dates.user.unwrap_or(u64::MAX),
+            "{context}"
+        );
+
         // A format without groups is imported into an account that may have them.
-        let granted = if copy.groups.is_empty() { account.grants(after) } else { copy.grants(after) };
-        assert!(granted.is_subset(&account.grants(before)), "{context}");
+        let target = if copy.groups.is_empty() { account } else { copy };
+        for time in ENDS.into_iter().chain([0]) {
+            let granted = target.grants(&user_at(after, time));
+            assert!(granted.is_subset(&account.grants(&user_at(before, time))), "{context} at {time}");
+        }
     }
+}
+
+/// Without the memberships that have ended by then.
+fn user_at(user: &User, time: u64) -> User {
+    let mut later = user.clone();
+    later.groups.retain(|name| user.end_dates.groups.get(name).is_none_or(|end| time < *end));
+    later
 }
 
 fn import(format: ExportFormat, file: &[u8]) -> Result<Account, String> {
@@ -179,6 +201,7 @@ fn comparable_user(user: User) -> User {
     User {
         position: Position::default(),
         unstated: Unstated::default(),
+        end_dates: EndDates { states_user: false, states_groups: false, ..user.end_dates.clone() },
         email_state: if user.email.is_some() { user.email_state } else { EmailState::Entered },
         first_name: user.first_name.as_deref().and_then(text::label),
         last_name: user.last_name.as_deref().and_then(text::label),

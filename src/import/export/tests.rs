@@ -157,7 +157,7 @@ fn a_file_that_is_not_whole_is_rejected() {
         (lines[..5].join("\n"), "cut off before its last line"),
         ([&lines[..3], &lines[4..]].concat().join("\n"), "has 12 records instead of 13"),
         (text.repeat(2), "line 16, column 1: this record follows"),
-        (text.replace("\"version\":1", "\"version\":2"), "upgrade the cluster"),
+        (text.replace("\"version\":1", "\"version\":3"), "upgrade the cluster"),
         (text.replace("2030-03-17T", "soon "), "`expires_at` is not a time"),
     ] {
         let error = read(file.as_bytes()).unwrap_err();

@@ -9,7 +9,8 @@ use super::credentials::{self, Credential};
 use super::groups::Groups;
 use super::roles::{Assigned, Roles, cost};
 use super::{lenient_flag, lenient_integer, or_default};
-use crate::export::PASSWORD_LEFT_OUT;
+use crate::end_date::End;
+use crate::export::{END_DATE_NOT_ENFORCED, GROUPS_LEFT_OUT, PASSWORD_LEFT_OUT, RESTRICTIONS_LEFT_OUT};
 use crate::json::Json;
 use crate::output::Output;
 use crate::{EmailState, Error, Identity, Position, Unstated, User, text};
@@ -124,6 +125,9 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
         .filter(|name| email.as_ref().is_none_or(|email| !email.eq_ignore_ascii_case(name)));
     let language = record.attributes.remove("locale").map(single);
     let is_password_left_out = record.attributes.remove(PASSWORD_LEFT_OUT).is_some();
+    let end = record.attributes.remove(END_DATE_NOT_ENFORCED).map(single);
+    record.attributes.remove(GROUPS_LEFT_OUT);
+    record.attributes.remove(RESTRICTIONS_LEFT_OUT);
     let identities = record
         .federated_identities
         .into_iter()
@@ -150,6 +154,9 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
         identities: identities.collect(),
         ..User::default()
     };
+    if let Some(end) = end {
+        out.set_end_date(&mut user, END_DATE_NOT_ENFORCED, end.as_str().and_then(End::parse))?;
+    }
     if is_password_left_out && record.credentials.is_empty() {
         out.warn(position, "password_left_out", login, "The export does not contain this user's password.")?;
     }

@@ -102,6 +102,9 @@ fn read_state(
 ) -> Result<(), Error> {
     let state = state::is_disabled(entry, locked_roles, out.options.now);
     user.is_disabled = state != Ok(false);
+    for (attribute, end) in state::list_end_dates(entry) {
+        out.set_end_date(user, attribute, end)?;
+    }
 
     if let Err(attribute) = state {
         let detail = format!(

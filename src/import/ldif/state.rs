@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use super::dn;
 use super::entry::Entry;
-use crate::{date, text, unix};
+use crate::end_date::End;
+use crate::export::END_DATE_NOT_ENFORCED;
+use crate::{date, text};
 
 /// The roles by which 389 Directory Server locks their members. It computes `nsAccountLock` from them, so an export lacks it.
 #[derive(Default)]
@@ -41,7 +43,6 @@ pub(super) fn is_disabled(entry: &Entry<'_>, roles: &LockedRoles, now: u64) -> R
         || entry.has(&["pwdAccountLockedTime"])
         || entry.first(&["sambaAcctFlags"]).contains('D')
         || entry.all("employeeType").any(|kind| kind.eq_ignore_ascii_case("disabled"))
-        || unix::has_expired(entry.first(&["shadowExpire"]), now)
     {
         return Ok(true);
     }
@@ -54,18 +55,36 @@ pub(super) fn is_disabled(entry: &Entry<'_>, roles: &LockedRoles, now: u64) -> R
     Ok(false)
 }
 
+/// Each attribute that has an end date, with `None` if that cannot be read.
+pub(super) fn list_end_dates(entry: &Entry<'_>) -> Vec<(&'static str, Option<End>)> {
+    let mut ends = Vec::new();
+    for (name, parse) in END_DATES {
+        ends.extend(entry.all(name).map(|value| (name, parse(value))));
+    }
+
+    let exported = entry.all("employeeType").filter_map(|kind| kind.strip_prefix(END_DATE_NOT_ENFORCED));
+    ends.extend(exported.map(|value| ("employeeType", End::parse(value.trim()))));
+    ends
+}
+
+type ParseEnd = fn(&str) -> Option<End>;
+
+const END_DATES: [(&str, ParseEnd); 4] = [
+    ("accountExpires", End::parse_ticks),
+    ("shadowExpire", End::parse_days),
+    ("krbPrincipalExpiration", End::parse),
+    ("pwdEndTime", End::parse),
+];
+
 /// Whether a value disables at this time. `None` if it cannot be read.
 type Rule = fn(&str, u64) -> Option<bool>;
 
-const RULES: [(&str, Rule); 9] = [
+const RULES: [(&str, Rule); 6] = [
     ("userAccountControl", |flags, _| Some(flags.parse::<i64>().ok()? & ACCOUNT_DISABLED != 0)),
-    ("accountExpires", has_expired_in_windows),
     ("nsAccountLock", is_set),
     ("loginDisabled", is_set),
     ("ds-pwp-account-disabled", is_set),
     ("msDS-UserAccountDisabled", is_set),
-    ("krbPrincipalExpiration", has_passed),
-    ("pwdEndTime", has_passed),
     ("pwdStartTime", |time, now| has_passed(time, now).map(|has_begun| !has_begun)),
 ];
 
@@ -77,11 +96,4 @@ fn has_passed(time: &str, now: u64) -> Option<bool> {
     Some(date::parse(time)? / 1000 <= now)
 }
 
-/// Active Directory counts in 100 ns since 1601; 0 and -1 are never.
-fn has_expired_in_windows(ticks: &str, now: u64) -> Option<bool> {
-    let seconds = u64::try_from(ticks.parse::<i64>().ok()?).unwrap_or_default() / 10_000_000;
-    Some(seconds != 0 && seconds.saturating_sub(SECONDS_1601_TO_1970) <= now)
-}
-
 const ACCOUNT_DISABLED: i64 = 0x2;
-const SECONDS_1601_TO_1970: u64 = 11_644_473_600;

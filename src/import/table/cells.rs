@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use super::fields::Field;
 use super::header::{Column, Header};
 use super::state::{self, State};
-use super::{Row, lists};
+use super::{Row, end_dates, lists};
 use crate::hash::encoding::hex;
 use crate::text;
 
@@ -71,6 +71,11 @@ impl<'a> Cells<'a> {
         self.row.cells.len() <= column.index
     }
 
+    /// Whether a cell that counts as empty says nothing, rather than "none".
+    pub(super) fn is_missing(&self, column: &Column) -> bool {
+        self.ends_before(column) || self.row.text(column.index).eq_ignore_ascii_case("n/a")
+    }
+
     pub(super) fn find_unreadable(&self, now: u64) -> Option<&'a Column> {
         self.header.columns.iter().find(|column| !self.is_readable(column, now))
     }
@@ -99,6 +104,9 @@ impl<'a> Cells<'a> {
         let value = self.value(column);
         if column.field.is_state() {
             return State::read(column.field, value, now) != State::Unreadable;
+        }
+        if column.field == Field::GroupsExpireAt {
+            return end_dates::parse_groups(value).is_some();
         }
         if [Field::Anonymous, Field::EmailVerified].contains(&column.field) {
             return value.is_empty() || text::flag(value).is_some() || state::is_time(value);

@@ -30,7 +30,12 @@ pub(super) enum Field {
     StatusCode,
     /// The `userAccountControl` of Active Directory.
     AccountControl,
+    /// A day without a time is the last one with access.
     ExpiresAt,
+    /// Of Active Directory, where such a day is the first one without.
+    AccountExpires,
+    /// A JSON object with a time for each temporary membership.
+    GroupsExpireAt,
     BannedUntil,
     Deleted,
     Password,
@@ -93,7 +98,9 @@ impl Field {
             Self::Status => ("status", "Status"),
             Self::StatusCode => ("wp_user_status", "Status (0 is active)"),
             Self::AccountControl => ("user_account_control", "Account flags"),
-            Self::ExpiresAt => ("expires_at", "Disabled after (date)"),
+            Self::ExpiresAt => ("expires_at", "End date"),
+            Self::AccountExpires => ("account_expires", "End date (Active Directory)"),
+            Self::GroupsExpireAt => ("groups_expire_at", "End dates of memberships"),
             Self::BannedUntil => ("banned_until", "Disabled until (date)"),
             Self::Deleted => ("deleted", "Deleted"),
             Self::Password => ("password_hash", "Password or hash"),
@@ -127,7 +134,13 @@ impl Field {
     pub(super) fn adds_up(self) -> bool {
         matches!(
             self,
-            Self::Groups | Self::Roles | Self::Disabled | Self::Deleted | Self::Administrator | Self::Factor
+            Self::Groups
+                | Self::Roles
+                | Self::Disabled
+                | Self::Deleted
+                | Self::Administrator
+                | Self::Factor
+                | Self::ExpiresAt
         )
     }
 
@@ -145,6 +158,7 @@ impl Field {
                 | Self::StatusCode
                 | Self::AccountControl
                 | Self::ExpiresAt
+                | Self::AccountExpires
                 | Self::BannedUntil
                 | Self::Deleted
         )

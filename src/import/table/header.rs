@@ -78,6 +78,8 @@ pub(super) struct Header {
     pub(super) width: usize,
     /// Whether this product has exported the table. Its cells are then taken as they are.
     pub(super) is_own: bool,
+    /// See [`Options::is_source_named`].
+    pub(super) is_source_named: bool,
     /// The indexes of the other columns, except those that are ignored on purpose.
     pub(super) unread: Vec<usize>,
 }
@@ -102,7 +104,14 @@ impl Header {
         let keys: Vec<_> = row.texts().map(key).collect();
         let format = format.or_else(|| products::format(&keys)).unwrap_or(plain);
         let is_own = csv::is_own_header(row.texts());
-        let mut header = Self { format, columns: Vec::new(), width: keys.len(), is_own, unread: Vec::new() };
+        let mut header = Self {
+            format,
+            columns: Vec::new(),
+            width: keys.len(),
+            is_own,
+            is_source_named: false,
+            unread: Vec::new(),
+        };
 
         let all_keys: BTreeSet<_> = keys.iter().map(String::as_str).collect();
         let mut known = Vec::new();
@@ -134,7 +143,14 @@ impl Header {
     pub(super) fn of_list(format: Format) -> Self {
         let column =
             Column { index: 0, field: Field::Email, heading: "email".to_owned(), origin: Origin::Cells };
-        Self { format, columns: vec![column], width: 1, is_own: false, unread: Vec::new() }
+        Self {
+            format,
+            columns: vec![column],
+            width: 1,
+            is_own: false,
+            is_source_named: false,
+            unread: Vec::new(),
+        }
     }
 
     /// Reads the email addresses from a column whose heading does not say so.

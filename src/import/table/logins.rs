@@ -12,6 +12,7 @@ pub(super) fn identify(cells: Cells<'_>) -> User {
     let mut user = User {
         position: cells.row.position,
         id: read_id(cells),
+        has_list_id: header.is_source_named && may_be_row_number(cells),
         name: text::some(&cells.name(Field::Username)),
         email: text::some(if header.is_own { email } else { address(email) }),
         ..User::default()
@@ -45,14 +46,24 @@ pub(super) fn find_login_address(cells: Cells<'_>) -> Option<&Column> {
     logins.find(|column| is_address(cells.value(column)))
 }
 
-/// In a list of staff, "ID" often numbers the rows. The next list would then seem to hold the same people.
+/// Entra ID names a guest `olu_example.org#EXT#@corp.onmicrosoft.com`, which is no mailbox.
+pub(super) fn is_guest_name(login: &str) -> bool {
+    login.as_bytes().windows(5).any(|part| part.eq_ignore_ascii_case(b"#EXT#"))
+}
+
 pub(super) fn read_id(cells: Cells<'_>) -> Option<String> {
+    let id = text::some(text::whole_number(cells.text(Field::Id)));
+    id.filter(|_| cells.header.is_source_named || !may_be_row_number(cells))
+}
+
+/// In a list of staff, "ID" often numbers the rows. The next list would then seem to hold the same people.
+pub(super) fn may_be_row_number(cells: Cells<'_>) -> bool {
     let header = cells.header;
     let has = |field, origin| header.column(field).is_some_and(|column| column.origin <= origin);
     let is_list = header.format.is_plain_table() && !has(Field::Password, Origin::UsualHeading);
     let id = text::whole_number(cells.text(Field::Id));
 
-    text::some(id).filter(|_| !is_list || has(Field::Id, Origin::Assigned) || text::is_uuid(id))
+    is_list && !id.is_empty() && !has(Field::Id, Origin::Assigned) && !text::is_uuid(id)
 }
 
 /// The address in `Mara <mara@example.com>` or `mailto:mara@example.com`.

@@ -3,6 +3,7 @@
 
 mod cells;
 pub(crate) mod delimited;
+mod end_dates;
 mod fields;
 mod header;
 mod layout;
@@ -216,6 +217,7 @@ impl Tables<'_> {
         }
 
         let mut header = Header::new(row, &self.assigned, out.options.format, plain);
+        header.is_source_named = out.options.is_source_named;
         if header.columns.len() > MAX_READ_COLUMNS {
             return Err(error(
                 "more than 200 columns would be read; list a user's groups in one cell, separated by semicolons",
@@ -237,6 +239,7 @@ impl Tables<'_> {
             ));
         }
         unknown::report(&header, row, below, out)?;
+        unknown::report_unread_ids(&header, below, out);
         if header.format == Format::Devise && out.options.pepper.is_none() {
             out.note("No pepper was given. If the application sets config.pepper, its passwords work only with --pepper-file.");
         }

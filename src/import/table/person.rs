@@ -2,11 +2,11 @@
 
 use super::cells::Cells;
 use super::fields::Field;
-use super::header::Column;
-use super::logins::{find_login_address, identify};
+use super::header::{Column, Origin};
+use super::logins::{find_login_address, identify, is_guest_name};
 use super::state::State;
 use super::supabase::{self, Related};
-use super::{Layout, Row, malformed};
+use super::{Layout, Row, end_dates, malformed};
 use crate::output::Output;
 use crate::record::is_unreadable_object;
 use crate::{EmailState, Error, Format, Unstated, User, cognito, text};
@@ -36,8 +36,17 @@ pub(super) fn read(
     if let Some((code, detail)) = find_other_kind(cells) {
         return out.skip(user.position, code, user.login(), detail);
     }
+    end_dates::read(cells, &mut user, out)?;
     if let Some((code, detail)) = find_reason_to_skip(cells, now) {
         return out.skip_user(user, code, detail);
+    }
+    if user.email.as_deref().or(user.name.as_deref()).is_some_and(is_guest_name) {
+        // A skipped guest keeps the text, by which an update finds a leaver of an earlier import.
+        if !user.name.as_deref().is_some_and(text::is_username) {
+            return out.skip_user(user, "guest_without_email", GUEST);
+        }
+        user.email = None;
+        out.warn(user.position, "guest_without_email", user.login(), GUEST)?;
     }
 
     read_profile(layout, cells, &mut user, out);
@@ -74,11 +83,15 @@ fn find_unstated(cells: Cells<'_>, now: u64) -> Unstated {
     };
     let states_status = |(column, state): (&Column, State)| match state {
         State::Disabled | State::Deleted => true,
+        // That a contract has not ended must not enable somebody whom a list of leavers has disabled.
+        State::Active | State::Expiring | State::Empty
+            if column.field == Field::ExpiresAt && column.origin != Origin::Assigned =>
+        {
+            false
+        }
         State::Active | State::Expiring => is_main(column.field),
         State::Empty => {
-            let is_not_available = cells.row.text(column.index).eq_ignore_ascii_case("n/a");
-            let is_missing = is_not_available || cells.ends_before(column);
-            is_main(column.field) && !STATUS_FIELDS.contains(&column.field) && !is_missing
+            is_main(column.field) && !STATUS_FIELDS.contains(&column.field) && !cells.is_missing(column)
         }
         State::Unknown | State::Unreadable => false,
     };
@@ -136,8 +149,10 @@ fn describe_unreadable(cells: Cells<'_>, column: &Column) -> String {
         &shifted
     } else if cells.value(column).starts_with('#') {
         "Correct its formula."
-    } else if [Field::BannedUntil, Field::ExpiresAt].contains(&column.field) {
+    } else if [Field::BannedUntil, Field::ExpiresAt, Field::AccountExpires].contains(&column.field) {
         "Write a date such as 2030-12-31."
+    } else if column.field == Field::GroupsExpireAt {
+        r#"Write a JSON object such as {"Sales": "2030-12-31T12:00:00Z"}."#
     } else if column.field == Field::AccountControl {
         "Write a number such as 512."
     } else {
@@ -222,9 +237,6 @@ fn report_state(layout: &Layout, cells: Cells<'_>, user: &User, out: &mut Output
             );
             return out.warn(user.position, "row_short", user.login(), detail);
         }
-        if state == State::Expiring {
-            out.note("Some accounts expire later at the source. They are imported as active, and do not expire here.");
-        }
     }
 
     if has_status_column(cells)
@@ -236,5 +248,7 @@ fn report_state(layout: &Layout, cells: Cells<'_>, user: &User, out: &mut Output
     Ok(())
 }
 
+const GUEST: &str =
+    "The principal name of a guest is no email address. Add a column with the addresses, such as `mail`.";
 /// In these columns, an empty cell says nothing. In one such as "Disabled", it says no.
 const STATUS_FIELDS: [Field; 3] = [Field::Active, Field::Status, Field::AccountControl];

@@ -102,6 +102,7 @@ impl Table<'_> {
         let (headings, below) = first.get(index..)?.split_first()?;
 
         let mut header = Header::new(headings, self.assigned, self.options.format, plain);
+        header.is_source_named = self.options.is_source_named;
         if header.columns.len() > MAX_READ_COLUMNS || header.width > MAX_SHOWN_COLUMNS {
             return None;
         }
@@ -109,7 +110,7 @@ impl Table<'_> {
         let has_login = ambiguous.is_none() && header.has_login();
 
         let layout = Layout::new(header, plain, index + 1, below, rows.map_while(Result::ok));
-        let columns = Self::describe_columns(&layout, headings, below, ambiguous.as_ref());
+        let columns = self.describe_columns(&layout, headings, below, ambiguous.as_ref());
         let items = if has_login { self.read_items(&layout, below).ok()? } else { Vec::new() };
         let needs_choices = !has_login || known.is_none();
 
@@ -130,13 +131,15 @@ impl Table<'_> {
     }
 
     fn describe_columns(
+        &self,
         layout: &Layout,
         headings: &Row<'_>,
         rows: &[Row<'_>],
         ambiguous: Option<&Ambiguous>,
     ) -> Vec<ColumnPreview> {
         let header = &layout.header;
-        let by_heading = Header::new(headings, &Assigned::default(), Some(header.format), header.format);
+        let mut by_heading = Header::new(headings, &Assigned::default(), Some(header.format), header.format);
+        by_heading.is_source_named = header.is_source_named;
         let aligned: Vec<_> =
             rows.iter().filter(|row| !layout.is_malformed(row) && !header.is_repeated_by(row)).collect();
         let (mut columns, mut keys) = (Vec::new(), BTreeSet::from([String::new()]));
@@ -157,7 +160,8 @@ impl Table<'_> {
             let doubt = if ambiguous.is_some_and(|ambiguous| ambiguous.0.contains(&index)) {
                 Some(Doubt::Address)
             } else {
-                unknown::find_doubt(headings, rows, index).filter(|_| header.unread.contains(&index))
+                unknown::find_doubt(headings, rows, index, self.options.now)
+                    .filter(|_| header.unread.contains(&index))
             };
             columns.push(ColumnPreview {
                 letter: column_name(index),

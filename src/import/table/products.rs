@@ -75,7 +75,7 @@ pub(super) fn field_in_context(heading: &str, keys: &BTreeSet<&str>, format: For
 }
 
 /// Folded. A column with a usual heading is preferred to these.
-const HEADINGS: [(Field, &str); 19] = [
+const HEADINGS: [(Field, &str); 21] = [
     (Field::PrincipalName, "userprincipalname upn oktausername"),
     (Field::Email, "primaryemailaddress"),
     (Field::VerifiedEmails, "verifiedemailaddresses"),
@@ -90,7 +90,16 @@ const HEADINGS: [(Field, &str); 19] = [
     (Field::Status, "newstatus oktauserstatus signinstatus"),
     (Field::StatusCode, "wpuserstatus"),
     (Field::AccountControl, "useraccountcontrol"),
-    (Field::ExpiresAt, "accountexpires accountexpirationdate"),
+    (Field::AccountExpires, "accountexpires accountexpirationdate"),
+    (
+        Field::ExpiresAt,
+        "expiresat expires expireson expiry expirydate expiration expirationdate accountexpiry accountexpiration enddate \
+         contractend contractenddate employmentenddate terminationdate leavedate leavingdate exitdate lastday lastworkingday \
+         validuntil accessuntil employeeleavedatetime enddatum ablaufdatum austritt austrittsdatum vertragsende gultigbis \
+         datedefin datedexpiration findecontrat fechadefin fechafin fechadebaja datadefim datadetermino datadifine datafine \
+         datadiscadenza einddatum vervaldatum",
+    ),
+    (Field::GroupsExpireAt, "groupsexpireat"),
     (Field::Deleted, "softdeletiontimestamp deleteddatetime"),
     (Field::Password, "passwordprofile"),
     (Field::HashFunction, "passwordhashfunction passwordhasher"),

@@ -1,8 +1,8 @@
 //! Reads whether a user may sign in. A value that decides about access is never guessed.
 
-use std::time::Duration;
-
+use super::end_dates;
 use super::fields::Field;
+use crate::end_date::End;
 use crate::{date, text};
 
 /// What one cell says.
@@ -39,7 +39,9 @@ impl State {
             Field::Disabled => unless_set(value, Self::Disabled).unwrap_or(Self::Unreadable),
             Field::Deleted => unless_set(value, Self::Deleted).unwrap_or(Self::Unreadable),
             Field::AccountControl => account_control(value).unwrap_or(Self::Unreadable),
-            Field::ExpiresAt => expiry(value, now).unwrap_or(Self::Unreadable),
+            Field::ExpiresAt | Field::AccountExpires => {
+                end_dates::parse(field, value).map_or(Self::Unreadable, |end| expiry(end, now))
+            }
             Field::BannedUntil => ban(value, now).unwrap_or(Self::Unreadable),
             _ => Self::Empty,
         }
@@ -105,28 +107,14 @@ fn ban(value: &str, now: u64) -> Option<State> {
     Some(if end / 1000 > now { State::Disabled } else { State::Active })
 }
 
-/// A date, or Active Directory's count of 100 ns since 1601, which a spreadsheet rounds to `9.22337E+18`.
-fn expiry(value: &str, now: u64) -> Option<State> {
-    let ticks = value.replace(',', ".").parse::<f64>().ok().filter(|ticks| *ticks >= TICKS_UNTIL_1970);
-    if value == "0" || text::fold(value) == "never" || ticks.is_some_and(|ticks| ticks >= NEVER_TICKS) {
-        return Some(State::Active);
-    }
-
-    let (earliest, latest) = match ticks {
-        Some(ticks) => {
-            let time = Duration::try_from_secs_f64((ticks - TICKS_UNTIL_1970) / 1e7).ok()?.as_secs();
-            (time, time)
-        }
-        None => date::range(value).map(|(earliest, latest)| (earliest / 1000, latest / 1000))?,
-    };
-    Some(match (earliest <= now, latest <= now) {
-        (true, true) => State::Disabled,
-        (false, false) => State::Expiring,
+fn expiry(end: End, now: u64) -> State {
+    match end {
+        End::Never => State::Active,
+        End::At(earliest) | End::Either(earliest, _) if now < earliest / 1000 => State::Expiring,
         // Such as 01/12/2026, in the summer of that year.
-        (true, false) | (false, true) => State::Unknown,
-    })
+        End::Either(_, latest) if now < latest / 1000 => State::Unknown,
+        End::At(_) | End::Either(..) => State::Disabled,
+    }
 }
 
 const ACCOUNT_DISABLED: u32 = 0x2;
-const TICKS_UNTIL_1970: f64 = 116_444_736e9;
-const NEVER_TICKS: f64 = 9e18;

@@ -1,10 +1,11 @@
 //! Columns whose heading is not known: which of them holds the email addresses, and which the report must warn of.
 
+use super::cells::Cells;
 use super::fields::Field;
 use super::header::{Header, Origin, is_address};
-use super::{Row, column_name, state};
+use super::{Row, column_name, logins, state};
 use crate::output::Output;
-use crate::{Error, text};
+use crate::{Error, date, text};
 
 /// The columns that may hold the users' email addresses, of which the caller must choose one.
 pub(super) struct Ambiguous(pub(super) Vec<usize>);
@@ -62,9 +63,11 @@ pub enum Doubt {
     State,
     /// It may say who has MFA.
     Factor,
+    /// It may say when access ends.
+    EndDate,
 }
 
-pub(super) fn find_doubt(headings: &Row<'_>, rows: &[Row<'_>], index: usize) -> Option<Doubt> {
+pub(super) fn find_doubt(headings: &Row<'_>, rows: &[Row<'_>], index: usize, now: u64) -> Option<Doubt> {
     let heading = headings.text(index);
     if heading.is_empty() || mentions(heading, OTHER_SUBJECTS) {
         return None;
@@ -75,6 +78,16 @@ pub(super) fn find_doubt(headings: &Row<'_>, rows: &[Row<'_>], index: usize) -> 
 
     // Alone, "State" is usually a part of a postal address.
     let names_state = mentions(heading, STATES) && text::fold(heading) != "state";
+    let names_end = names_state || mentions(heading, ENDS);
+    let is_end = |cell: &str| {
+        // A bare number is more often an ID or a postal code than a date.
+        let is_written_out = cell.parse::<f64>().is_err();
+        date::range(cell).is_some_and(|(_, latest)| names_end || (is_written_out && now < latest / 1000))
+    };
+    if rows.iter().any(|row| is_end(row.text(index))) {
+        return Some(Doubt::EndDate);
+    }
+
     let has_states = rows.iter().any(|row| state::is_status_word(row.text(index)));
     (names_state || has_states).then_some(Doubt::State)
 }
@@ -97,8 +110,9 @@ pub(super) fn report(
     ));
 
     for index in named {
-        let (subject, fields) = match find_doubt(headings, rows, index) {
-            Some(Doubt::State) => ("who is disabled", "status, active or disabled"),
+        let (subject, fields) = match find_doubt(headings, rows, index, out.options.now) {
+            Some(Doubt::EndDate) => ("when access ends", "expires_at"),
+            Some(Doubt::State) => ("who is disabled", "status, active, disabled or (for dates) expires_at"),
             Some(Doubt::Factor) => ("who has MFA", "mfa"),
             Some(Doubt::Address) | None => continue,
         };
@@ -109,6 +123,21 @@ pub(super) fn report(
         out.warn(headings.position, "column_not_read", "", detail)?;
     }
     Ok(())
+}
+
+pub(super) fn report_unread_ids(header: &Header, rows: &[Row<'_>], out: &mut Output<'_>) {
+    if let Some(column) = header.column(Field::Id)
+        && !header.is_source_named
+        && rows
+            .iter()
+            .any(|row| !header.is_repeated_by(row) && logins::may_be_row_number(Cells::new(header, row)))
+    {
+        let heading = &column.heading;
+        out.note(format!(
+            "The column \"{heading}\" was not read, because it may only number the rows. If it identifies the users, \
+             assign it with --column \"{heading}=id\"."
+        ));
+    }
 }
 
 /// As many headings as fit into a note, and the number of the others.
@@ -153,6 +182,7 @@ const OTHER_ADDRESSES: &str = "manager supervisor reportsto boss owner sponsor a
                                emergency createdby invitedby vorgesetzt responsable recovery alternat secondary proxy forward";
 const STATES: &str = "status state activ enabled disabl suspend block locked banned archiv terminat deleted deprovision \
                       expir leaver leaving leavedate enddate exitdate offboard aktiv sperr austritt bloqu actif";
+const ENDS: &str = "until ends ending endof departure lastday validto befrist";
 const FACTORS: &str = "mfa 2fa 2sv otp twofactor 2factor twostep 2step multifactor secondfactor authenticator strongauth \
                        passkey webauthn zweifaktor";
 /// Headings with these are about something else than the account, such as "Password expired" and `DirSyncEnabled`.

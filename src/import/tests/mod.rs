@@ -3,6 +3,8 @@
 mod broken;
 mod counts;
 mod directories;
+mod end_dates;
+mod identifiers;
 mod masks;
 mod mutations;
 mod previews;

@@ -111,9 +111,15 @@ fn active_directory_from_powershell() {
         \"CN=J,DC=x\",\"True\",,\"Jo\",\"user\",\"jo\",,,\"1/2/2099 12:00:00 AM\"\n";
 
     let read = read_plain(file);
-    let expected = ["mara m@x.io (Mara/Berg)", "olu (Olu/) disabled", "ines (Ines/) disabled", "jo (Jo/)"];
+    let expected = [
+        "mara m@x.io (Mara/Berg)",
+        "olu (Olu/) disabled",
+        "ines (Ines/) disabled",
+        "warn end_date_ambiguous jo",
+        "jo (Jo/)",
+    ];
     assert_eq!(read.lines(), expected);
-    assert!(read.notes.iter().any(|note| note.contains("expire later")));
+    assert_eq!(read.users()[3].end_dates.user, crate::date::parse("2099-01-02"));
 }
 
 #[test]
@@ -215,7 +221,7 @@ fn an_import_asks_which_of_several_unknown_columns_has_the_addresses() {
 fn each_unread_column_about_access_gets_a_warning() {
     let others: Vec<_> = (0..60).map(|number| format!("Attribute {number}")).collect();
     let file = format!(
-        "login,firstName,status,{},Termination date,MFA methods,State,Phase\nm@x.io,Mara,ACTIVE,{},,,Ohio,suspended\n",
+        "login,firstName,status,{},Offboarding,MFA methods,State,Phase\nm@x.io,Mara,ACTIVE,{},,,Ohio,suspended\n",
         others.join(","),
         ",".repeat(59)
     );
@@ -224,7 +230,7 @@ fn each_unread_column_about_access_gets_a_warning() {
     let details: Vec<_> =
         read.problems().iter().map(|problem| problem.detail.split(',').next().unwrap()).collect();
     let expected = [
-        "The column \"Termination date\" may say who is disabled",
+        "The column \"Offboarding\" may say who is disabled",
         "The column \"MFA methods\" may say who has MFA",
         "The column \"Phase\" may say who is disabled",
     ];
@@ -235,7 +241,7 @@ fn each_unread_column_about_access_gets_a_warning() {
         read.notes
     );
 
-    let columns = [("Termination date", "expires_at"), ("MFA methods", "mfa"), ("Phase", "ignore")];
+    let columns = [("Offboarding", "expires_at"), ("MFA methods", "mfa"), ("Phase", "ignore")];
     assert_eq!(with_columns(&file, &columns).unwrap().problems().len(), 0);
 }
 

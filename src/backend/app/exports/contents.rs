@@ -6,7 +6,7 @@ use std::io;
 use bytes::Bytes;
 use conclave_cluster::state::View;
 use conclave_import as item;
-use conclave_import::export::{Entry, ExportFormat, Member, Writer};
+use conclave_import::export::{Entry, ExportFormat, Member, Settings, Writer};
 use tokio::sync::mpsc;
 
 use super::Export;
@@ -17,7 +17,9 @@ use crate::domain::group::{self, Group, nested};
 use crate::domain::ldap::{self, posix};
 use crate::domain::openid::{email, source_role};
 use crate::domain::role::{self, Role};
-use crate::domain::{AccountId, GroupId, Label, Principal, Rejection, RoleName, Stored, membership};
+use crate::domain::{
+    AccountId, GroupId, Label, Principal, Rejection, RoleName, Stored, end_date, membership,
+};
 
 /// The account at one revision.
 pub(super) struct Contents<'a> {
@@ -70,7 +72,9 @@ impl Contents<'_> {
         let (rows, account, format) = (&export.rows, export.caller.account(), export.settings.format);
         let all = group::list(rows, account, None, usize::MAX).map_err(io::Error::other)?;
         let groups = all.into_iter().map(|row| (row.value.id, row.value)).collect();
-        let out = Output { writer: Writer::new(&export.settings), to };
+        let settings =
+            Settings { has_end_dates: end_date::is_any_pending(rows, account), ..export.settings.clone() };
+        let out = Output { writer: Writer::new(&settings), to };
         Contents { app, export, rows, account, format, groups }.write_all(out).map_err(io::Error::other)
     }
 
@@ -166,6 +170,11 @@ impl Contents<'_> {
         let members = |last: Option<&Principal>| group::members_of(rows, account, group.id, last, PAGE);
         each(members, |member| {
             let Some(user) = self.exported_user(member)? else { return Ok(()) };
+            // LDIF would make the membership permanent. The user's entry says that it is left out.
+            if end_date::of_member(rows, account, group.id, member)?.is_some() {
+                return Ok(());
+            }
+
             let uid = ldap::login(&user, email::is_claimed(rows, account, &user)?);
             out.write(Entry::Member(Member::User(&uid)))
         })

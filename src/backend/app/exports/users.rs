@@ -8,7 +8,10 @@ use crate::domain::federation::identity;
 use crate::domain::ldap::posix;
 use crate::domain::openid::{email, legacy_id};
 use crate::domain::user::{self, User, UserStatus, attributes, deletion};
-use crate::domain::{Principal, Rejection, Stored, factor, group, language, operator, password_source};
+use crate::domain::{
+    Principal, Rejection, Stored, UserId, end_date, factor, group, language, lockout, operator,
+    password_source, settings,
+};
 
 impl Contents<'_> {
     pub(super) fn write_users(&self, out: &mut Output) -> Written {
@@ -59,6 +62,8 @@ impl Contents<'_> {
         identities
             .sort_by(|one, other| (&one.provider, &one.subject).cmp(&(&other.provider, &other.subject)));
         let attributes = attributes::of(rows, account, id)?;
+        let has_expired = end_date::of_user(rows, account, id)?.is_some_and(|end| end <= self.app.now(rows));
+
         Ok(item::User {
             id: Some(id.to_string()),
             legacy_id: legacy_id::of(rows, account, id)?,
@@ -67,7 +72,9 @@ impl Contents<'_> {
             email_state: self.email_state(user)?,
             first_name: text(user.first_name.as_ref()),
             last_name: text(user.last_name.as_ref()),
-            is_disabled: !user.is_active(),
+            is_disabled: !user.is_active() || has_expired,
+            end_dates: self.end_dates(id)?,
+            lost_restrictions: self.lost_restrictions(id)?,
             created_at: Some(user.created_at.0),
             language: text(language::of(rows, account, id)?.as_ref()),
             attributes: (!attributes.is_empty()).then(|| attributes.as_str().to_owned()),
@@ -81,6 +88,44 @@ impl Contents<'_> {
                 .map(|awaited| item::AwaitedPassword { login: awaited.login, id: awaited.source_id }),
             ..item::User::default()
         })
+    }
+
+    fn end_dates(&self, id: UserId) -> Result<item::EndDates, Rejection> {
+        let (rows, account, member) = (self.rows, self.account, Principal::User(id));
+        let user = end_date::of_user(rows, account, id)?.map(|end| self.app.date_of(rows, end).0);
+        let mut dates = item::EndDates { user, ..item::EndDates::default() };
+        if end_date::earliest(rows, account, &member)?.is_none() {
+            return Ok(dates);
+        }
+
+        for group in group::groups_of(rows, account, &member)? {
+            if let Some(end) = end_date::of_member(rows, account, group, &member)?
+                && let Some(name) = self.group_names([group]).pop()
+            {
+                dates.groups.insert(name, self.app.date_of(rows, end).0);
+            }
+        }
+        Ok(dates)
+    }
+
+    /// What keeps an exported password from signing in here, but not in a copy.
+    fn lost_restrictions(&self, id: UserId) -> Result<Option<String>, Rejection> {
+        if !self.export.settings.with_passwords {
+            return Ok(None);
+        }
+        let (rows, account) = (self.rows, self.account);
+        let Some(password) = user::find_password(rows, account, id)? else { return Ok(None) };
+
+        let now = self.app.now(rows);
+        let restrictions = [
+            lockout::find(rows, account, id)?.locked_until(now).map(|_| "lockout"),
+            settings::of(rows, account)?
+                .passwords
+                .has_expired(password.value.set_at, now)
+                .then_some("expired password"),
+        ];
+        let names: Vec<_> = restrictions.into_iter().flatten().collect();
+        Ok((!names.is_empty()).then(|| names.join(", ")))
     }
 
     /// Other systems get what applications are told. Our own format leaves the setting `emails_are_verified` out of it.

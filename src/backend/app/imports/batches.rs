@@ -41,7 +41,7 @@ impl Batch {
 fn share_id_prefix(records: &mut [DetailedRecord]) {
     let mut prefix = None;
     for detailed in records {
-        if let Entry::User(user) = &mut detailed.record.entry {
+        if let Entry::User(user) | Entry::DatedUser(user, _) = &mut detailed.record.entry {
             let id = user.fresh_id.uuid().as_u128();
             let prefix = *prefix.get_or_insert(id & ID_PREFIX);
             user.fresh_id = UserId::new(Uuid::from_u128(prefix | (id & !ID_PREFIX)));
@@ -57,6 +57,9 @@ impl Batches {
         };
         let memberships = if let Entry::User(user) = &record.record.entry {
             user.groups.len() + user.roles.len()
+        } else if let Entry::DatedUser(user, dates) = &record.record.entry {
+            // A date writes about twice the rows of a membership.
+            user.groups.len() + user.roles.len() + 2 * (dates.groups.len() + 1)
         } else {
             0
         };

@@ -7,6 +7,7 @@
 mod admission;
 mod batches;
 mod definitions;
+mod end_dates;
 mod notes;
 mod repetitions;
 mod run;

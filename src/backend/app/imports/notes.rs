@@ -17,6 +17,12 @@ pub(super) fn of(screen: &Screen<'_>, of_parser: Vec<String>) -> Result<Vec<Stri
             counts.claimed
         ));
     }
+    if counts.expiring > 0 {
+        notes.push(format!("Users with an end date: {}.", counts.expiring));
+    }
+    if counts.expiring_memberships > 0 {
+        notes.push(format!("Group memberships with an end date: {}.", counts.expiring_memberships));
+    }
     let same_password = screen.repetitions.count_same_password();
     if same_password >= MANY_USERS {
         notes.push(format!(

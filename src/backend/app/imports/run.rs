@@ -105,7 +105,9 @@ impl Run {
     async fn with_hashes(&mut self, plan: &Plan, batch: Batch) -> Result<Vec<DetailedRecord>, Halt> {
         let mut records = batch.records()?;
         for (index, password) in batch.unhashed {
-            let Some(Entry::User(user)) = records.get_mut(index).map(|one| &mut one.record.entry) else {
+            let Some(Entry::User(user) | Entry::DatedUser(user, _)) =
+                records.get_mut(index).map(|one| &mut one.record.entry)
+            else {
                 continue;
             };
             if plan.is_dry_run {

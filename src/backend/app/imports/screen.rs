@@ -36,6 +36,9 @@ pub(super) struct Counts {
     pub(super) users: u64,
     pub(super) claimed: u64,
     pub(super) unhashed: u64,
+    /// Users with an end date in the future.
+    pub(super) expiring: u64,
+    pub(super) expiring_memberships: usize,
     /// Users for whom the files do not state a part, by its name.
     pub(super) unstated: BTreeMap<&'static str, u64>,
     pub(super) hashes: BTreeMap<&'static str, u64>,

@@ -8,7 +8,7 @@ use super::repetitions::Kind;
 use super::screen::{Screen, record};
 use super::user::{MAX_ID_BYTES, email_state, parse_logins, unstated_parts};
 use crate::auth::mint::Mint;
-use crate::domain::import::{DetailedRecord, Digests, Entry, ImportedUser};
+use crate::domain::import::{DetailedRecord, Digests, ImportedUser};
 use crate::domain::{Email, UserId, UserName, group, level};
 
 impl Screen<'_> {
@@ -18,7 +18,7 @@ impl Screen<'_> {
         let may_lose_memberships = self.new.mode.updates && !(user.unstated.groups && user.unstated.roles);
         // No import has brought a user with such an ID.
         let is_unknown = user.id.as_ref().is_some_and(|id| id.len() > MAX_ID_BYTES);
-        if is_unknown || !(is_leaver || may_lose_memberships) {
+        if is_unknown || !(is_leaver || may_lose_memberships || self.has_end_date(user)) {
             return Ok(());
         }
 
@@ -36,6 +36,15 @@ impl Screen<'_> {
         if is_repeated(kind, &key) {
             if is_leaver {
                 self.warn_of_two_statuses(user.position, user.email.as_ref().unwrap_or(&key));
+            } else if self.has_end_date(user) {
+                let detail =
+                    "An earlier line is about the same user, so the end date of this line is not imported.";
+                self.warn(
+                    user.position,
+                    "end_date_left_out",
+                    user.email.as_ref().unwrap_or(&key),
+                    detail.to_owned(),
+                );
             }
             return Ok(());
         }
@@ -88,21 +97,21 @@ impl Screen<'_> {
             digests: Digests::default(),
         };
         skipped.digests = self.digests(&skipped, user.password.as_ref())?;
+        self.keep_earlier_key(user, &mut skipped)?;
 
         let mut unstated = unstated_parts(user);
-        let detail = |skipped, unstated| DetailedRecord {
-            unstated,
-            is_skipped: true,
-            ..record(user.position, Entry::User(Box::new(skipped)))
-        };
-        if self.users.push(&detail(skipped.clone(), unstated), None) {
+        let detail =
+            |entry, unstated| DetailedRecord { unstated, is_skipped: true, ..record(user.position, entry) };
+        let entry = self.user_entry(user, skipped.clone())?;
+        if self.users.push(&detail(entry, unstated), None) {
             return Ok(());
         }
 
         // No command has room for the memberships.
         (unstated.groups, unstated.roles) = (true, true);
         let without_memberships = ImportedUser { groups: Vec::new(), roles: Vec::new(), ..skipped };
-        self.users.push(&detail(without_memberships, unstated), None);
+        let entry = self.user_entry(user, without_memberships)?;
+        self.users.push(&detail(entry, unstated), None);
         Ok(())
     }
 }

@@ -11,7 +11,7 @@ use crate::auth::mint::Mint;
 use crate::domain::factor::TotpSecret;
 use crate::domain::federation::oauth::{ANY_TENANT, OAuthKind};
 use crate::domain::federation::provider::{Provider, ProviderId};
-use crate::domain::import::{DetailedRecord, Digests, EmailState, Entry, ImportedUser, Unstated};
+use crate::domain::import::{self, DetailedRecord, Digests, EmailState, ImportedUser, Source, Unstated};
 use crate::domain::user::attributes::Attributes;
 use crate::domain::{Email, FactorId, Label, PasswordHash, Rejection, Timestamp, UserId, UserName, user};
 
@@ -25,6 +25,11 @@ impl Screen<'_> {
         let position = user.position;
         let login =
             [&user.email, &user.name, &user.id].into_iter().flatten().next().cloned().unwrap_or_default();
+        if self.would_drop_end_date(user)? {
+            self.skip(position, "upgrade_required", &login, NEEDS_UPGRADE.to_owned());
+            return self.take_skipped(user);
+        }
+
         let (name, email) = match self.logins(user, &login)? {
             Ok(logins) => logins,
             Err((code, detail)) => {
@@ -70,6 +75,7 @@ impl Screen<'_> {
             legacy_id: user.legacy_id.clone(),
         };
         new.digests = self.digests(&new, user.password.as_ref())?;
+        self.keep_earlier_key(user, &mut new)?;
         let (form, is_claimed) =
             (user.password.as_ref().map(hash::form_name), new.email_state == EmailState::Claimed);
         self.repetitions.note_user(position, &new, user.password.as_ref());
@@ -86,7 +92,7 @@ impl Screen<'_> {
         };
         self.counts.unhashed += u64::from(unhashed.is_some());
         self.counts.claimed += u64::from(is_claimed && new.email.is_some());
-        let detailed = DetailedRecord { unstated, ..record(position, Entry::User(Box::new(new))) };
+        let detailed = DetailedRecord { unstated, ..record(position, self.user_entry(user, new)?) };
         if !self.users.push(&detailed, unhashed) {
             let detail = "The user has more than 128 KiB of groups, roles and other data.".to_owned();
             self.skip(position, "user_too_large", &login, detail);
@@ -96,8 +102,29 @@ impl Screen<'_> {
 
         self.counts.users += 1;
         self.count_unstated(unstated);
+        self.count_end_dates(user);
         if let Some(form) = form {
             *self.counts.hashes.entry(form).or_default() += 1;
+        }
+        Ok(())
+    }
+
+    /// Removes an ID that earlier releases did not read, if only the login still finds the user whom they imported.
+    pub(super) fn keep_earlier_key(&self, user: &User, new: &mut ImportedUser) -> Result<(), Failure> {
+        if !user.has_list_id {
+            return Ok(());
+        }
+
+        let source =
+            Source { format: Label::parse(file::Format::Csv.name())?, name: self.new.source_name.clone() };
+        if import::is_known_only_without_id(
+            &self.app.cluster.view(),
+            self.account,
+            &source,
+            self.new.mode,
+            new,
+        )? {
+            new.source_id = None;
         }
         Ok(())
     }
@@ -295,5 +322,7 @@ fn language(tag: &str) -> Option<Label> {
 }
 
 pub(super) const MAX_ID_BYTES: usize = 1024;
+const NEEDS_UPGRADE: &str =
+    "The user has an end date. Finish the upgrade of the cluster, and import the file again.";
 const BAD_EMAIL: &str = "The email address does not have the form name@example.com. Correct it in the file.";
 const BAD_NAME: &str = "A username has 1 to 128 ASCII letters, digits and _ - . @ + : |, and is neither a UUID nor a reserved word such as `me`.";

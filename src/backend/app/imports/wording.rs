@@ -27,6 +27,10 @@ pub fn reason(reason: &Reason) -> String {
         Reason::ActiveHere => {
             "The user is disabled in the file, but active here. Import with `update`, or if that is set, disable the user by hand."
         }
+        Reason::EndsLaterHere => {
+            "The file has an end date for this user or a membership, but here it is later or missing. Import with `update`, or \
+             if that is set, change the date by hand."
+        }
         Reason::OnlyDisabled => "The user is disabled as this line says, although the line is skipped.",
         Reason::LoginDiffers => {
             "An earlier import brought this ID with another username or email address, so both count as one user. If the file \

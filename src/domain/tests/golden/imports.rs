@@ -10,8 +10,8 @@ use crate::federation::provider::ProviderId;
 use crate::group::NewGroup;
 use crate::import::report::{Created, DetailedOutcome, Line, Outcome, Part, Position, Reason, Tally};
 use crate::import::{
-    Author, DetailedRecord, Digests, EmailState, Entry, Import, ImportCommand, ImportedGrantee, ImportedUser,
-    Mode, Plan, Record, Source, State, Stop, Supplement, Unstated, UserMark,
+    Author, DetailedRecord, Digests, EmailState, Entry, Import, ImportCommand, ImportedEndDates,
+    ImportedGrantee, ImportedUser, Mode, Plan, Record, Source, State, Stop, Supplement, Unstated, UserMark,
 };
 use crate::password_source::AwaitedPassword;
 use crate::role::NewRole;
@@ -169,6 +169,15 @@ fn entries() -> Vec<Entry> {
         Entry::Client { id: word(), client: Box::new(migration::imported_client()) },
         Entry::Manages { role: role(), named: Some((vec![role()], vec![label()])) },
         Entry::Supplement(Supplement::HighestPosixNumber(300)),
+        Entry::DatedUser(
+            Box::new(imported_user()),
+            ImportedEndDates {
+                user: Some(at()),
+                groups: vec![(label(), at())],
+                states_user: true,
+                states_groups: false,
+            },
+        ),
     ]
 }
 
@@ -228,5 +237,6 @@ fn reasons() -> Vec<Reason> {
         Reason::LoginDiffers,
         Reason::DefinitionDeletedHere,
         Reason::PosixNumberLeftOut,
+        Reason::EndsLaterHere,
     ]
 }

@@ -56,6 +56,7 @@ pub(super) fn lines(text: &mut String) {
         IMPORT_ARRIVAL(b"id") = sample::at();
         IMPORTED_GROUP(b"hash") = imports::mark().groups[0];
         IMPORTED_USER_ALIAS(b"hash") = [7; 16];
+        IMPORTED_END_DATE(b"hash") = sample::at();
         IMPORT_LINE_ROW(b"path") = 300;
         IMPORT_DISABLED(b"id") = 300;
         ATTEMPTS(b"id") = stored::attempts();
@@ -184,6 +185,7 @@ pub(super) fn lines(text: &mut String) {
         SOURCE_ROLE(b"name") = "Release Manager".to_owned();
         INVITATION_GROUPS(b"serial") = vec![sample::group()];
         INVITATION_PROFILE(b"serial") = mails::profile();
+        INVITATION_END_DATE(b"serial") = sample::at();
         FIRST_PASSWORD_COUNT(&[]) = crate::mail::first_password::DailyCount { since: sample::at(), sent: 3 };
         API_SESSION(b"id") = access::api_session();
         LINK_LIMIT(b"serial") = (sample::session(), access::api_session());
@@ -216,6 +218,7 @@ pub(super) fn lines(text: &mut String) {
         LINK_CO_AUTHORS(b"serial") = guards::machine_authors().of_tokens;
         PROMOTION_SWEEP(&[]) = guards::promotion_sweep();
         REVIEW_MANUAL_GRANTS(&[]) = true;
+        STRICT_OFFBOARDING(&[]) = true;
         MFA_FOR_RESOURCE_ROLES(&[]) = true;
         REPAIR_STEP(b"id") = guards::repair_step();
         LASTING_REVOCATION(b"id") = guards::lasting_revocation();

@@ -1,6 +1,7 @@
 //! The life of an import: its steps, its end and its expiry. Also the IDs that it gives, and its updates.
 
 mod cost;
+mod end_dates;
 mod guards;
 mod supplements;
 mod updates;

@@ -6,7 +6,9 @@ use serde_json::json;
 
 use crate::export::tests::{ARGON2, BCRYPT, PBKDF2, SHA_CRYPT};
 use crate::export::{Entry, ExportFormat, ExportedUser, Member, Settings, Writer};
-use crate::{AwaitedPassword, EmailState, Group, Identity, Password, Role, User};
+use crate::{
+    AwaitedPassword, EmailState, EndDates, Group, Identity, Password, Position, Role, Unstated, User,
+};
 
 #[derive(Default)]
 pub(super) struct Account {
@@ -18,8 +20,13 @@ pub(super) struct Account {
 impl Account {
     /// Passes the entries as a node does.
     pub(super) fn export(&self, format: ExportFormat) -> Vec<u8> {
-        let settings =
-            Settings { format, account: "demo".to_owned(), with_passwords: true, ..Settings::default() };
+        let settings = Settings {
+            format,
+            account: "demo".to_owned(),
+            with_passwords: true,
+            has_end_dates: true,
+            ..Settings::default()
+        };
         let mut writer = Writer::new(&settings);
         for name in &self.roles {
             writer.write(Entry::Role(&Role { name: name.clone(), ..Role::default() }));
@@ -31,6 +38,9 @@ impl Account {
                 writer.write(Entry::Member(Member::Group(&child.name)));
             }
             for user in self.users.iter().filter(|user| user.groups.contains(&group.name)) {
+                if user.end_dates.groups.contains_key(&group.name) {
+                    continue;
+                }
                 let email = user.email.as_ref().filter(|_| user.email_state != EmailState::Claimed);
                 writer.write(Entry::Member(Member::User(
                     user.name.as_ref().or(email).or(user.id.as_ref()).unwrap(),
@@ -133,6 +143,15 @@ impl Random {
         let attributes =
             json!({"groups": self.join(TEXT_PARTS), "mfa_required": ["a", self.join(TEXT_PARTS)]});
 
+        let groups = self.subset(&groups);
+        let end_dates = EndDates {
+            user: self.is_one_in(3).then(|| *self.pick(&ENDS)),
+            groups: self.subset(&groups).into_iter().map(|name| (name, *self.pick(&ENDS))).collect(),
+            states_user: false,
+            states_groups: false,
+        };
+
+        // No `..`: a new field needs a value here, and must then come back or be listed in `carried_user`.
         User {
             id: Some(format!("5d0c1f2e-6a1b-4c3d-8e4f-{number:012}")),
             legacy_id: self.is_one_in(4).then(|| number.to_string()),
@@ -146,7 +165,8 @@ impl Random {
             created_at: Some(1_767_322_800_412),
             language: self.is_one_in(2).then(|| "pt-BR".to_owned()),
             attributes: self.is_one_in(2).then(|| attributes.to_string()),
-            groups: self.subset(&groups),
+            groups,
+            end_dates,
             roles: self.subset(&account.roles),
             identities: self
                 .subset(&[Identity { provider: "corp".to_owned(), subject: format!("a|{number}") }]),
@@ -154,7 +174,13 @@ impl Random {
             posix_number: self.is_one_in(2).then_some(100_001),
             awaited_password: is_waiting
                 .then(|| AwaitedPassword { login: self.join(TEXT_PARTS), id: self.maybe_text() }),
-            ..User::default()
+            lost_restrictions: self.is_one_in(4).then(|| "lockout".to_owned()),
+            // Only imports have these.
+            position: Position::default(),
+            has_list_id: false,
+            source_login: None,
+            unstated: Unstated::default(),
+            totp_secrets: Vec::new(),
         }
     }
 
@@ -183,6 +209,9 @@ impl Random {
         usize::try_from(self.0 >> 33).unwrap() % end
     }
 }
+
+/// One of them is at midnight.
+pub(super) const ENDS: [u64; 3] = [4_000_000_000_412, 4_070_908_800_000, 4_100_000_000_000];
 
 pub(super) const SCRYPT: &str =
     "$scrypt$ln=14,r=8,p=1$AAECAwQFBgcICQoLDA0ODw$sP2xNtUPwH5eNqfmxplPH5aA3/bUty/M2tmNm+6eFGc";

@@ -1,0 +1,37 @@
+//! Identifiers that are easily passed over or misread.
+
+use super::*;
+
+#[test]
+fn the_id_of_a_list_is_read_for_a_named_source_and_otherwise_noted() {
+    let file = "id,email\n7,a@x.io\n";
+    let named = try_read(&[("", file.as_bytes())], &Options { is_source_named: true, ..options() }).unwrap();
+
+    assert_eq!(named.users()[0].id.as_deref(), Some("7"));
+    assert!(read_all(&[file]).notes[0].contains("--column \"id=id\""));
+}
+
+#[test]
+fn an_auth0_hash_without_an_id_joins_only_a_database_profile() {
+    let hash = format!(r#"{{"email":"A@x.io","email_verified":false,"passwordHash":"{BCRYPT}"}}"#);
+    let profile = r#"{"user_id":"auth0|a1","email":"a@x.io","name":"Ann Lee"}"#;
+
+    for files in [[hash.as_str(), profile], [profile, hash.as_str()]] {
+        let read = read_all(&files);
+        assert_eq!(read.lines(), ["a@x.io (Ann/Lee) claimed hash"]);
+        assert_eq!(read.users()[0].id.as_deref(), Some("auth0|a1"));
+    }
+    assert_eq!(read_all(&[profile.replace("auth0", "github"), hash]).users().len(), 2);
+}
+
+#[test]
+fn the_principal_name_of_a_guest_is_no_email_address() {
+    let guest = "o_y.io#EXT#@x.io";
+    for heading in ["User principal name", "Login", "Email"] {
+        assert_eq!(
+            lines(format!("{heading},Name\n{guest},Olu\n")),
+            [format!("skip guest_without_email {guest}")]
+        );
+    }
+    assert_eq!(lines(format!("UPN,Username\n{guest},olu\n")), ["warn guest_without_email olu", "olu"]);
+}

@@ -1,0 +1,36 @@
+//! The end dates and IDs in lists of staff.
+
+use support::harness::World;
+
+use super::counts;
+
+#[tokio::test]
+async fn a_future_expiry_is_counted_and_becomes_the_end_date() {
+    let world = World::new();
+    let account = world.account().await;
+    let file = "SamAccountName,Enabled,AccountExpirationDate\nida,True,2096-03-31 12:00:00\n";
+
+    let dry_run = account.import(&world, "dry_run=true").file("ad.csv", file).run().await;
+    assert!(dry_run.to_string().contains("Users with an end date: 1."), "{dry_run}");
+
+    account.import(&world, "").file("ad.csv", file).run().await;
+    let ida = account.ask(&world, 1, "GET", "/users/ida").await.is(200);
+    assert_eq!(ida.json["expires_at"], "2096-03-31T12:00:00.000Z");
+}
+
+#[tokio::test]
+async fn the_id_decides_in_a_named_source_and_earlier_users_are_recognized() {
+    let world = World::new();
+    let account = world.account().await;
+
+    for (file, expected) in [
+        ("id,email,status\n7,ada@example.com,active\n", [1, 0, 0, 0]),
+        ("id,email,status\n7,byron@example.com,disabled\n", [0, 1, 0, 0]),
+        // As an earlier release has read it.
+        ("username,email\nolu,olu@example.com\n", [1, 0, 0, 0]),
+        ("id,username,email\n8,olu,adeyemi@example.com\n", [0, 1, 0, 0]),
+    ] {
+        let import = account.import(&world, "source=hr&update=true").file("hr.csv", file).run().await;
+        assert_eq!(counts(&import), expected, "{file}");
+    }
+}
