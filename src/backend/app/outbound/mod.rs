@@ -17,6 +17,7 @@ mod memory;
 mod post;
 mod proxy;
 mod request;
+mod retry_after;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -28,7 +29,7 @@ use futures_util::future::BoxFuture;
 use http_body_util::Full;
 use hyper::client::conn::http1;
 use hyper::header::{
-    ACCEPT, CACHE_CONTROL, CONNECTION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, RETRY_AFTER, USER_AGENT,
+    ACCEPT, CACHE_CONTROL, CONNECTION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, USER_AGENT,
 };
 use hyper::http::response::Parts;
 use hyper::http::uri::{Authority, PathAndQuery};
@@ -386,12 +387,11 @@ impl Fetched {
         };
         let mut said = text(CACHE_CONTROL).split(',');
         let max_age: Option<u64> = said.find_map(|one| one.trim().strip_prefix("max-age=")?.parse().ok());
-        let retry_after: Option<u64> = text(RETRY_AFTER).trim().parse().ok();
         Self {
             status: parts.status.as_u16(),
             body,
             max_age: max_age.map(Duration::from_secs),
-            retry_after: retry_after.map(Duration::from_secs),
+            retry_after: retry_after::read_delay(parts.status.as_u16(), &parts.headers),
             memory,
         }
     }
