@@ -8,6 +8,7 @@
 //! Each kind has its own search and its own queues, so slow receivers of one kind never delay another.
 
 mod queue;
+mod turn;
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -21,6 +22,7 @@ use tokio::time::{Duration, Instant, sleep};
 use super::{App, Failure};
 use crate::domain::AccountId;
 pub(super) use queue::{AT_ONCE, Queue};
+pub(super) use turn::without_place;
 
 /// One kind of requests, with what the leader knows about their receivers. Clones share that.
 pub(super) trait Kind: Clone + Send + Sync + 'static {
@@ -177,12 +179,15 @@ impl App {
         let account = K::account_of(&run);
         let place = queue.wait(account).await;
         let begun = Instant::now();
-        // Boxed, because thousands of these futures may wait for a place.
-        while Box::pin(K::advance(&self, &mut run)).await {
-            if place.is_wanted(begun.elapsed() > TURN) {
-                return;
+        let advancing = async {
+            // Boxed, because thousands of these futures may wait for a place.
+            while Box::pin(K::advance(&self, &mut run)).await {
+                if turn::is_place_wanted(begun.elapsed() > TURN) {
+                    return;
+                }
             }
-        }
+        };
+        turn::with_place(place, advancing).await;
     }
 }
 

@@ -69,6 +69,11 @@ impl Queue {
 }
 
 impl Place {
+    /// Frees the place, and returns where to wait for another one.
+    pub(super) fn leave(self) -> (Queue, AccountId) {
+        (self.queue.clone(), self.account)
+    }
+
     /// Whether to make room: at once for an account with clearly fewer places, and for any run when the turn is over.
     pub(super) fn is_wanted(&self, is_turn_over: bool) -> bool {
         let places = self.queue.lock();
