@@ -13,10 +13,12 @@ mod error;
 mod exchange;
 mod field;
 mod groups;
+mod listing;
 mod member_set;
 mod members;
 #[cfg(any(test, feature = "testing"))]
 pub mod mock;
+mod replacement;
 mod search;
 mod stream;
 #[cfg(test)]
@@ -24,6 +26,7 @@ mod tests;
 mod user;
 mod users;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -34,9 +37,11 @@ pub use error::{Error, MAX_DETAIL_BYTES};
 pub use exchange::MAX_ID_BYTES;
 pub use field::{Field, UnknownAttribute, attribute_name};
 pub use groups::RemoteGroup;
+pub use listing::{EmailSearch, UserCursor};
 pub use member_set::MemberSet;
 pub use members::MAX_MEMBER_CHANGES;
 pub use user::{MissingValue, RemoteUser, User};
+pub use users::Deactivation;
 
 /// The operations on one application.
 pub struct Client<T> {
@@ -51,6 +56,11 @@ impl<T: Transport> Client<T> {
 
     pub const fn dialect(&self) -> Dialect {
         self.dialect
+    }
+
+    /// The same client with a layer around its transport.
+    pub fn map_transport<U>(self, wrap: impl FnOnce(T) -> U) -> Client<U> {
+        Client { transport: wrap(self.transport), dialect: self.dialect }
     }
 }
 
@@ -72,7 +82,7 @@ pub struct Request {
     pub path: String,
     pub body: Option<Value>,
     /// The attribute `members` of the body, if it comes from a response.
-    members_json: Option<String>,
+    members_json: Option<Arc<str>>,
     /// How much to read of the response.
     pub max_bytes: usize,
 }
@@ -84,7 +94,7 @@ impl Request {
         if let Some(members) = &self.members_json {
             // The body is an object, and has at least `schemas`.
             json.pop();
-            json = [json.as_str(), r#","members":"#, members.as_str(), "}"].concat();
+            json = [json.as_str(), r#","members":"#, &**members, "}"].concat();
         }
         Some(json)
     }
@@ -122,6 +132,11 @@ pub struct Response {
 impl Response {
     pub fn new(status: u16, body: impl Into<Vec<u8>>) -> Self {
         Self { status, retry_after: None, body: body.into(), is_too_long: false }
+    }
+
+    /// Whether the request was turned away unprocessed, and can be sent again later.
+    pub const fn is_rate_limit(&self) -> bool {
+        self.status == 429 || (matches!(self.status, 403 | 503) && self.retry_after.is_some())
     }
 
     /// Whether an error response concerns the whole application, and not one request.

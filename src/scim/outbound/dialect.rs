@@ -26,21 +26,27 @@ impl Dialect {
         !matches!(self, Self::Atlassian)
     }
 
+    pub const fn max_user_name_chars(self) -> usize {
+        if matches!(self, Self::Slack) { SLACK_NAME_CHARS } else { usize::MAX }
+    }
+
     /// The values without which the application rejects a user.
-    pub(super) const fn required_fields(self) -> &'static [Field] {
+    pub(super) fn required_fields(self) -> Vec<Field> {
         match self {
-            Self::Generic => &[Field::USER_NAME],
-            Self::Aws => &[Field::USER_NAME, Field::GIVEN_NAME, Field::FAMILY_NAME, Field::DISPLAY_NAME],
-            Self::Slack | Self::GitHub | Self::Atlassian => &[Field::USER_NAME, Field::EMAIL],
+            Self::Generic => vec![Field::USER_NAME],
+            Self::Aws => vec![Field::USER_NAME, Field::GIVEN_NAME, Field::FAMILY_NAME, Field::DISPLAY_NAME],
+            Self::Slack | Self::GitHub | Self::Atlassian => vec![Field::USER_NAME, Field::EMAIL],
         }
     }
 
     /// Shortens a value to what the application accepts.
-    pub(super) fn fit(self, field: Field, value: &mut String) {
-        let end = match (self, field) {
-            (Self::Slack, Field::USER_NAME) => value.char_indices().nth(SLACK_NAME_CHARS).map(|(at, _)| at),
-            (Self::Slack, Field::DISPLAY_NAME) => value.find('@'),
-            _ => None,
+    pub(super) fn fit(self, field: &Field, value: &mut String) {
+        let end = if *field == Field::USER_NAME {
+            value.char_indices().nth(self.max_user_name_chars()).map(|(at, _)| at)
+        } else if self == Self::Slack && *field == Field::DISPLAY_NAME {
+            value.find('@')
+        } else {
+            None
         };
         if let Some(end) = end {
             value.truncate(end);

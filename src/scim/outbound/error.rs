@@ -5,7 +5,7 @@ use std::time::Duration;
 /// The longest `detail`.
 pub const MAX_DETAIL_BYTES: usize = 300;
 
-/// Each `detail` is one line for an administrator, without the credential. A write may have taken effect despite any error.
+/// Each `detail` is one line for an administrator, without the credential.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// The whole application should be left alone for a while: it is down, limits the rate, rejects the token, or does not
@@ -15,6 +15,9 @@ pub enum Error {
     /// This operation has failed. Others may succeed.
     #[error("{detail}")]
     Rejected { detail: String },
+    /// This operation has failed inside the application, perhaps after it took effect. It may succeed soon.
+    #[error("{detail}")]
+    Uncertain { detail: String },
     /// Another resource has the name.
     #[error("{detail}")]
     Conflict { detail: String },
@@ -24,6 +27,16 @@ pub enum Error {
 }
 
 impl Error {
+    /// Whether a `create_user` with this error has certainly created nothing. Other writes may have taken effect in part.
+    pub const fn is_definite(&self) -> bool {
+        matches!(self, Self::Rejected { .. } | Self::Conflict { .. })
+    }
+
+    /// For an error that follows an accepted write.
+    pub(super) fn into_uncertain(self) -> Self {
+        if self.is_definite() { Self::Uncertain { detail: self.to_string() } } else { self }
+    }
+
     pub(super) fn unavailable(detail: &str) -> Self {
         Self::Unavailable { detail: to_line(detail), retry_after: None }
     }

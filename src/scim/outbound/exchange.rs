@@ -1,5 +1,7 @@
 //! Sends single requests, and classifies their responses.
 
+use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -7,11 +9,15 @@ use serde_json::{Value, json};
 
 use super::error::to_line;
 use super::field::{assign, to_text};
+use super::search::probe_request;
 use super::{Client, Document, Error, Method, NoResponse, Request, Response, Transport};
 use crate::{Object, ResourceType, resource, schema, value};
 
 /// The longest ID of a remote user or group.
 pub const MAX_ID_BYTES: usize = 255;
+
+/// Keeps the futures of deeply nested fallbacks small, and within the compiler's recursion limit.
+pub(super) type Boxed<'c, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + 'c>>;
 
 /// The response of an application that is available.
 pub(super) enum Outcome {
@@ -43,12 +49,19 @@ pub(super) struct Rejection {
 impl Rejection {
     /// Whether the application may accept the same change in another form.
     pub(super) const fn is_about_form(&self) -> bool {
-        matches!(self.status, 400 | 405 | 501)
+        matches!(self.status, 400 | 404 | 405 | 501)
+    }
+
+    /// Whether the application may lack the method, provided that the resource exists.
+    pub(super) const fn is_about_method(&self) -> bool {
+        matches!(self.status, 404 | 405 | 501)
     }
 
     pub(super) fn into_error(self) -> Error {
         if self.status == 409 || self.scim_type.as_deref() == Some("uniqueness") {
             Error::Conflict { detail: self.detail }
+        } else if matches!(self.status, 408 | 500 | 502..) {
+            Error::Uncertain { detail: self.detail }
         } else {
             Error::Rejected { detail: self.detail }
         }
@@ -65,19 +78,21 @@ impl Rejection {
 
 impl<T: Transport> Client<T> {
     /// Reads one resource.
-    pub(super) async fn read(&mut self, of: ResourceType, id: &str) -> Result<Document, Error> {
-        match self.exchange(get(of, resource_path(of, id)?)).await? {
-            Outcome::Object(resource) => check_id(resource, id),
-            Outcome::NoContent | Outcome::Empty => Err(not_scim()),
-            Outcome::TooLong => Err(too_long()),
-            Outcome::Rejected(rejection) => Err(self.explain(of, rejection).await),
-        }
+    pub(super) fn read<'c>(&'c mut self, of: ResourceType, id: &'c str) -> Boxed<'c, Document> {
+        Box::pin(async move {
+            match self.exchange(get(of, resource_path(of, id)?)).await? {
+                Outcome::Object(resource) => check_id(resource, id),
+                Outcome::NoContent | Outcome::Empty => Err(not_scim()),
+                Outcome::TooLong => Err(too_long()),
+                Outcome::Rejected(rejection) => Err(self.explain(of, rejection).await),
+            }
+        })
     }
 
     /// Creates a resource. Returns `None` if the response does not show it.
     pub(super) async fn post(&mut self, of: ResourceType, resource: Object) -> Result<Option<Object>, Error> {
         let request = with_body(Method::Post, of.endpoint().to_owned(), with_schemas(of, resource));
-        match self.exchange(request).await? {
+        match self.exchange(request).await.map_err(Error::into_uncertain)? {
             Outcome::Object(created) if value::member(&created.object, "id").is_some() => {
                 Ok(Some(created.object))
             }
@@ -103,8 +118,13 @@ impl<T: Transport> Client<T> {
         id: &str,
         document: Document,
     ) -> Result<Written, Error> {
-        let request = put_request(of, resource_path(of, id)?, document);
-        self.write(of, id, request).await
+        let Document { object, members_json, members } = document;
+        let request = put_request(of, resource_path(of, id)?, object, members_json);
+        let written = self.write(of, id, request).await;
+
+        // Its memory counts while the request waits for a rate limit.
+        drop(members);
+        written
     }
 
     /// The error of a request for one resource. A wrong base URL gives 404 too, so a search must confirm that it is gone.
@@ -115,7 +135,27 @@ impl<T: Transport> Client<T> {
         self.probe(of).await.err().unwrap_or(Error::NotFound)
     }
 
+    /// Sends a request. An error that a harmless search gets too concerns the whole application.
     pub(super) async fn exchange(&mut self, request: Request) -> Result<Outcome, Error> {
+        let probe = probe_request(ResourceType::User);
+        let is_probe = request == probe;
+        let is_user_search = request.path.starts_with("/Users?");
+
+        let outcome = self.send(request).await?;
+        let Outcome::Rejected(rejection) = outcome else { return Ok(outcome) };
+        if !is_user_search && !matches!(rejection.status, 402 | 403 | 410 | 423 | 500) {
+            return Ok(Outcome::Rejected(rejection));
+        }
+
+        if is_probe
+            || matches!(self.send(probe).await?, Outcome::Rejected(other) if other.status == rejection.status)
+        {
+            return Err(Error::unavailable(&rejection.into_endpoint_error(ResourceType::User).to_string()));
+        }
+        Ok(Outcome::Rejected(rejection))
+    }
+
+    async fn send(&mut self, request: Request) -> Result<Outcome, Error> {
         let response = match self.transport.send(request).await {
             Ok(response) => response,
             Err(NoResponse(why)) => {
@@ -134,19 +174,21 @@ impl<T: Transport> Client<T> {
         }
     }
 
-    async fn write(&mut self, of: ResourceType, id: &str, request: Request) -> Result<Written, Error> {
-        match self.exchange(request).await? {
-            Outcome::Object(resource) if value::member(&resource.object, "id").is_some() => {
-                check_id(resource, id).map(Written::Shown)
+    fn write<'c>(&'c mut self, of: ResourceType, id: &'c str, request: Request) -> Boxed<'c, Written> {
+        Box::pin(async move {
+            match self.exchange(request).await? {
+                Outcome::Object(resource) if value::member(&resource.object, "id").is_some() => {
+                    check_id(resource, id).map(Written::Shown)
+                }
+                Outcome::NoContent => Ok(Written::NotShown),
+                // Some applications list all members in the response to each change.
+                Outcome::TooLong if of == ResourceType::Group => Ok(Written::NotShown),
+                Outcome::Object(_) | Outcome::Empty | Outcome::TooLong => {
+                    self.read(of, id).await.map(Written::Shown)
+                }
+                Outcome::Rejected(rejection) => Ok(Written::Rejected(rejection)),
             }
-            Outcome::NoContent => Ok(Written::NotShown),
-            // Some applications list all members in the response to each change.
-            Outcome::TooLong if of == ResourceType::Group => Ok(Written::NotShown),
-            Outcome::Object(_) | Outcome::Empty | Outcome::TooLong => {
-                self.read(of, id).await.map(Written::Shown)
-            }
-            Outcome::Rejected(rejection) => Ok(Written::Rejected(rejection)),
-        }
+        })
     }
 
     async fn read_success(&mut self, response: Response) -> Result<Outcome, Error> {
@@ -205,12 +247,14 @@ fn with_body(method: Method, path: String, body: Value) -> Request {
     Request { method, path, body: Some(body), members_json: None, max_bytes: MAX_RESPONSE_BYTES }
 }
 
-fn put_request(of: ResourceType, path: String, document: Document) -> Request {
-    let Document { mut object, members_json, .. } = document;
+fn put_request(of: ResourceType, path: String, mut object: Object, members_json: Option<String>) -> Request {
     for read_only in ["meta", "groups", "password"] {
         assign(&mut object, &[read_only], None);
     }
-    Request { members_json, ..with_body(Method::Put, path, with_schemas(of, object)) }
+    Request {
+        members_json: members_json.map(Arc::from),
+        ..with_body(Method::Put, path, with_schemas(of, object))
+    }
 }
 
 /// Lists the schemas that a resource uses, and keeps those of the application's own extensions.
@@ -220,6 +264,11 @@ fn with_schemas(of: ResourceType, mut resource: Object) -> Value {
     let mut schemas = vec![of.schema()];
     schemas.extend(value::member(&resource, schema::ENTERPRISE_USER).map(|_| schema::ENTERPRISE_USER));
     schemas.extend(listed.iter().filter_map(Value::as_str).filter(|urn| !is_ours(urn)));
+    for urn in resource.keys().filter(|key| key.starts_with("urn:")) {
+        if !schemas.iter().any(|known| known.eq_ignore_ascii_case(urn)) {
+            schemas.push(urn.as_str());
+        }
+    }
 
     let schemas = Value::from(schemas);
     assign(&mut resource, &["schemas"], Some(schemas));

@@ -76,7 +76,7 @@ impl<T: Transport> Client<T> {
         let patch_error = match self.patch(GROUPS, id, vec![operation]).await? {
             Written::Shown(_) | Written::NotShown => return Ok(()),
             Written::Rejected(rejection) if rejection.is_about_form() => rejection.into_error(),
-            Written::Rejected(rejection) => return Err(self.explain(GROUPS, rejection).await),
+            Written::Rejected(rejection) => return Err(rejection.into_error()),
         };
 
         // A PUT would remove the members that the application does not show.
@@ -90,7 +90,7 @@ impl<T: Transport> Client<T> {
 
         match self.put(GROUPS, id, resource).await? {
             Written::Shown(_) | Written::NotShown => Ok(()),
-            Written::Rejected(rejection) if matches!(rejection.status, 404 | 405 | 501) => Err(patch_error),
+            Written::Rejected(rejection) if rejection.is_about_method() => Err(patch_error),
             Written::Rejected(rejection) => Err(rejection.into_error()),
         }
     }

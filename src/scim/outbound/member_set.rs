@@ -55,18 +55,24 @@ impl MemberSet {
     }
 
     fn parse_member(&mut self, json: &str) -> serde_json::Result<()> {
-        if !json.starts_with('{') {
-            return Ok(());
+        if let Some(id) = read_member_id(json)? {
+            self.insert(&id);
         }
-
-        visit_children(json, &mut |key, value| {
-            if key.eq_ignore_ascii_case("value")
-                && !value.starts_with(['{', '['])
-                && let Some(id) = to_text(&serde_json::from_str::<serde_json::Value>(value)?)
-            {
-                self.insert(&id);
-            }
-            Ok(())
-        })
+        Ok(())
     }
+}
+
+pub(super) fn read_member_id(json: &str) -> serde_json::Result<Option<String>> {
+    if !json.starts_with('{') {
+        return Ok(None);
+    }
+
+    let mut id = None;
+    visit_children(json, &mut |key, value| {
+        if key.eq_ignore_ascii_case("value") && !value.starts_with(['{', '[']) {
+            id = to_text(&serde_json::from_str::<serde_json::Value>(value)?);
+        }
+        Ok(())
+    })?;
+    Ok(id)
 }

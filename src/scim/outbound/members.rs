@@ -1,4 +1,4 @@
-//! Lists, adds and removes the members of a group. They are never replaced, because the application has members of its own.
+//! Lists, adds and removes the members of a group. The application's own members stay.
 //!
 //! # Why a removal has two forms
 //! The standard form is the path `members[value eq "ID"]`. AWS and django-scim2 require the path `members` with a list in
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::exchange::{Rejection, Written, encode, read_id};
 use super::groups::GROUPS;
 use super::search::filter_query;
-use super::{Client, Dialect, Document, Error, MemberSet, Transport};
+use super::{Client, Dialect, Error, MemberSet, Transport};
 use crate::ResourceType;
 
 /// The most members that one request adds or removes. Longer lists are split.
@@ -20,6 +20,13 @@ pub const MAX_MEMBER_CHANGES: usize = 100;
 enum Removal {
     ByFilter,
     ByList,
+}
+
+/// The effect of one request to remove members.
+enum Effect {
+    Removed,
+    Ignored,
+    Rejected(Rejection),
 }
 
 impl<T: Transport> Client<T> {
@@ -73,21 +80,25 @@ impl<T: Transport> Client<T> {
         else {
             return Ok(());
         };
-        if !matches!(rejection.status, 400 | 404 | 409) {
+        if !rejection.is_about_form() && rejection.status != 409 {
             return Err(rejection.into_error());
         }
 
         // Some applications reject a user who is a member already.
         let members = self.list_members(group).await?;
         let missing: Vec<String> = users.iter().filter(|user| !members.contains(user)).cloned().collect();
+        drop(members);
         if missing.is_empty() {
             return Ok(());
         }
-        if missing.len() == users.len() {
-            return Err(rejection.into_error());
-        }
 
-        match self.patch(GROUPS, group, vec![listing("add", &missing)]).await? {
+        let written = if missing.len() < users.len() {
+            self.patch(GROUPS, group, vec![listing("add", &missing)]).await?
+        } else {
+            Written::Rejected(rejection)
+        };
+        let Written::Rejected(rejection) = written else { return Ok(()) };
+        match self.replace_members(group, &missing, &[], rejection).await? {
             Written::Shown(_) | Written::NotShown => Ok(()),
             Written::Rejected(rejection) => Err(rejection.into_error()),
         }
@@ -95,60 +106,114 @@ impl<T: Transport> Client<T> {
 
     async fn remove_batch(&mut self, group: &str, users: &[String]) -> Result<(), Error> {
         let form = if self.dialect == Dialect::Aws { Removal::ByList } else { Removal::ByFilter };
-        match self.patch(GROUPS, group, form.operations(users)).await? {
-            Written::Rejected(rejection) if is_about_absence(&rejection) => {
-                self.remove_each(group, users, form).await
-            }
-            Written::Rejected(rejection) if rejection.is_about_form() => {
-                self.remove_remaining(group, users, form).await
-            }
-            Written::Shown(resource) if has_any(&resource, users) => {
-                self.remove_remaining(group, users, form).await
-            }
-            written @ (Written::Shown(_) | Written::NotShown | Written::Rejected(_)) => {
-                check_removal(written, users)
+        let effect = self.send_removal(group, users, form).await?;
+        if effect.is_final() {
+            return effect.into_result();
+        }
+
+        let members = self.list_members(group).await?;
+        if members.is_empty() {
+            return self.remove_hidden(group, users, form, &effect).await;
+        }
+        let remaining: Vec<String> = users.iter().filter(|user| members.contains(user)).cloned().collect();
+        drop(members);
+        if remaining.is_empty() {
+            return Ok(());
+        }
+
+        if form == Removal::ByFilter && remaining.len() < users.len() {
+            let effect = self.send_removal(group, &remaining, form).await?;
+            if effect.is_final() {
+                return effect.into_result();
             }
         }
+        self.remove_by_list_or_put(group, &remaining).await?.into_result()
     }
 
-    /// A PATCH is atomic, so one user who is no member has failed the others.
-    async fn remove_each(&mut self, group: &str, users: &[String], form: Removal) -> Result<(), Error> {
-        self.read(GROUPS, group).await?;
+    /// After a `first` attempt has failed: either there is nobody to remove, or the application shows no members.
+    async fn remove_hidden(
+        &mut self,
+        group: &str,
+        users: &[String],
+        form: Removal,
+        first: &Effect,
+    ) -> Result<(), Error> {
+        if !matches!(first, Effect::Rejected(rejection) if is_about_absence(rejection)) {
+            let effect = self.remove_by_list_or_put(group, users).await?;
+            let is_no_member = matches!(&effect, Effect::Rejected(rejection) if rejection.status == 400);
+            return if is_no_member { Ok(()) } else { effect.into_result() };
+        }
+
+        if matches!(first, Effect::Rejected(rejection) if rejection.status == 404)
+            && self.is_out_of_reach(group).await?
+        {
+            return Err(Error::rejected(
+                "The application has no PATCH, and does not show the members of the group.",
+            ));
+        }
+
+        // A PATCH is atomic, so one user who is no member has failed the others.
         for user in users.chunks(1) {
-            let written = self.patch(GROUPS, group, form.operations(user)).await?;
-            if !matches!(&written, Written::Rejected(rejection) if is_about_absence(rejection)) {
-                check_removal(written, user)?;
+            if let Written::Rejected(rejection) = self.patch(GROUPS, group, form.operations(user)).await?
+                && !is_about_absence(&rejection)
+            {
+                return Err(rejection.into_error());
             }
         }
         Ok(())
     }
 
-    /// Removes those who are still members, after the application has rejected or ignored a request in `form`.
-    async fn remove_remaining(&mut self, group: &str, users: &[String], form: Removal) -> Result<(), Error> {
-        let members = self.list_members(group).await?;
-        if members.is_empty() {
-            // Either there is nobody to remove, or the application shows no members.
-            return match self.patch(GROUPS, group, Removal::ByList.operations(users)).await? {
-                Written::Rejected(rejection) if rejection.status == 400 => Ok(()),
-                written @ (Written::Shown(_) | Written::NotShown | Written::Rejected(_)) => {
-                    check_removal(written, users)
-                }
-            };
-        }
+    async fn remove_by_list_or_put(&mut self, group: &str, users: &[String]) -> Result<Effect, Error> {
+        let effect = self.send_removal(group, users, Removal::ByList).await?;
+        let Effect::Rejected(rejection) = effect else { return Ok(effect) };
 
-        let remaining: Vec<String> = users.iter().filter(|user| members.contains(user)).cloned().collect();
-        if remaining.is_empty() {
-            return Ok(());
+        let written = self.replace_members(group, &[], users, rejection).await?;
+        self.verify_removal(group, users, written).await
+    }
+
+    async fn send_removal(&mut self, group: &str, users: &[String], form: Removal) -> Result<Effect, Error> {
+        let written = self.patch(GROUPS, group, form.operations(users)).await?;
+        self.verify_removal(group, users, written).await
+    }
+
+    /// Applications accept forms that they ignore, so the members are read unless the response has them.
+    async fn verify_removal(
+        &mut self,
+        group: &str,
+        users: &[String],
+        written: Written,
+    ) -> Result<Effect, Error> {
+        let members = match written {
+            Written::Rejected(rejection) => return Ok(Effect::Rejected(rejection)),
+            Written::Shown(shown) if !shown.members.is_empty() => shown.members,
+            Written::Shown(_) | Written::NotShown => match self.list_members(group).await {
+                // A sync reports a group that cannot be read.
+                Err(Error::Rejected { .. }) => return Ok(Effect::Removed),
+                other => other?,
+            },
+        };
+        Ok(if users.iter().any(|user| members.contains(user)) { Effect::Ignored } else { Effect::Removed })
+    }
+}
+
+impl Effect {
+    /// Whether another form would change nothing.
+    fn is_final(&self) -> bool {
+        match self {
+            Self::Removed => true,
+            Self::Ignored => false,
+            Self::Rejected(rejection) => !rejection.is_about_form() && !is_about_absence(rejection),
         }
-        if form == Removal::ByFilter && remaining.len() < users.len() {
-            let written = self.patch(GROUPS, group, form.operations(&remaining)).await?;
-            if !matches!(&written, Written::Rejected(rejection) if rejection.is_about_form()) {
-                return check_removal(written, &remaining);
+    }
+
+    fn into_result(self) -> Result<(), Error> {
+        match self {
+            Self::Removed => Ok(()),
+            Self::Ignored => {
+                Err(Error::rejected("The application has accepted the removal, but still lists the member."))
             }
+            Self::Rejected(rejection) => Err(rejection.into_error()),
         }
-
-        let written = self.patch(GROUPS, group, Removal::ByList.operations(&remaining)).await?;
-        check_removal(written, &remaining)
     }
 }
 
@@ -172,20 +237,6 @@ fn listing(op: &str, users: &[String]) -> Value {
 
 fn is_about_absence(rejection: &Rejection) -> bool {
     rejection.status == 404 || rejection.scim_type.as_deref() == Some("noTarget")
-}
-
-fn check_removal(written: Written, users: &[String]) -> Result<(), Error> {
-    match written {
-        Written::Shown(group) if has_any(&group, users) => {
-            Err(Error::rejected("The application has accepted the removal, but still lists the member."))
-        }
-        Written::Shown(_) | Written::NotShown => Ok(()),
-        Written::Rejected(rejection) => Err(rejection.into_error()),
-    }
-}
-
-fn has_any(group: &Document, users: &[String]) -> bool {
-    users.iter().any(|user| group.members.contains(user))
 }
 
 /// A page of AWS has up to 100 users.

@@ -1,5 +1,6 @@
 //! An application in memory, for tests. Clones share their state, so a test keeps one to inject faults and to look inside.
 
+mod rate_limit;
 mod server;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -9,6 +10,8 @@ use serde_json::{Value, json};
 
 use super::{Dialect, Document, Error, Method, NoResponse, Request, Response, Transport};
 use crate::Object;
+pub use rate_limit::RateLimit;
+use rate_limit::Window;
 use server::Server;
 
 /// The bearer token that [`Transport::redact`] removes.
@@ -49,11 +52,36 @@ pub enum Quirk {
     StrictMembers,
     /// A deactivation deletes the user.
     DeletesDeactivated,
+    /// `active` is dropped from all requests and responses.
+    DropsActive,
+    /// A PATCH or PUT of a user gets 204.
+    NoContent,
+    /// A removal by `members[value eq "ID"]` gets 204, and changes nothing.
+    SkipsRemovalsByFilter,
+    /// A removal with the path `members` gets 204, and changes nothing.
+    SkipsRemovalsByList,
+    /// The email address of another user gets 409.
+    UniqueEmails,
+    /// Every PATCH gets 404.
+    PatchNotFound,
+    /// Every PATCH gets 405.
+    PatchNotAllowed,
+    /// A search by email address gets 400.
+    NoEmailFilter,
+    IgnoresStartIndex,
+    IgnoresCount,
+    /// A page has at most three resources.
+    CapsPages,
+    /// `totalResults` is the length of the page.
+    UnderstatesTotal,
+    /// `totalResults` of a list without a filter is ten too high.
+    OverstatesTotal,
 }
 
 #[derive(Default)]
 struct State {
     server: Server,
+    window: Option<Window>,
     fault: Option<Fault>,
     next_faults: VecDeque<Option<Fault>>,
     requests: Vec<Request>,
@@ -81,6 +109,10 @@ impl Application {
 
     pub fn set_quirks(&self, quirks: &[Quirk]) {
         self.lock().server.quirks = quirks.iter().copied().collect();
+    }
+
+    pub fn set_rate_limit(&self, limit: Option<RateLimit>) {
+        self.lock().window = limit.map(Window::new);
     }
 
     /// Sets or ends the fault of all requests.
@@ -213,6 +245,9 @@ impl Application {
     fn handle(&self, request: &Request) -> Option<Response> {
         let mut state = self.lock();
         state.requests.push(request.clone());
+        if let Some(rejection) = state.window.as_mut().and_then(Window::count_request) {
+            return Some(rejection);
+        }
 
         let queued = state.next_faults.pop_front();
         match queued.unwrap_or_else(|| state.fault.clone()) {

@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
-use super::exchange::{Outcome, encode, get, not_scim, too_long};
+use super::exchange::{Boxed, Outcome, encode, get, not_scim, too_long};
 use super::field::to_text;
-use super::{Client, Error, Transport};
+use super::{Client, Error, Request, Transport};
 use crate::{Object, ResourceType, value};
 
 /// One list response.
@@ -26,28 +26,33 @@ impl<T: Transport> Client<T> {
     }
 
     pub(super) async fn probe(&mut self, of: ResourceType) -> Result<(), Error> {
-        let attribute = match of {
-            ResourceType::User => "userName",
-            ResourceType::Group => "displayName",
-        };
-        self.list(of, &filter_query(attribute, UNUSED_NAME)).await.map(drop)
+        self.fetch_page(of, probe_request(of)).await.map(drop)
     }
 
     pub(super) async fn list(&mut self, of: ResourceType, query: &str) -> Result<Page, Error> {
-        match self.exchange(get(of, format!("{}?{query}", of.endpoint()))).await? {
-            Outcome::Object(body) => Page::parse(body.object).ok_or_else(not_scim),
-            Outcome::NoContent | Outcome::Empty => Err(not_scim()),
-            Outcome::TooLong => Err(too_long()),
-            Outcome::Rejected(rejection) => Err(rejection.into_endpoint_error(of)),
-        }
+        self.fetch_page(of, get(of, format!("{}?{query}", of.endpoint()))).await
+    }
+
+    pub(super) fn fetch_page(&mut self, of: ResourceType, request: Request) -> Boxed<'_, Page> {
+        Box::pin(async move {
+            match self.exchange(request).await? {
+                Outcome::Object(body) => Page::parse(body.object).ok_or_else(not_scim),
+                Outcome::NoContent | Outcome::Empty => Err(not_scim()),
+                Outcome::TooLong => Err(too_long()),
+                Outcome::Rejected(rejection) => Err(rejection.into_endpoint_error(of)),
+            }
+        })
     }
 }
 
 impl Page {
+    pub(super) fn is_complete(&self) -> bool {
+        self.next_cursor.is_none() && self.total.is_none_or(|total| total <= self.resources.len())
+    }
+
     /// The only resource that matches. `None` proves that the application has none.
     pub(super) fn select(self, is_match: impl Fn(&Object) -> bool) -> Result<Option<Object>, Error> {
-        let is_complete =
-            self.next_cursor.is_none() && self.total.is_none_or(|total| total <= self.resources.len());
+        let is_complete = self.is_complete();
         let mut matches = self.resources.into_iter().filter(is_match);
 
         match (matches.next(), matches.next()) {
@@ -79,6 +84,15 @@ impl Page {
         let resources = items.into_iter().map(into_object).collect::<Option<_>>()?;
         Some(Self { resources, total, next_cursor })
     }
+}
+
+/// A search that every application supports, and that finds nothing.
+pub(super) fn probe_request(of: ResourceType) -> Request {
+    let attribute = match of {
+        ResourceType::User => "userName",
+        ResourceType::Group => "displayName",
+    };
+    get(of, format!("{}?{}", of.endpoint(), filter_query(attribute, UNUSED_NAME)))
 }
 
 /// The query `filter=attribute eq "text"`.

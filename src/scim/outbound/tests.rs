@@ -1,6 +1,8 @@
 //! Runs the client against the mock application.
 
+mod attributes;
 mod groups;
+mod listing;
 mod responses;
 mod users;
 
@@ -66,4 +68,8 @@ fn names(names: &[&str]) -> BTreeSet<String> {
 
 fn is_rejected<T>(result: &Result<T, Error>) -> bool {
     matches!(result, Err(Error::Rejected { .. }))
+}
+
+fn is_unavailable<T>(result: &Result<T, Error>) -> bool {
+    matches!(result, Err(Error::Unavailable { .. }))
 }

@@ -19,7 +19,7 @@ pub struct User {
 }
 
 /// A user cannot be sent, because the application requires this attribute.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("The user has no value for {}, which the application requires.", .0.name())]
 pub struct MissingValue(pub Field);
 
@@ -35,33 +35,45 @@ impl User {
     pub fn new(
         dialect: Dialect,
         external_id: String,
-        mut values: BTreeMap<Field, Option<String>>,
+        values: BTreeMap<Field, Option<String>>,
     ) -> Result<Self, MissingValue> {
-        for (field, value) in &mut values {
-            if let Some(text) = value {
-                dialect.fit(*field, text);
-            }
-            value.take_if(|text| text.trim().is_empty());
-        }
-
-        let user = Self { dialect, external_id, values };
-        match dialect.required_fields().iter().find(|field| user.value(**field).is_none()) {
-            Some(field) => Err(MissingValue(*field)),
-            None => Ok(user),
-        }
+        let user = Self::fit(dialect, external_id, values);
+        let missing = dialect.required_fields().into_iter().find(|field| user.value(field).is_none());
+        missing.map_or(Ok(user), |field| Err(MissingValue(field)))
     }
 
+    /// For an update despite a [`MissingValue`]: the account keeps the names and the email address that the user lacks.
+    pub fn partial(dialect: Dialect, external_id: String, values: BTreeMap<Field, Option<String>>) -> Self {
+        let mut user = Self::fit(dialect, external_id, values);
+        user.values.retain(|field, value| value.is_some() || !field.is_identity());
+        user
+    }
+
+    /// Empty if a partial user has none.
     pub fn user_name(&self) -> &str {
-        self.value(Field::USER_NAME).unwrap_or_default()
+        self.value(&Field::USER_NAME).unwrap_or_default()
     }
 
     /// The email address by which the user is found, if the application rewrites `userName`.
     pub fn match_email(&self) -> Option<&str> {
-        self.value(Field::EMAIL).filter(|_| self.dialect.matches_by_email())
+        self.value(&Field::EMAIL).filter(|_| self.dialect.matches_by_email())
     }
 
-    pub fn value(&self, field: Field) -> Option<&str> {
-        self.values.get(&field)?.as_deref()
+    pub fn value(&self, field: &Field) -> Option<&str> {
+        self.values.get(field)?.as_deref()
+    }
+
+    /// The same user with `alias` as `userName` and email address, each in its present domain.
+    #[must_use]
+    pub fn with_alias(&self, alias: &str) -> Self {
+        let mut values = self.values.clone();
+        for field in [Field::USER_NAME, Field::EMAIL] {
+            if let Some(Some(text)) = values.get_mut(&field) {
+                let end = text.rfind('@').unwrap_or(text.len());
+                text.replace_range(..end, alias);
+            }
+        }
+        Self::fit(self.dialect, self.external_id.clone(), values)
     }
 
     /// All that is sent, as texts in a fixed order, for a digest.
@@ -77,7 +89,11 @@ impl User {
     /// but to some other operations with 500.
     pub(super) fn operations(&self) -> Vec<Value> {
         let mut operations = vec![json!({"op": "replace", "path": "externalId", "value": self.external_id})];
-        operations.extend(self.values.iter().map(|(field, value)| field.operation(value.as_deref())));
+        let mut intended = Object::new();
+        self.merge_into(&mut intended);
+
+        operations.extend(self.values.keys().map(|field| field.operation(&intended)));
+        operations.dedup();
         operations.push(json!({"op": "replace", "path": "active", "value": true}));
         operations
     }
@@ -90,12 +106,54 @@ impl User {
             field.write(resource, value.as_deref());
         }
     }
+
+    /// One partial user for each attribute that may grant something.
+    pub(super) fn split_grants(&self) -> Vec<Self> {
+        let mut parts: BTreeMap<&str, Self> = BTreeMap::new();
+        for (field, value) in self.values.iter().filter(|(field, _)| !field.is_identity()) {
+            let [attribute, _] = field.name_parts();
+            let blank = || Self::fit(self.dialect, self.external_id.clone(), BTreeMap::new());
+            parts.entry(attribute).or_insert_with(blank).values.insert(field.clone(), value.clone());
+        }
+        parts.into_values().collect()
+    }
+
+    fn fit(dialect: Dialect, external_id: String, mut values: BTreeMap<Field, Option<String>>) -> Self {
+        for (field, value) in &mut values {
+            if let Some(text) = value {
+                dialect.fit(field, text);
+            }
+            value.take_if(|text| text.trim().is_empty());
+        }
+        Self { dialect, external_id, values }
+    }
 }
 
 impl RemoteUser {
+    /// `None` if the application does not show the attribute, which is optional.
+    pub fn active(&self) -> Option<bool> {
+        read_active(&self.resource)
+    }
+
     /// Whether the application shows `active: true`. Some leave the attribute out when it is false.
     pub fn is_active(&self) -> bool {
-        read_active(&self.resource) == Some(true)
+        self.active() == Some(true)
+    }
+
+    pub fn user_name(&self) -> Option<String> {
+        Field::USER_NAME.read(&self.resource).pop()
+    }
+
+    /// `displayName`, or else the full name.
+    pub fn display_name(&self) -> Option<String> {
+        let read = |field: &Field| field.read(&self.resource);
+        let parts = [read(&Field::GIVEN_NAME), read(&Field::FAMILY_NAME)].concat();
+        let names = [read(&Field::DISPLAY_NAME), read(&Field::FORMATTED_NAME), parts];
+        names.into_iter().find(|texts| !texts.is_empty()).map(|texts| texts.join(" "))
+    }
+
+    pub fn emails(&self) -> Vec<String> {
+        Field::EMAIL.read(&self.resource)
     }
 
     pub fn external_id(&self) -> Option<String> {
@@ -103,7 +161,7 @@ impl RemoteUser {
     }
 
     pub fn has_email(&self, email: &str) -> bool {
-        Field::EMAIL.read(&self.resource).iter().any(|shown| is_same_name(shown, email))
+        self.emails().iter().any(|shown| is_same_name(shown, email))
     }
 
     /// Whether somebody has deactivated or changed the user there since the application accepted `intended`.
@@ -114,24 +172,40 @@ impl RemoteUser {
         let external_id = self.external_id();
         let has_other_external_id =
             external_id.is_some_and(|id| !id.is_empty() && !id.eq_ignore_ascii_case(&intended.external_id));
-        let mut values =
-            intended.values.iter().filter_map(|(field, value)| Some((*field, value.as_deref()?)));
 
         read_active(&self.resource) == Some(false)
             || has_other_external_id
-            || values.any(|(field, text)| !self.agrees(intended.dialect, field, text))
+            || intended
+                .values
+                .iter()
+                .any(|(field, text)| !self.agrees(intended.dialect, field, text.as_deref()))
     }
 
     pub(super) fn parse(resource: Object) -> Result<Self, Error> {
         Ok(Self { id: read_id(&resource)?, resource })
     }
 
-    fn agrees(&self, dialect: Dialect, field: Field, intended: &str) -> bool {
+    /// Whether the account shows exactly these values. A missing one may only be hidden.
+    pub(super) fn shows(&self, intended: &User) -> bool {
+        intended.values.iter().all(|(field, text)| {
+            let shown = field.read(&self.resource);
+            !shown.is_empty() && shown == field.expected_texts(text.as_deref())
+        })
+    }
+
+    fn agrees(&self, dialect: Dialect, field: &Field, intended: Option<&str>) -> bool {
         let shown = field.read(&self.resource);
-        let is_equivalent = |text: &String| match field {
-            Field::USER_NAME => dialect.matches_by_email() || is_same_name(text, intended),
-            Field::EMAIL => is_same_name(text, intended),
-            Field::DISPLAY_NAME | Field::FORMATTED_NAME => {
+        if field.holds_json() {
+            // Each further role grants something.
+            let expected = field.expected_texts(intended);
+            return shown.iter().all(|text| expected.iter().any(|other| is_same_name(text, other)));
+        }
+
+        let Some(intended) = intended else { return true };
+        let is_equivalent = |text: &String| match field.name_parts() {
+            ["userName", _] => dialect.matches_by_email() || is_same_name(text, intended),
+            ["emails", _] => is_same_name(text, intended),
+            ["displayName", _] | ["name", "formatted"] => {
                 essence(text) == essence(intended) || self.is_derived_name(text)
             }
             _ => essence(text) == essence(intended),

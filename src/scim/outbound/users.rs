@@ -2,14 +2,34 @@
 
 use serde_json::{Value, json};
 
-use super::exchange::Written;
+use super::exchange::{Rejection, Written};
 use super::field::assign;
 use super::search::filter_query;
 use super::user::{is_same_name, read_active};
 use super::{Client, Error, Field, RemoteUser, Transport, User};
 use crate::{Object, ResourceType};
 
-const USERS: ResourceType = ResourceType::User;
+pub(super) const USERS: ResourceType = ResourceType::User;
+
+/// What the application has shown after it accepted a deactivation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Deactivation {
+    /// The account, with `active: false`.
+    Inactive,
+    /// The account, without `active`.
+    WithoutActive,
+    /// 404 for its ID, while searches work.
+    Gone,
+    /// It rejects a read of the account.
+    Unreadable,
+}
+
+/// An account after an accepted change.
+enum Seen {
+    Account(Object),
+    Gone,
+    Nothing,
+}
 
 impl<T: Transport> Client<T> {
     /// The user with this `userName`, or with [`User::match_email`] if there is one. `None` proves that there is no such user.
@@ -37,73 +57,116 @@ impl<T: Transport> Client<T> {
         RemoteUser::parse(self.read(USERS, id).await?.object)
     }
 
-    /// Creates an active user. After [`Error::Conflict`] or a lost response, search again.
+    /// Creates an active user. After [`Error::Conflict`] or an error that is not [definite](Error::is_definite), search again.
     pub async fn create_user(&mut self, user: &User) -> Result<RemoteUser, Error> {
         let mut resource = Object::new();
         user.merge_into(&mut resource);
 
         if let Some(created) = self.post(USERS, resource).await? {
-            return RemoteUser::parse(created);
+            return RemoteUser::parse(created).map_err(Error::into_uncertain);
         }
-        let found = self.find_user(user.user_name(), user.match_email()).await?;
-        found.ok_or_else(|| Error::rejected("The application has accepted the user, but does not list them."))
+        let found =
+            self.find_user(user.user_name(), user.match_email()).await.map_err(Error::into_uncertain)?;
+        found.ok_or_else(|| {
+            Error::rejected("The application has accepted the user, but does not list them.").into_uncertain()
+        })
     }
 
     /// Activates the user, and sets or clears all attributes of `user`. Others keep their values.
+    ///
+    /// If that fails, each attribute that may grant something is still sent, so that no invalid name holds back a demotion.
     pub async fn update_user(&mut self, id: &str, user: &User) -> Result<(), Error> {
-        self.change_user(id, Change::Update(user)).await
+        let result = self.change_user(id, Change::Update(user)).await.map(drop);
+        if matches!(result, Err(Error::Rejected { .. } | Error::Conflict { .. } | Error::Uncertain { .. })) {
+            self.send_grants(id, user).await?;
+        }
+        result
     }
 
     /// Sets `active` to false and changes nothing else, so that no invalid value can prevent it.
     ///
     /// After [`Error::NotFound`], search for the user: they may exist under a new ID.
-    pub async fn deactivate_user(&mut self, id: &str) -> Result<(), Error> {
-        self.change_user(id, Change::Deactivation).await
+    pub async fn deactivate_user(&mut self, id: &str) -> Result<Deactivation, Error> {
+        Ok(match self.change_user(id, Change::Deactivation).await? {
+            Seen::Account(user) if read_active(&user) == Some(false) => Deactivation::Inactive,
+            Seen::Account(_) => Deactivation::WithoutActive,
+            Seen::Gone => Deactivation::Gone,
+            Seen::Nothing => Deactivation::Unreadable,
+        })
     }
 
-    /// Sends a PATCH. If the application rejects its form or ignores it, sends the same change as a PUT.
-    async fn change_user(&mut self, id: &str, change: Change<'_>) -> Result<(), Error> {
-        let patched = self.patch(USERS, id, change.operations()).await?;
-        let patch_error = match self.show_deactivation(id, change, patched).await? {
-            Written::Shown(user) if change.is_missing_in(&user.object) => {
-                Error::rejected("The application has accepted the change, but has not made it.")
+    /// Fails only if another attempt should follow soon.
+    async fn send_grants(&mut self, id: &str, user: &User) -> Result<(), Error> {
+        let mut parts = user.split_grants();
+        if parts.is_empty() {
+            return Ok(());
+        }
+        match self.get_user(id).await {
+            // Each part would activate the account, with its old values.
+            Ok(shown) if shown.active() == Some(false) => return Ok(()),
+            Ok(shown) => parts.retain(|part| !shown.shows(part)),
+            Err(error) if error.is_definite() => {}
+            Err(error) => return Err(error),
+        }
+
+        let mut result = Ok(());
+        for part in &parts {
+            match self.change_user(id, Change::Update(part)).await {
+                Ok(_) | Err(Error::Rejected { .. } | Error::Conflict { .. }) => {}
+                Err(error @ Error::Uncertain { .. }) => result = Err(error),
+                Err(error) => return Err(error),
             }
-            Written::Shown(_) | Written::NotShown => return Ok(()),
-            Written::Rejected(rejection) if rejection.is_about_form() => rejection.into_error(),
-            Written::Rejected(rejection) => return Err(self.explain(USERS, rejection).await),
+        }
+        result
+    }
+
+    /// Sends a PATCH. If the application has none, rejects its form or ignores it, sends the same change as a PUT.
+    async fn change_user(&mut self, id: &str, change: Change<'_>) -> Result<Seen, Error> {
+        let patched = self.patch(USERS, id, change.operations()).await?;
+        let patch_rejection = match self.show_change(id, change, patched).await? {
+            Ok(Seen::Account(user)) if change.is_missing_in(&user) => None,
+            Ok(seen) => return Ok(seen),
+            Err(rejection) if rejection.is_about_form() => Some(rejection),
+            Err(rejection) => return Err(rejection.into_error()),
         };
 
         let mut resource = self.read(USERS, id).await?;
         change.merge_into(&mut resource.object);
 
         let replaced = self.put(USERS, id, resource).await?;
-        match self.show_deactivation(id, change, replaced).await? {
+        match self.show_change(id, change, replaced).await? {
             // Values that differ after a PUT are ones that the application rewrites.
-            Written::Shown(user) => change.check_active(&user.object),
-            Written::NotShown => Ok(()),
-            // The user exists, so the application has no PUT, and the first error says more.
-            Written::Rejected(rejection) if matches!(rejection.status, 404 | 405 | 501) => Err(patch_error),
-            Written::Rejected(rejection) => Err(rejection.into_error()),
+            Ok(Seen::Account(user)) => change.check_active(&user).map(|()| Seen::Account(user)),
+            Ok(seen) => Ok(seen),
+            // The application has no PUT, and the first error says more.
+            Err(rejection) if rejection.is_about_method() => Err(match patch_rejection {
+                Some(first) => self.explain(USERS, first).await,
+                None => Error::rejected("The application has accepted the change, but has not made it."),
+            }),
+            Err(rejection) => Err(rejection.into_error()),
         }
     }
 
     /// Reads the user if a deactivation got 204. An application may ignore it, and a success completes an offboarding.
-    async fn show_deactivation(
+    async fn show_change(
         &mut self,
         id: &str,
         change: Change<'_>,
         written: Written,
-    ) -> Result<Written, Error> {
-        if !matches!((change, &written), (Change::Deactivation, Written::NotShown)) {
-            return Ok(written);
-        }
-
-        match self.read(USERS, id).await {
-            Ok(user) => Ok(Written::Shown(user)),
-            Err(error @ Error::Unavailable { .. }) => Err(error),
-            // Some applications hide deactivated users.
-            Err(Error::NotFound | Error::Rejected { .. } | Error::Conflict { .. }) => Ok(written),
-        }
+    ) -> Result<Result<Seen, Rejection>, Error> {
+        let seen = match (written, change) {
+            (Written::Rejected(rejection), _) => return Ok(Err(rejection)),
+            (Written::Shown(user), _) => Seen::Account(user.object),
+            (Written::NotShown, Change::Update(_)) => Seen::Nothing,
+            (Written::NotShown, Change::Deactivation) => match self.read(USERS, id).await {
+                Ok(user) => Seen::Account(user.object),
+                // Some applications hide deactivated users.
+                Err(Error::NotFound) => Seen::Gone,
+                Err(Error::Rejected { .. } | Error::Conflict { .. }) => Seen::Nothing,
+                Err(error) => return Err(error),
+            },
+        };
+        Ok(Ok(seen))
     }
 }
 

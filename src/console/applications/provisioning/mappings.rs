@@ -47,7 +47,7 @@ const SOURCES: [(&str, &str, Option<Source>); 10] = [
 ];
 
 /// What the field for a name suggests.
-const USUAL_NAMES: [&str; 12] = [
+const USUAL_NAMES: [&str; 15] = [
     "userName",
     "displayName",
     "name.givenName",
@@ -60,6 +60,9 @@ const USUAL_NAMES: [&str; 12] = [
     "division",
     "costCenter",
     "employeeNumber",
+    "manager",
+    "userType",
+    "roles",
 ];
 
 impl MappingRows {

@@ -38,6 +38,14 @@ impl Server {
         let body = request.body.as_ref().map(Value::to_string).unwrap_or_default();
 
         let handled = match (request.method, segments.as_slice()) {
+            (Method::Patch, _) if self.has(Quirk::PatchNotFound) => Err(fail(404, "There is no such route.")),
+            (Method::Patch, _) if self.has(Quirk::PatchNotAllowed) => Err(fail(405, "PATCH is not allowed.")),
+            (Method::Get, _) if self.has(Quirk::NoEmailFilter) && query.starts_with("filter=email") => {
+                Err(fail(400, "The filter is not supported."))
+            }
+            (Method::Put | Method::Patch, ["Users", id]) if self.has(Quirk::NoContent) => {
+                self.handle_user(request.method, id, &body).map(|_| Response::new(204, ""))
+            }
             (Method::Get, ["Users"]) => self.search(ResourceType::User, query),
             (Method::Get, ["Groups"]) => self.search(ResourceType::Group, query),
             (Method::Post, ["Users"]) => self.create_user(&body),
@@ -95,18 +103,30 @@ impl Server {
         let filter = query.filter(of)?.filter(|_| !self.has(Quirk::IgnoresFilters));
         let found = self.list_matches(of, filter.as_ref());
         let total = found.len();
-        let skipped = cursor.unwrap_or(query.start_index - 1);
+        let skipped =
+            cursor.unwrap_or(if self.has(Quirk::IgnoresStartIndex) { 0 } else { query.start_index - 1 });
+        let count = if self.has(Quirk::IgnoresCount) { usize::MAX } else { query.count };
+        let count = if self.has(Quirk::CapsPages) { count.min(3) } else { count };
         let selection = query.selection(of);
-        let page = found.into_iter().skip(skipped).take(query.count);
-        let page: Vec<Value> = page.map(|found| selection.render(found)).collect();
+        let page = found.into_iter().skip(skipped).take(count);
+        let page: Vec<Value> = page.map(|found| selection.render(self.hide_active(found))).collect();
 
         let end = skipped + page.len();
-        let mut response = list_response(total, skipped + 1, page);
+        let excess = if self.has(Quirk::OverstatesTotal) && filter.is_none() { 10 } else { 0 };
+        let stated = if self.has(Quirk::UnderstatesTotal) { page.len() } else { total + excess };
+        let mut response = list_response(stated, skipped + 1, page);
         if let (Some(_), Some(members)) = (cursor, response.as_object_mut()) {
             members.remove("totalResults");
             members.extend((end < total).then(|| ("nextCursor".to_owned(), Value::from(end.to_string()))));
         }
         Ok(Response::new(200, response.to_string()))
+    }
+
+    fn hide_active(&self, mut resource: Object) -> Object {
+        if self.has(Quirk::DropsActive) {
+            resource.remove("active");
+        }
+        resource
     }
 
     fn list_matches(&self, of: ResourceType, filter: Option<&Filter>) -> Vec<Object> {
@@ -132,7 +152,7 @@ impl Server {
         let mut user = self.accept_user(None, user)?;
         let id = self.insert_user(user.clone());
         user.insert("id".to_owned(), id.into());
-        Ok(render(201, ResourceType::User, user))
+        Ok(render(201, ResourceType::User, self.hide_active(user)))
     }
 
     fn handle_user(&mut self, method: Method, id: &str, body: &str) -> Handled {
@@ -145,7 +165,9 @@ impl Server {
             Method::Put if !self.has(Quirk::IgnoresPut) => {
                 resource::parse(ResourceType::User, body.as_bytes())?.0
             }
-            Method::Get | Method::Patch | Method::Put => return Ok(render(200, ResourceType::User, old)),
+            Method::Get | Method::Patch | Method::Put => {
+                return Ok(render(200, ResourceType::User, self.hide_active(old)));
+            }
             Method::Post => return Err(fail(405, "POST is not supported.")),
         };
 
@@ -155,7 +177,7 @@ impl Server {
         if self.has(Quirk::DeletesDeactivated) && !is_active(&new) {
             self.delete_user(id);
         }
-        Ok(render(200, ResourceType::User, new))
+        Ok(render(200, ResourceType::User, self.hide_active(new)))
     }
 
     /// Checks a user, and returns what is stored.
@@ -180,6 +202,18 @@ impl Server {
         let mut others = self.users.iter().filter(|(other, _)| Some(other.as_str()) != id);
         if others.any(|(_, other)| text(other, "userName").eq_ignore_ascii_case(name)) {
             return Err(fail(409, "The userName is taken."));
+        }
+        if self.has(Quirk::UniqueEmails) {
+            let emails = Field::EMAIL.read(&user);
+            let others = self.users.iter().filter(|(other, _)| Some(other.as_str()) != id);
+            if others.flat_map(|(_, other)| Field::EMAIL.read(other)).any(|email| emails.contains(&email)) {
+                return Err(fail(409, "The email address is taken."));
+            }
+        }
+
+        if self.has(Quirk::DropsActive) {
+            let was_active = id.and_then(|id| self.users.get(id)).is_none_or(is_active);
+            user.insert("active".to_owned(), was_active.into());
         }
         Ok(user)
     }
@@ -232,11 +266,14 @@ impl Server {
             MemberChange::RemoveMatching(_) | MemberChange::Clear => usize::MAX,
         };
         let total = patch.members().iter().map(count).fold(0, usize::saturating_add);
+        let skipping = if has_filter { Quirk::SkipsRemovalsByFilter } else { Quirk::SkipsRemovalsByList };
 
         if (has_filter && self.has(Quirk::NoFilterPaths)) || (total == 0 && self.has(Quirk::NoPatch)) {
             Err(fail(501, "The path is not supported."))
         } else if self.dialect == Dialect::Aws && (has_filter || total > MAX_MEMBER_CHANGES) {
             Err(fail(400, "List at most 100 members in value."))
+        } else if is_removal && self.has(skipping) {
+            Ok(Vec::new())
         } else if is_removal && !has_filter && self.has(Quirk::IgnoresRemovalLists) {
             Ok(vec![MemberChange::Clear])
         } else {

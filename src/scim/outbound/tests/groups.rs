@@ -78,7 +78,7 @@ fn large_groups_change_in_batches() {
 
         run(client.add_members(&group, &users)).unwrap();
         run(client.remove_members(&group, &users[..120])).unwrap();
-        assert_eq!(application.take_requests().len(), 3 + 2);
+        assert_eq!(application.take_writes().len(), 3 + 2);
         let members = run(client.list_members(&group)).unwrap();
         assert!(members.len() == 130 && users[120..].iter().all(|user| members.contains(user)));
     }
@@ -91,6 +91,9 @@ fn each_application_gets_a_removal_that_it_understands() {
         (Dialect::Generic, &[Quirk::NoFilterPaths][..]),
         (Dialect::Generic, &[Quirk::NoFilterPaths, Quirk::StrictMembers][..]),
         (Dialect::Generic, &[Quirk::IgnoresRemovalLists, Quirk::StrictMembers][..]),
+        (Dialect::Generic, &[Quirk::SkipsRemovalsByFilter][..]),
+        (Dialect::Generic, &[Quirk::PatchNotFound][..]),
+        (Dialect::Generic, &[Quirk::PatchNotAllowed][..]),
         (Dialect::Aws, &[][..]),
         (Dialect::Aws, &[Quirk::StrictMembers][..]),
     ] {
@@ -165,4 +168,21 @@ fn a_cursor_that_repeats_ends_the_listing() {
 
     assert!(is_rejected(&run(client.list_members(&group))));
     assert_eq!(methods(&application), "GET GET GET");
+}
+
+#[test]
+fn without_patch_members_are_merged_unless_they_are_hidden() {
+    for quirk in [Quirk::PatchNotFound, Quirk::PatchNotAllowed] {
+        let (application, mut client) = connect(Dialect::Generic, &[quirk]);
+        let (group, users) = insert_ops(&application);
+        let hidden = respond(200, &json!({"id": group, "displayName": "Ops"}));
+        application.queue_faults([None, Some(hidden.clone()), Some(hidden)]);
+        assert!(is_rejected(&run(client.add_members(&group, &users))));
+
+        run(client.add_members(&group, &users)).unwrap();
+        assert_eq!(application.members("Ops"), names(&["own", "a", "b"]));
+
+        run(client.add_members(&application.insert_group("New"), &users)).unwrap();
+        assert_eq!(application.members("New"), names(&["a", "b"]));
+    }
 }

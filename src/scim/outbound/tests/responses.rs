@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::{AMARA, amara, connect, is_rejected, methods, respond, run};
+use super::{AMARA, amara, connect, is_rejected, is_unavailable, methods, respond, run};
 use crate::outbound::mock::{Fault, TOKEN};
 use crate::outbound::{Dialect, Error, MAX_DETAIL_BYTES, MAX_ID_BYTES, Response};
 
 fn error_after(fault: Fault) -> Error {
     let (application, mut client) = connect(Dialect::Generic, &[]);
-    application.set_fault(Some(fault));
+    application.queue_faults([Some(fault)]);
     run(client.create_user(&amara(&[]))).unwrap_err()
 }
 
@@ -19,9 +19,10 @@ fn a_status_concerns_the_application_or_one_resource() {
     for status in [301, 307, 401, 429, 502, 503, 504] {
         assert!(matches!(error_after(Fault::status(status)), Error::Unavailable { .. }), "{status}");
     }
-    for status in [400, 403, 404, 422, 500, 501] {
+    for status in [400, 403, 404, 422, 501] {
         assert!(matches!(error_after(Fault::status(status)), Error::Rejected { .. }), "{status}");
     }
+    assert!(matches!(error_after(Fault::status(500)), Error::Uncertain { .. }));
     assert!(matches!(error_after(Fault::Down), Error::Unavailable { retry_after: None, .. }));
     assert!(matches!(error_after(respond(400, &json!({"scimType": "uniqueness"}))), Error::Conflict { .. }));
 }
@@ -134,8 +135,19 @@ fn an_id_stays_one_segment_of_the_path() {
     let too_long = "x".repeat(MAX_ID_BYTES + 1);
     for id in ["", "/", ".", "..", "../Groups/1", "a\nb", too_long.as_str()] {
         application.set_fault(Some(respond(200, &json!({"id": id}))));
-        assert!(is_rejected(&run(client.create_user(&amara(&[])))), "{id}");
+        assert!(!run(client.create_user(&amara(&[]))).unwrap_err().is_definite(), "{id}");
         assert!(is_rejected(&run(client.deactivate_user(id))), "{id}");
         assert_eq!(methods(&application), "POST");
+    }
+}
+
+#[test]
+fn an_error_that_all_requests_get_concerns_the_application() {
+    for status in [403, 404, 500] {
+        let (application, mut client) = connect(Dialect::Generic, &[]);
+        application.set_fault(Some(Fault::status(status)));
+
+        assert!(is_unavailable(&run(client.find_user(AMARA, None))), "{status}");
+        assert!(is_unavailable(&run(client.deactivate_user("1"))), "{status}");
     }
 }

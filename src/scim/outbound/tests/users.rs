@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::{AMARA, amara, connect, is_rejected, methods, respond, run, try_amara};
+use super::{AMARA, amara, connect, is_rejected, is_unavailable, methods, respond, run, try_amara};
 use crate::outbound::mock::{Fault, Quirk};
-use crate::outbound::{Dialect, Error, Field, MissingValue, attribute_name};
+use crate::outbound::{Deactivation, Dialect, Error, Field, MissingValue, attribute_name};
 use crate::schema::{ENTERPRISE_USER, USER};
 
 #[test]
@@ -67,7 +67,7 @@ fn a_created_user_is_found_in_any_case_and_not_created_twice() {
 fn a_creation_without_a_body_is_looked_up() {
     let (application, mut client) = connect(Dialect::Generic, &[]);
     application.queue_faults([Some(respond(201, &json!({})))]);
-    assert!(is_rejected(&run(client.create_user(&amara(&[])))));
+    assert!(!run(client.create_user(&amara(&[]))).unwrap_err().is_definite());
 
     let id = application.insert_user(AMARA);
     application.queue_faults([Some(respond(201, &json!({})))]);
@@ -195,8 +195,8 @@ fn a_user_is_gone_only_if_searches_work() {
     assert_eq!(run(client.deactivate_user(&id)), Err(Error::NotFound));
 
     application.set_fault(Some(Fault::status(404)));
-    assert!(is_rejected(&run(client.deactivate_user(&id))));
-    assert!(is_rejected(&run(client.get_user(&id))));
+    assert!(is_unavailable(&run(client.deactivate_user(&id))));
+    assert!(is_unavailable(&run(client.get_user(&id))));
     assert!(run(client.find_user(AMARA, None)).unwrap_err().to_string().contains("check the URL"));
 }
 
@@ -239,5 +239,20 @@ fn only_a_different_value_is_drift() {
         application.set_fault(Some(respond(200, &resource)));
 
         assert_eq!(run(client.get_user("1")).unwrap().has_drifted_from(&user), has_drifted, "{shown}");
+    }
+}
+
+#[test]
+fn a_deactivation_says_what_was_seen() {
+    for (quirk, read_fault, seen) in [
+        (Quirk::PatchNotFound, None, Deactivation::Inactive),
+        (Quirk::PatchNotAllowed, None, Deactivation::Inactive),
+        (Quirk::DropsActive, None, Deactivation::WithoutActive),
+        (Quirk::DeletesDeactivated, None, Deactivation::Gone),
+        (Quirk::NoContent, Some(Fault::status(405)), Deactivation::Unreadable),
+    ] {
+        let (application, mut client) = connect(Dialect::Generic, &[Quirk::NoContent, quirk]);
+        application.queue_faults([None, read_fault]);
+        assert_eq!(run(client.deactivate_user(&application.insert_user(AMARA))), Ok(seen));
     }
 }

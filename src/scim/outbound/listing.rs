@@ -1,0 +1,114 @@
+//! Finds accounts whose `userName` is not known: by email address, or by listing all. Each result says how much it proves.
+
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher, RandomState};
+
+use super::exchange::{encode, get};
+use super::search::{Page, filter_query};
+use super::users::USERS;
+use super::{Client, Dialect, Error, RemoteUser, Request, Transport};
+
+/// The result of a search by email address.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum EmailSearch {
+    /// At least one account shows the address.
+    Found(Vec<RemoteUser>),
+    /// Some applications also respond like this to a filter that they do not know.
+    NoMatch,
+    /// The application rejects or ignores the filter.
+    Unsupported,
+}
+
+/// A position in the list of all users. The default is its start.
+#[derive(Debug, Default)]
+pub struct UserCursor {
+    key: RandomState,
+    /// A hash of each ID.
+    seen: BTreeSet<u64>,
+    offset: usize,
+    next_cursor: Option<String>,
+    highest_total: usize,
+    is_finished: bool,
+    may_have_gaps: bool,
+}
+
+/// An application that ignores `count` sends all its users at once.
+const MAX_PAGE_BYTES: usize = 16 << 20;
+/// Ends a list that never ends.
+const MAX_LISTED_USERS: usize = 200_000;
+
+impl<T: Transport> Client<T> {
+    pub async fn find_users_by_email(&mut self, email: &str) -> Result<EmailSearch, Error> {
+        let attribute = match self.dialect {
+            Dialect::Aws | Dialect::Atlassian => return Ok(EmailSearch::Unsupported),
+            Dialect::Slack => "email",
+            Dialect::Generic | Dialect::GitHub => "emails.value",
+        };
+        let page = match self.list(USERS, &filter_query(attribute, email)).await {
+            Err(Error::Rejected { .. }) => return Ok(EmailSearch::Unsupported),
+            other => other?,
+        };
+        if page.resources.is_empty() && page.is_complete() {
+            return Ok(EmailSearch::NoMatch);
+        }
+
+        let mut users = page.resources.into_iter().map(RemoteUser::parse).collect::<Result<Vec<_>, _>>()?;
+        users.retain(|user| user.has_email(email));
+        Ok(if users.is_empty() { EmailSearch::Unsupported } else { EmailSearch::Found(users) })
+    }
+
+    /// The next users, each only once, and perhaps more or fewer than `count`. Call it until [`UserCursor::is_finished`].
+    /// An error leaves `start` where it was.
+    pub async fn list_users(
+        &mut self,
+        start: &mut UserCursor,
+        count: usize,
+    ) -> Result<Vec<RemoteUser>, Error> {
+        let count = count.clamp(1, 100);
+        let has_cursors = self.dialect == Dialect::Aws || start.next_cursor.is_some();
+        let position = if has_cursors {
+            format!("cursor={}", encode(start.next_cursor.as_deref().unwrap_or_default()))
+        } else {
+            format!("startIndex={}", start.offset + 1)
+        };
+
+        let request =
+            Request { max_bytes: MAX_PAGE_BYTES, ..get(USERS, format!("/Users?{position}&count={count}")) };
+        match self.fetch_page(USERS, request).await {
+            // Some applications reject an index past the end, and others any but the first.
+            Err(Error::Rejected { .. }) if start.offset > 0 => {
+                start.is_finished = true;
+                start.may_have_gaps = true;
+                Ok(Vec::new())
+            }
+            page => start.advance(page?, has_cursors),
+        }
+    }
+}
+
+impl UserCursor {
+    pub const fn is_finished(&self) -> bool {
+        self.is_finished
+    }
+
+    /// Whether the list has ended, no user came twice, and no total has promised more.
+    pub fn is_whole(&self) -> bool {
+        self.is_finished && !self.may_have_gaps && self.highest_total <= self.seen.len()
+    }
+
+    /// Neither a total nor a short page ends the list: applications cap pages, and report their length as the total.
+    fn advance(&mut self, page: Page, has_cursors: bool) -> Result<Vec<RemoteUser>, Error> {
+        let listed = page.resources.len();
+        let mut users = page.resources.into_iter().map(RemoteUser::parse).collect::<Result<Vec<_>, _>>()?;
+        users.retain(|user| self.seen.insert(self.key.hash_one(&user.id)));
+
+        let is_last = page.next_cursor.is_none() && (has_cursors || listed == 0);
+        let is_cut = !is_last && (users.is_empty() || self.seen.len() >= MAX_LISTED_USERS);
+        self.is_finished = is_last || is_cut;
+        self.may_have_gaps |= is_cut || users.len() < listed;
+        self.highest_total = self.highest_total.max(page.total.unwrap_or(0));
+        self.offset += listed;
+        self.next_cursor = page.next_cursor;
+        Ok(users)
+    }
+}
