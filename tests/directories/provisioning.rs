@@ -3,6 +3,7 @@
 mod access_views;
 mod large_groups;
 mod listener;
+mod quirks;
 
 use std::collections::BTreeSet;
 

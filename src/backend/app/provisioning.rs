@@ -21,12 +21,14 @@ mod groups;
 mod job;
 pub mod listing;
 mod members;
+mod pace;
 mod plan;
 pub mod preview;
 mod resource;
 mod schedule;
 pub mod settings;
 mod status;
+mod swap;
 mod target;
 #[cfg(test)]
 mod tests;

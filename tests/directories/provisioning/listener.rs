@@ -33,8 +33,13 @@ async fn respond(application: Application, stream: TcpStream) -> Option<()> {
 
         let words: Vec<&str> = head.split(' ').collect();
         let response = application.handle_http(words[0], words[1], &body)?;
-        let head =
-            format!("HTTP/1.1 {} x\r\ncontent-length: {}\r\n\r\n", response.status, response.body.len());
+        let retry_after = response.retry_after.map(|delay| format!("retry-after: {}\r\n", delay.as_secs()));
+        let head = format!(
+            "HTTP/1.1 {} x\r\n{}content-length: {}\r\n\r\n",
+            response.status,
+            retry_after.unwrap_or_default(),
+            response.body.len()
+        );
         stream.write_all(&[head.into_bytes(), response.body].concat()).await.ok()?;
     }
 }

@@ -6,6 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use conclave_cluster::state::View;
 use tokio::time::Instant;
 
+use super::pace::Pace;
+use super::plan::MemberChange;
 use super::schedule::{Backoff, Priority, Schedule};
 use super::target::Target;
 use crate::domain::provisioning::{Fault, FinishedSync};
@@ -34,6 +36,9 @@ pub(super) struct Agenda {
     pub(super) is_dropped: bool,
     pub(super) busy: BTreeSet<Lane>,
     backoffs: BTreeMap<Lane, Backoff>,
+    pub(super) pace: Pace,
+    /// That of all users in the running round of the update lane.
+    pub(super) round_urgency: Priority,
 
     /// The users to compare.
     pub(super) changed: Schedule<UserId>,
@@ -51,7 +56,7 @@ pub(super) struct Agenda {
     pub(super) users: Schedule<UserId>,
     pub(super) groups: Schedule<GroupId>,
     /// The group whose members met the last outage.
-    pub(super) stalled_group: Option<GroupId>,
+    pub(super) stalled_group: Option<(MemberChange, GroupId)>,
     /// The users about whom a request is on its way. Another one could overtake it.
     pub(super) claimed: BTreeSet<UserId>,
     /// The users whom a search has just not found, and who can be created without another one.
@@ -96,6 +101,8 @@ impl SharedAgenda {
             is_dropped: false,
             busy: BTreeSet::new(),
             backoffs: BTreeMap::new(),
+            pace: Pace::default(),
+            round_urgency: Priority::Recent,
             changed: Schedule::new(),
             settled: Vec::new(),
             compare_from: None,
@@ -166,6 +173,7 @@ impl Agenda {
     /// Ends all delays, because an administrator may have removed their cause.
     pub(super) fn retry_all(&mut self) {
         self.backoffs.clear();
+        self.pace.end_delay();
         self.absent.clear();
         self.returned_ids.clear();
         self.leavers.retry_all();

@@ -145,7 +145,7 @@ impl Findings {
             self.leavers.push((user, priority));
         }
         if has_other_work && (was_waiting || !is_waiting) {
-            self.users.push((user, priority));
+            self.users.push((user, plan.raise_priority(priority)));
         }
         if is_waiting != was_waiting
             && let Step::Store(link) = plan.step

@@ -3,6 +3,7 @@
 use conclave_scim::outbound::Error;
 use tokio::time::{Duration, Instant};
 
+use super::agenda::Lane;
 use super::draft::{AFTER_CLAIM, Draft, Source};
 use super::schedule::{Fingerprint, Priority, Retry};
 use super::worker::{Halt, Host, Scim, Worker};
@@ -22,7 +23,8 @@ impl<H: Host> Worker<H> {
         // They leave their groups next, and are read back.
         self.agenda.with(|agenda| {
             for draft in &drafts {
-                agenda.users.push(draft.user, Priority::Recent);
+                let priority = if draft.link.groups.is_empty() { Priority::Recent } else { Priority::Urgent };
+                agenda.users.push(draft.user, priority);
             }
         });
         result
@@ -33,7 +35,10 @@ impl<H: Host> Worker<H> {
         for _ in 0..MAX_ENTRIES {
             let Some(user) = self.take_user(drafts, LEAVERS) else { break };
             let Some(_claim) = self.claim(user) else {
-                self.agenda.with(|agenda| agenda.leavers.postpone(user, AFTER_CLAIM));
+                self.agenda.with(|agenda| {
+                    agenda.leavers.postpone(user, AFTER_CLAIM);
+                    agenda.pace.overtaken.insert(Lane::Update);
+                });
                 continue;
             };
             let Some(mut draft) =
@@ -81,10 +86,11 @@ impl<H: Host> Worker<H> {
         let Some(remote_id) = draft.link.remote_id.clone() else {
             return self.search_leaver(scim, draft).await;
         };
-        match self.observe(draft.user.uuid(), scim.deactivate_user(&remote_id).await) {
-            Err(Halt::Remote(Error::NotFound)) => return self.search_leaver(scim, draft).await,
-            other => other?,
+        let seen = self.observe(draft.user.uuid(), scim.deactivate_user(&remote_id).await);
+        if matches!(seen, Err(Halt::Remote(Error::NotFound))) {
+            return self.search_leaver(scim, draft).await;
         }
+        seen?;
 
         // An application that accepts deactivations and ignores them would otherwise never be reported.
         if draft.link.error.is_some() && self.is_active_there(scim, draft.user, &remote_id).await? {

@@ -3,11 +3,11 @@
 use conclave_scim::outbound::Error;
 use tokio::time::Duration;
 
-use super::agenda::Agenda;
+use super::agenda::{Agenda, Lane};
 use super::plan::{MemberChange, set_error};
 use super::schedule::{Fingerprint, Priority, Retry, Schedule};
 use super::worker::{Halt, Host, Worker};
-use crate::domain::provisioning::{Entry, UserLink};
+use crate::domain::provisioning::{Entry, Progress, UserLink};
 use crate::domain::{GroupId, Rejection, Stored, Timestamp, UserId};
 
 pub(super) struct Draft {
@@ -73,8 +73,22 @@ impl Draft {
         is_changed.then(|| Entry { id: self.user, revision, link: link.cloned() })
     }
 
+    /// The priority of the user's next step.
+    fn choose_priority(&self, agenda: &Agenda, lane: Lane) -> Priority {
+        if lane != Lane::Update {
+            Priority::Recent
+        } else if agenda.round_urgency < Priority::Recent || !agenda.pace.is_limited() {
+            agenda.round_urgency
+        } else if matches!(self.link.progress, Progress::Active { .. }) {
+            // Rounds are small under a rate limit. In the backlog, new members gather for one request.
+            Priority::Backlog
+        } else {
+            Priority::Begun
+        }
+    }
+
     /// If the round was not complete, the draft may lack requests, or was not stored.
-    fn schedule(&self, agenda: &mut Agenda, source: Source, is_complete: bool) {
+    fn schedule(&self, agenda: &mut Agenda, source: Source, priority: Priority, is_complete: bool) {
         match self.next {
             Next::Retry(retry) if is_complete || retry.is_outage() => {
                 source(agenda).defer(self.user, retry, self.fingerprint);
@@ -85,7 +99,7 @@ impl Draft {
                 agenda.compare_again(self.user);
             }
             Next::IfChanged | Next::AtOnce | Next::After(_) | Next::Retry(_) => {
-                source(agenda).push(self.user, Priority::Recent);
+                source(agenda).push(self.user, priority);
             }
         }
     }
@@ -105,7 +119,8 @@ impl<H: Host> Worker<H> {
         let result = stored.and(sent);
         self.agenda.with(|agenda| {
             for draft in drafts {
-                draft.schedule(agenda, source, result.is_ok());
+                let priority = draft.choose_priority(agenda, self.lane);
+                draft.schedule(agenda, source, priority, result.is_ok());
             }
         });
         result

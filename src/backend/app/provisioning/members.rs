@@ -55,8 +55,8 @@ impl<H: Host> Worker<H> {
                 if change == MemberChange::Add && !draft.link.was_active {
                     continue;
                 }
-                let is_last = Some(group) <= stalled_group;
-                let batch = batches.entry((is_last, group, change, alone));
+                let is_last = Some((change, group)) <= stalled_group;
+                let batch = batches.entry((is_last, change, group, alone));
                 let batch = batch.or_insert_with(|| Batch { group, change, members: Vec::new() });
                 batch.members.push((draft.user, remote_id.clone()));
             }
@@ -86,9 +86,9 @@ impl<H: Host> Worker<H> {
 
             match self.observe(first.uuid(), result) {
                 Ok(()) => confirm(drafts, &batch),
-                Err(Halt::Remote(Error::Rejected { .. } | Error::Conflict { .. }))
-                    if remote_ids.len() > 1 =>
-                {
+                Err(Halt::Remote(
+                    Error::Rejected { .. } | Error::Conflict { .. } | Error::Uncertain { .. },
+                )) if remote_ids.len() > 1 => {
                     let second = batch.members.split_off(remote_ids.len() / 2);
                     parts.push(Batch { members: second, ..batch });
                     parts.push(batch);
@@ -122,7 +122,7 @@ impl<H: Host> Worker<H> {
         let retry = Retry::after_any(error, kind);
         self.agenda.with(|agenda| {
             if retry.is_outage() {
-                agenda.stalled_group = Some(batch.group);
+                agenda.stalled_group = Some((batch.change, batch.group));
             } else if *error == Error::NotFound {
                 agenda.check_group(batch.group);
             } else if retry == Retry::Stale {

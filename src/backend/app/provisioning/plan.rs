@@ -7,7 +7,7 @@ use conclave_cluster::state::View;
 use conclave_scim::outbound::{MissingValue, User};
 
 use super::resource::digest;
-use super::schedule::Fingerprint;
+use super::schedule::{Fingerprint, Priority};
 use super::target::{RemoteGroups, Target};
 use crate::app::Failure;
 use crate::app::mail::one_line;
@@ -28,6 +28,9 @@ pub(super) struct Plan {
     /// They follow the step.
     pub(super) member_changes: Vec<(GroupId, MemberChange)>,
     pub(super) fingerprint: Fingerprint,
+    leaves_group: bool,
+    /// A digest does not say which attribute has changed, or in which direction.
+    may_demote: bool,
 }
 
 pub(super) enum Step {
@@ -62,7 +65,9 @@ pub(super) enum MemberChange {
 enum Intent {
     /// `groups` has only those that exist there.
     Wanted {
-        user: Result<User, MissingValue>,
+        /// An account that exists is updated despite a missing value.
+        user: Option<User>,
+        missing: Option<MissingValue>,
         groups: Vec<GroupId>,
     },
     Unwanted,
@@ -73,24 +78,43 @@ enum Intent {
 /// A request of a former leader has arrived by then, or never will.
 const READ_BACK_AFTER: Lifetime = Lifetime::from_secs(60);
 
+impl Plan {
+    /// What may end access goes first.
+    pub(super) const fn raise_priority(&self, usual: Priority) -> Priority {
+        match (self.leaves_group, self.may_demote, usual) {
+            (true, ..) | (_, true, Priority::Recent) => Priority::Urgent,
+            (false, true, _) => Priority::Demotion,
+            (false, false, _) => usual,
+        }
+    }
+}
+
 impl Planner<'_> {
     /// `is_unchecked` asks to compare a link with the application, even if it seems up to date.
     pub(super) fn plan(&self, user: UserId, is_unchecked: bool) -> Result<Plan, Failure> {
         let stored = self.target.find_link(self.rows, user)?;
         let link = stored.as_ref().map(|row| &row.value);
-        let intent = self.find_intent(user)?;
+        let intent = self.find_intent(user, link)?;
         let fingerprint = self.take_fingerprint(&intent, link);
 
         let prepared = self.prepare(&intent, link)?;
+        let linked = prepared.as_ref().filter(|link| link.remote_id.is_some());
+        let leaves_group = linked.is_some_and(|link| {
+            link.groups.iter().any(|member| !self.keeps_member(&intent, link, member.group))
+        });
+        let may_demote = self.target.template.maps_grants()
+            && linked
+                .is_some_and(|link| link.was_active && matches!(link.progress, Progress::Sending { .. }));
+
         let (step, member_changes) = if prepared.as_ref() == link {
             self.choose_requests(&intent, link, is_unchecked)
         } else {
             (Step::Store(prepared), Vec::new())
         };
-        Ok(Plan { stored, step, member_changes, fingerprint })
+        Ok(Plan { stored, step, member_changes, fingerprint, leaves_group, may_demote })
     }
 
-    fn find_intent(&self, user: UserId) -> Result<Intent, Failure> {
+    fn find_intent(&self, user: UserId, link: Option<&UserLink>) -> Result<Intent, Failure> {
         let Self { target, rows, .. } = *self;
         if !target.wants_user(rows, user)? {
             // A pause spares too: it may end in `removals_only`.
@@ -100,15 +124,22 @@ impl Planner<'_> {
 
         let mut groups = target.settings.wanted_groups(rows, target.account, user)?;
         groups.retain(|group| self.groups.contains_key(group));
-        Ok(Intent::Wanted { user: target.template.intended_user(rows, user)?, groups })
+
+        let has_account = link.is_some_and(|link| link.remote_id.is_some() && is_open(link));
+        let (user, missing) = match target.template.intended_user(rows, user)? {
+            Ok(whole) => (Some(whole), None),
+            Err(missing) if has_account => (Some(target.template.partial_user(rows, user)?), Some(missing)),
+            Err(missing) => (None, Some(missing)),
+        };
+        Ok(Intent::Wanted { user, missing, groups })
     }
 
     fn take_fingerprint(&self, intent: &Intent, link: Option<&UserLink>) -> Fingerprint {
-        let Intent::Wanted { user, groups } = intent else {
+        let Intent::Wanted { user, groups, .. } = intent else {
             return Fingerprint::of(&link.map(|link| (link.may_be_active(), link.waiting_since())));
         };
         let remote_ids: Vec<_> = groups.iter().map(|group| self.groups.get(group)).collect();
-        Fingerprint::of(&(user.as_ref().ok().map(digest), remote_ids, link.is_some()))
+        Fingerprint::of(&(user.as_ref().map(digest), remote_ids, link.is_some()))
     }
 
     /// The link as it must be stored before the next request.
@@ -134,7 +165,7 @@ impl Planner<'_> {
 
     fn find_missing_value(&self, intent: &Intent) -> Option<MissingValue> {
         match intent {
-            Intent::Wanted { user: Err(missing), .. } if self.target.is_active() => Some(*missing),
+            Intent::Wanted { missing, .. } if self.target.is_active() => missing.clone(),
             Intent::Wanted { .. } | Intent::Unwanted | Intent::Spared => None,
         }
     }
@@ -147,10 +178,10 @@ impl Planner<'_> {
             }
             // A restore enables users who have really left, also during a pause.
             (Intent::Wanted { .. }, Progress::Deactivating { .. }) => self.target.is_active(),
-            (Intent::Wanted { user: Ok(user), .. }, Progress::Active { digest: accepted, .. }) => {
+            (Intent::Wanted { user: Some(user), .. }, Progress::Active { digest: accepted, .. }) => {
                 self.target.is_active() && digest(user) != accepted
             }
-            (Intent::Wanted { user: Ok(_), .. }, Progress::Deactivated { .. }) => {
+            (Intent::Wanted { user: Some(_), .. }, Progress::Deactivated { .. }) => {
                 self.target.is_active() && link.remote_id.is_some()
             }
             _ => false,
@@ -215,7 +246,7 @@ impl Planner<'_> {
         let progress = link.map_or(Progress::Unsent, |link| link.progress);
         let remote_id = link.and_then(|link| link.remote_id.clone());
         let intended = match intent {
-            Intent::Wanted { user: Ok(user), .. } if self.target.is_active() => Some(user.clone()),
+            Intent::Wanted { user: Some(user), .. } if self.target.is_active() => Some(user.clone()),
             Intent::Wanted { .. } | Intent::Unwanted | Intent::Spared => None,
         };
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use conclave_cluster::state::View;
-use conclave_scim::outbound::MissingValue;
+use conclave_scim::outbound::{Field, MissingValue};
 use uuid::Uuid;
 
 use super::resource::{Template, dialect_of, digest};
 use crate::app::{App, Caller, Failure};
 use crate::domain::openid::client::ClientId;
-use crate::domain::provisioning::{self, Progress, Provisioning, ProvisioningCommand};
+use crate::domain::provisioning::{self, Profile, Progress, Provisioning, ProvisioningCommand};
 use crate::domain::saml::application::{self, NameIdFormat};
 use crate::domain::saml::session::NameId;
 use crate::domain::{AccountId, Action, Noun, Principal, Rejection, SessionId, UserId, authority, user};
@@ -103,6 +103,7 @@ impl Census {
         let compares_names = !dialect_of(self.settings.profile).matches_by_email();
         let name_id_format = saml.filter(|_| compares_names).map(|saml| saml.name_id);
         let mut misnamed = Tally::default();
+        let mut nameless = Tally::default();
 
         let mut after = None;
         loop {
@@ -139,6 +140,11 @@ impl Census {
                     }
                 }
 
+                let has_names = intended.value(&Field::GIVEN_NAME).is_some()
+                    && intended.value(&Field::FAMILY_NAME).is_some();
+                if self.settings.profile == Profile::GitHub && !has_names {
+                    nameless.add(example);
+                }
                 if let Some(format) = name_id_format
                     && !self.is_name_id(user.id, format, intended.user_name())?
                 {
@@ -148,6 +154,7 @@ impl Census {
         }
 
         preview.warnings.extend(describe_misnamed(&misnamed));
+        preview.warnings.extend(describe_nameless(&nameless));
         Ok(())
     }
 
@@ -189,14 +196,23 @@ impl Tally {
             self.examples.push(example());
         }
     }
+
+    fn describe(&self) -> Option<String> {
+        let first = &self.examples.first()?.name;
+        Some(match self.count - 1 {
+            0 => first.clone(),
+            others => format!("{first} and {others} more"),
+        })
+    }
+}
+
+fn describe_nameless(nameless: &Tally) -> Option<String> {
+    let who = nameless.describe()?;
+    Some(format!("For {who}, the first or last name is missing. A GitHub organization requires both."))
 }
 
 fn describe_misnamed(misnamed: &Tally) -> Option<String> {
-    let first = &misnamed.examples.first()?.name;
-    let who = match misnamed.count - 1 {
-        0 => first.clone(),
-        others => format!("{first} and {others} more"),
-    };
+    let who = misnamed.describe()?;
     Some(format!(
         "For {who}, userName differs from the SAML NameID, so the application may not find the account at sign-in. Change \
          the NameID format, or map userName."

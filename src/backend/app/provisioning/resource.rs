@@ -11,14 +11,15 @@ use crate::app::Failure;
 use crate::app::openid::mapped::Subject;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::mapping::Source;
-use crate::domain::provisioning::{Profile, Provisioning};
-use crate::domain::{AccountId, Principal, UserId};
+use crate::domain::provisioning::{self, Profile, Provisioning, UserLink};
+use crate::domain::{AccountId, Principal, ProvisioningId, Rejection, UserId, user};
 
 /// Where each attribute of one application's users comes from. Make it once for many users.
 #[derive(Clone, Debug)]
 pub(super) struct Template {
     account: AccountId,
     client: ClientId,
+    id: ProvisioningId,
     dialect: Dialect,
     sources: BTreeMap<Field, Source>,
 }
@@ -40,7 +41,7 @@ impl Template {
             .filter_map(|mapping| Some((Field::parse(mapping.name.as_str()).ok()?, mapping.source.clone())));
         sources.extend(mapped);
 
-        Self { account, client: client.clone(), dialect, sources }
+        Self { account, client: client.clone(), id: settings.id, dialect, sources }
     }
 
     /// The user as the application should have them, or the required value that they lack.
@@ -49,13 +50,21 @@ impl Template {
         view: &View,
         user: UserId,
     ) -> Result<Result<User, MissingValue>, Failure> {
-        let subject = Subject { view, account: self.account, principal: &Principal::User(user) };
-        let mut values = BTreeMap::new();
-        for (field, source) in &self.sources {
-            let value = subject.value(&self.client, source, None)?;
-            values.insert(*field, value.and_then(|value| to_text(value, source)));
-        }
-        Ok(User::new(self.dialect, user.to_string(), values))
+        Ok(User::new(self.dialect, user.to_string(), self.read_values(view, user)?))
+    }
+
+    /// What can still be sent about a user who lacks a required value.
+    pub(super) fn partial_user(&self, view: &View, user: UserId) -> Result<User, Failure> {
+        Ok(User::partial(self.dialect, user.to_string(), self.read_values(view, user)?))
+    }
+
+    /// Whether an attribute is sent from which the application may take rights.
+    pub(super) fn maps_grants(&self) -> bool {
+        self.sources.keys().any(|field| !field.is_identity())
+    }
+
+    pub(super) fn maps_manager(&self) -> bool {
+        self.sources.contains_key(&Field::MANAGER)
     }
 
     /// Whether `found`, the result of a search for `intended`, may be linked to the user.
@@ -77,7 +86,7 @@ impl Template {
         let email = subject.value(&self.client, &Source::Email, None)?;
         let id = user.to_string();
         // Without a username, the login is the email address or the ID.
-        let login = intended.value(searched_by);
+        let login = intended.value(&searched_by);
 
         let is_own_id = login == Some(id.as_str())
             || found.external_id().is_some_and(|shown| shown.eq_ignore_ascii_case(&id));
@@ -87,6 +96,59 @@ impl Template {
             .is_some_and(|email| login == Some(email) || found.has_email(email));
         Ok(is_own_id || is_own_email)
     }
+
+    fn read_values(&self, view: &View, user: UserId) -> Result<BTreeMap<Field, Option<String>>, Failure> {
+        let subject = Subject { view, account: self.account, principal: &Principal::User(user) };
+        let mut values = BTreeMap::new();
+        for (field, source) in &self.sources {
+            let value = subject.value(&self.client, source, None)?;
+            let text = value
+                .and_then(|value| if field.holds_json() { to_json(&value) } else { to_text(value, source) });
+            let text = match text {
+                Some(name) if *field == Field::USER_NAME => Some(self.shorten_name(view, user, name)?),
+                Some(manager) if *field == Field::MANAGER => self.translate_manager(view, manager)?,
+                other => other,
+            };
+            values.insert(field.clone(), text);
+        }
+        Ok(values)
+    }
+
+    /// Long names may begin alike, so a shortened one ends in a hash. An account whose name was only cut keeps it.
+    fn shorten_name(&self, view: &View, user: UserId, name: String) -> Result<String, Rejection> {
+        let max_chars = self.dialect.max_user_name_chars();
+        if name.chars().count() <= max_chars {
+            return Ok(name);
+        }
+
+        let cut = |chars: usize| name.chars().take(chars).collect::<String>();
+        let link = self.find_link(view, user)?;
+        if link.is_some_and(|link| link.remote_id.is_some() && link.user_name == cut(max_chars)) {
+            return Ok(cut(max_chars));
+        }
+
+        let hash = short_hash(user);
+        Ok(format!("{}-{hash}", cut(max_chars - hash.len() - 1)))
+    }
+
+    /// The ID of a user becomes that of their account there, if they have one. Any other text stays.
+    fn translate_manager(&self, view: &View, text: String) -> Result<Option<String>, Rejection> {
+        let Ok(manager) = text.parse::<UserId>() else { return Ok(Some(text)) };
+        match self.find_link(view, manager)? {
+            Some(link) => Ok(link.remote_id),
+            None => Ok(user::find(view, self.account, manager)?.is_none().then_some(text)),
+        }
+    }
+
+    fn find_link(&self, view: &View, user: UserId) -> Result<Option<UserLink>, Rejection> {
+        Ok(provisioning::find_user_link(view, self.account, self.id, user)?.map(|row| row.value))
+    }
+}
+
+/// Six hexadecimal digits that tell similar names apart.
+pub(super) fn short_hash(user: UserId) -> String {
+    let [first, second, third, ..]: [u8; 32] = Sha256::digest(user.uuid().as_bytes()).into();
+    format!("{first:02x}{second:02x}{third:02x}")
 }
 
 /// Changes whenever something else is to be sent. Links store it, so another formula sends all users again.
@@ -112,7 +174,14 @@ pub(super) const fn dialect_of(profile: Profile) -> Dialect {
     }
 }
 
-/// Each attribute holds one text. Groups and roles are joined. Of another list, such as the `phoneNumbers` that a directory
+fn to_json(value: &Value) -> Option<String> {
+    let is_blank = value.is_null()
+        || value.as_array().is_some_and(Vec::is_empty)
+        || value.as_str().is_some_and(|text| text.trim().is_empty());
+    (!is_blank).then(|| value.to_string())
+}
+
+/// Most attributes hold one text. Groups and roles are joined. Of another list, such as the `phoneNumbers` that a directory
 /// has sent, the primary value counts, or else the first.
 fn to_text(value: Value, source: &Source) -> Option<String> {
     match value {

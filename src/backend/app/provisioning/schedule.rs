@@ -12,8 +12,8 @@ use uuid::Uuid;
 /// The objects that may need a request. One that needs none costs only a look at the rows.
 #[derive(Debug)]
 pub(super) struct Schedule<K> {
-    recent: Line<K>,
-    backlog: Line<K>,
+    /// Empty lines are removed.
+    lines: BTreeMap<Priority, Line<K>>,
     waits: BTreeMap<K, Wait>,
     /// The waits that have not ended yet, by their end.
     alarms: BTreeSet<(Instant, K)>,
@@ -22,6 +22,12 @@ pub(super) struct Schedule<K> {
 /// A single change must not wait for a first sync.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Priority {
+    /// A removal from a group, or a change of one user that may be a demotion.
+    Urgent,
+    /// A change of many users that may demote them.
+    Demotion,
+    /// Under a rate limit, a creation follows its search before the next search.
+    Begun,
     Recent,
     Backlog,
 }
@@ -32,6 +38,8 @@ pub(super) enum Retry {
     /// The application is unavailable, and may have said for how long.
     Outage(Option<Duration>),
     Rejected,
+    /// An internal error of the application.
+    Transient,
     /// The application has or lacks something unexpectedly, which the next step usually clears up.
     Stale,
     /// Access has not ended.
@@ -74,14 +82,11 @@ const HOUR: Duration = Duration::from_hours(1);
 
 impl<K: Copy + Ord> Schedule<K> {
     pub(super) const fn new() -> Self {
-        Self { recent: Line::new(), backlog: Line::new(), waits: BTreeMap::new(), alarms: BTreeSet::new() }
+        Self { lines: BTreeMap::new(), waits: BTreeMap::new(), alarms: BTreeSet::new() }
     }
 
     pub(super) fn push(&mut self, key: K, priority: Priority) {
-        match priority {
-            Priority::Recent => self.recent.push(key),
-            Priority::Backlog => self.backlog.push(key),
-        }
+        self.lines.entry(priority).or_insert_with(Line::new).push(key);
     }
 
     pub(super) fn pop(&mut self) -> Option<K> {
@@ -92,17 +97,33 @@ impl<K: Copy + Ord> Schedule<K> {
             let has_failed_again = self.waits.get(&key).is_some_and(|wait| wait.attempts > 1);
             self.push(key, if has_failed_again { Priority::Backlog } else { Priority::Recent });
         }
-        self.recent.pop().or_else(|| self.backlog.pop())
+
+        let mut first = self.lines.first_entry()?;
+        let key = first.get_mut().pop();
+        if first.get().order.is_empty() {
+            first.remove();
+        }
+        key
+    }
+
+    /// The priority of the next object if it may lose access, and otherwise [`Priority::Recent`].
+    pub(super) fn urgency(&self) -> Priority {
+        self.lines
+            .keys()
+            .next()
+            .copied()
+            .filter(|first| *first <= Priority::Demotion)
+            .unwrap_or(Priority::Recent)
     }
 
     /// How many of the next objects have [`Priority::Recent`].
     pub(super) fn count_recent(&self) -> usize {
-        self.recent.order.len()
+        self.lines.get(&Priority::Recent).map_or(0, |line| line.order.len())
     }
 
     /// Whether [`Self::pop`] would return an object.
     pub(super) fn is_due(&self) -> bool {
-        !self.recent.order.is_empty() || !self.backlog.order.is_empty() || self.has_due_alarm()
+        !self.lines.is_empty() || self.has_due_alarm()
     }
 
     /// Whether the same attempt has failed, and its delay is not over.
@@ -143,7 +164,7 @@ impl<K: Copy + Ord> Schedule<K> {
     pub(super) fn retry_all(&mut self) {
         self.alarms.clear();
         for key in std::mem::take(&mut self.waits).into_keys() {
-            self.backlog.push(key);
+            self.push(key, Priority::Backlog);
         }
     }
 
@@ -169,6 +190,7 @@ impl Retry {
         match error {
             Error::Unavailable { retry_after, .. } => Self::Outage(*retry_after),
             Error::Rejected { .. } => Self::Rejected,
+            Error::Uncertain { .. } => Self::Transient,
             Error::Conflict { .. } | Error::NotFound => Self::Stale,
         }
     }
@@ -188,7 +210,9 @@ impl Retry {
             Self::Outage(None) => (&[FIVE_SECONDS, MINUTE], FIVE_MINUTES),
             Self::Rejected => (&[], HOUR),
             Self::Stale => (&[Duration::ZERO, SECOND, FIVE_SECONDS], HOUR),
-            Self::Removal => (&[SECOND, FIVE_SECONDS, MINUTE, FIVE_MINUTES, FIVE_MINUTES], HOUR),
+            Self::Removal | Self::Transient => {
+                (&[SECOND, FIVE_SECONDS, MINUTE, FIVE_MINUTES, FIVE_MINUTES], HOUR)
+            }
         };
         first.get(earlier_failures).copied().unwrap_or(then)
     }
@@ -242,10 +266,6 @@ impl<K: Copy + Ord> Line<K> {
     fn pop(&mut self) -> Option<K> {
         let key = self.order.pop_front()?;
         self.members.remove(&key);
-        if self.order.is_empty() {
-            // A first sync has made it long.
-            self.order.shrink_to_fit();
-        }
         Some(key)
     }
 }

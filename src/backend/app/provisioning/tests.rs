@@ -1,6 +1,8 @@
 //! Runs the reconciler against a mock application and rows that real commands write, with paused time and without a cluster.
 
+mod attributes;
 mod failures;
+mod rate_limits;
 mod simulation;
 mod stories;
 
@@ -51,6 +53,8 @@ struct Node {
     log: Arc<Mutex<Log>>,
     wire: Wire,
     began: Instant,
+    /// Begins the next search early.
+    wake: Arc<Notify>,
 }
 
 #[derive(Default)]
@@ -92,7 +96,7 @@ impl World {
         let application = Application::new(dialect_of(profile));
         let network = Network { choose_fate: Box::new(|_| QUICK), sent: Vec::new() };
         let wire = Wire { application: application.clone(), network: Arc::new(Mutex::new(network)) };
-        let node = Node { log: Arc::default(), wire, began: Instant::now() };
+        let node = Node { log: Arc::default(), wire, began: Instant::now(), wake: Arc::default() };
         node.open_account();
 
         let mut world = Self { node, application, leader: JoinSet::new() };
@@ -231,7 +235,7 @@ impl Node {
     async fn lead(self) {
         let mut watch = Watch::default();
         let mut runs = JoinSet::new();
-        let wake = Arc::new(Notify::new());
+        let wake = Arc::clone(&self.wake);
         loop {
             sleep(Duration::from_millis(100)).await;
             while let Some(ended) = runs.try_join_next() {

@@ -1,6 +1,5 @@
 //! Carries SCIM requests to an application, and keeps its token out of all that comes back.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -161,27 +160,35 @@ fn remove_whole_token(body: Vec<u8>, token: &str) -> Vec<u8> {
     }
 }
 
-/// Replaces every piece of the token, because an application may echo it shortened, or escaped for JSON or a URL.
+/// Replaces the whole token, and every word that looks like a secret, because an application may echo it shortened.
+///
+/// Pieces are never compared with the token: errors quote names that users choose, so that would confirm their guesses.
 fn redact(text: &str, token: &str) -> String {
-    let width = token.len().clamp(1, PIECE_BYTES);
-    let json = serde_json::Value::from(token).to_string().replace('/', "\\/");
-    let pieces: BTreeSet<&[u8]> =
-        [token, json.trim_matches('"')].into_iter().flat_map(|form| form.as_bytes().windows(width)).collect();
+    let json = token.replace('\\', "\\\\").replace('"', "\\\"");
+    let forms = [json.replace('/', "\\/"), json];
+    let escaped = forms.iter().filter(|form| form.as_str() != token);
+    let text =
+        escaped.fold(text.replace(token, REDACTED), |text, form| text.replace(form.as_str(), REDACTED));
 
+    let is_gap = |c: char| !c.is_ascii_alphanumeric() && !"-_+/=%\\~".contains(c);
     let mut redacted = String::new();
-    let mut hidden_until: Option<usize> = None;
-    for (at, character) in text.char_indices() {
-        if text.as_bytes().get(at..at + width).is_some_and(|piece| pieces.contains(piece)) {
-            if hidden_until.is_none_or(|end| end < at) {
-                redacted.push_str(REDACTED);
-            }
-            hidden_until = Some(at + width);
-        }
-        if hidden_until.is_none_or(|end| end <= at) {
-            redacted.push(character);
-        }
+    for part in text.split_inclusive(is_gap) {
+        let (word, gap) = part.split_at(part.trim_end_matches(is_gap).len());
+        redacted.push_str(if looks_secret(word) { HIDDEN } else { word });
+        redacted.push_str(gap);
     }
     redacted
+}
+
+/// The longer a word is, the fewer kinds of characters make it suspect.
+fn looks_secret(word: &str) -> bool {
+    let has = |kind: fn(&u8) -> bool| word.as_bytes().iter().any(kind);
+    match word.len() {
+        0..6 => false,
+        6..12 => has(u8::is_ascii_digit) && has(u8::is_ascii_uppercase) && has(u8::is_ascii_lowercase),
+        12..32 => has(u8::is_ascii_digit),
+        _ => true,
+    }
 }
 
 /// For name resolution, connection and response together.
@@ -192,8 +199,7 @@ const MAX_IDLE_BEFORE_POST: Duration = Duration::from_millis(500);
 const MAX_INLINE_BYTES: usize = 64 * 1024;
 
 const REDACTED: &str = "[token]";
-/// Shorter pieces of a token are also pieces of ordinary words.
-const PIECE_BYTES: usize = 6;
+const HIDDEN: &str = "[hidden]";
 const MIN_UNIQUE_BYTES: usize = 16;
 
 #[cfg(test)]
@@ -234,14 +240,22 @@ mod tests {
     fn no_form_of_the_token_is_left() {
         for (text, expected) in [
             (format!("Bad token {TOKEN}."), "Bad token [token]."),
-            (format!("Bad token {}...", &TOKEN[..9]), "Bad token [token]..."),
+            (format!("Bad token {}...", &TOKEN[..9]), "Bad token [hidden]..."),
             (format!("é{}é", TOKEN.replace('/', "\\/")), "é[token]é"),
-            (TOKEN.replace('/', "%2F"), "[token]%2F[token]%2F[token]"),
+            (TOKEN.replace('/', "%2F"), "[hidden]"),
             ("No such user.".to_owned(), "No such user."),
         ] {
             assert_eq!(redact(&text, TOKEN), expected);
         }
         assert_eq!(redact("abc is wrong", "abc"), "[token] is wrong");
+    }
+
+    #[test]
+    fn an_error_does_not_confirm_a_guess() {
+        for end in 1..TOKEN.len() {
+            let error = format!("The name {} is invalid.", &TOKEN[..end]);
+            assert_eq!(redact(&error, TOKEN), redact(&error, "another-token"));
+        }
     }
 
     #[tokio::test]

@@ -7,6 +7,7 @@
 use conclave_scim::outbound::{Error, RemoteUser, User};
 use tokio::time::{Duration, Instant};
 
+use super::agenda::Lane;
 use super::draft::{AFTER_CLAIM, Draft, Next, Source};
 use super::plan::{Planner, Step, set_error};
 use super::resource::digest;
@@ -79,9 +80,13 @@ impl<H: Host> Worker<H> {
     ) -> Result<(), Halt> {
         let deadline = Instant::now() + ROUND;
         for _ in 0..MAX_ENTRIES {
+            // The members of a round are changed at its end, so no creation may share a round with a removal.
+            if self.agenda.with(|agenda| agenda.users.urgency() != agenda.round_urgency) {
+                break;
+            }
             let Some(user) = self.take_user(drafts, USERS) else { break };
             let Some(_claim) = self.claim(user) else {
-                self.agenda.with(|agenda| agenda.users.postpone(user, AFTER_CLAIM));
+                self.wait_for_deactivation(user)?;
                 continue;
             };
             let Some((mut draft, step)) =
@@ -107,6 +112,17 @@ impl<H: Host> Worker<H> {
             if Instant::now() >= deadline {
                 break;
             }
+        }
+        Ok(())
+    }
+
+    /// A deactivation that waits for a rate limit is given up if the user is back.
+    fn wait_for_deactivation(&self, user: UserId) -> Result<(), Halt> {
+        self.agenda.with(|agenda| agenda.users.postpone(user, AFTER_CLAIM));
+
+        let link = self.target.find_link(&self.host.view(), user)?;
+        if link.is_none_or(|row| row.value.waiting_since().is_none()) {
+            self.agenda.with(|agenda| agenda.pace.overtaken.insert(Lane::Deactivate));
         }
         Ok(())
     }
@@ -215,10 +231,19 @@ impl<H: Host> Worker<H> {
         if matches!(result, Err(Halt::Remote(Error::NotFound))) {
             draft.set_remote_id(None);
         }
+        if matches!(result, Err(Halt::Remote(Error::Conflict { .. })))
+            && let Some(temporary) = self.free_swapped_name(scim, draft, remote_id, intended).await?
+        {
+            set_name(&mut draft.link, &temporary);
+            return Ok(());
+        }
         result?;
 
-        // Not earlier: the new name may be somebody else's there.
-        set_name(&mut draft.link, intended);
+        // Not earlier: the new name may be somebody else's there. An account keeps a name that the user lacks.
+        let lacks_email = scim.dialect().matches_by_email() && intended.match_email().is_none();
+        if !lacks_email && !intended.user_name().is_empty() {
+            set_name(&mut draft.link, intended);
+        }
         self.confirm(draft, intended);
         Ok(())
     }

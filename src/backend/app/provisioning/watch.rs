@@ -15,7 +15,7 @@ use crate::domain::openid::client::ClientId;
 use crate::domain::openid::mapping::Source;
 use crate::domain::provisioning::changes::{Change, classify, watched_prefixes};
 use crate::domain::rows::{account_of, check_available};
-use crate::domain::{AccountId, GroupId, Rejection, group, provisioning};
+use crate::domain::{AccountId, GroupId, Rejection, UserId, group, provisioning};
 
 /// All provisioned applications, for one term.
 #[derive(Debug, Default)]
@@ -184,17 +184,23 @@ impl Agenda {
             // The leader's own writes count too: one may be a former leader's. A link that is up to date ends there.
             Change::Link(id, user) if *id == self.target.settings.id => {
                 self.changed.push(*user, Priority::Backlog);
-                let is_freed = self.target.find_link(views.after, *user)?.is_none()
-                    && self
-                        .target
-                        .find_link(views.before, *user)?
-                        .is_some_and(|row| row.value.remote_id.is_some());
-                if is_freed {
-                    // Another user may have failed because this link had their match.
-                    self.users.retry_all();
-                }
+                self.note_link(views, *user)?;
             }
             Change::Client(_) | Change::Status(_) | Change::Link(..) => {}
+        }
+        Ok(())
+    }
+
+    fn note_link(&mut self, views: Views<'_>, user: UserId) -> Result<(), Rejection> {
+        let old_id = self.target.find_link(views.before, user)?.and_then(|row| row.value.remote_id);
+        let link = self.target.find_link(views.after, user)?;
+        if link.is_none() && old_id.is_some() {
+            // Another user may have failed because this link had their match.
+            self.users.retry_all();
+        }
+        if self.target.template.maps_manager() && link.and_then(|row| row.value.remote_id) != old_id {
+            // The user may be somebody's manager.
+            self.user_pass.request();
         }
         Ok(())
     }

@@ -10,7 +10,9 @@ use tokio::time::Duration;
 use uuid::Uuid;
 
 use super::agenda::{Agenda, Lane, SharedAgenda};
+use super::pace::PacedTransport;
 use super::plan::set_error;
+use super::schedule::Priority;
 use super::target::Target;
 use crate::app::Failure;
 use crate::domain::provisioning::{Entry, MAX_ENTRIES, ProvisioningCommand, Record, UserLink};
@@ -50,21 +52,22 @@ pub(super) struct Run<H: Host> {
     scim: Option<Scim<H>>,
 }
 
+#[derive(Clone)]
 pub(super) struct Worker<H> {
     pub(super) host: H,
     /// A run ends when these settings change.
     pub(super) target: Arc<Target>,
     pub(super) agenda: SharedAgenda,
-    lane: Lane,
+    pub(super) lane: Lane,
 }
 
-pub(super) type Scim<H> = Client<<H as Host>::Transport>;
+pub(super) type Scim<H> = Client<PacedTransport<H>>;
 
 /// Why a step has not reached its end.
 #[derive(Debug)]
 pub(super) enum Halt {
     Remote(Error),
-    /// The term has ended, the settings have changed, or the lane is delayed.
+    /// The term has ended, the settings have changed, or the lane is delayed or overtaken.
     Interrupted,
     Failed(Failure),
 }
@@ -128,12 +131,19 @@ impl<H: Host> Run<H> {
             None => worker.connect()?,
         };
         let scim = scim.insert(connected);
+        worker.agenda.with(|agenda| agenda.pace.overtaken.remove(&worker.lane));
         if worker.lane == Lane::Deactivate {
             return worker.deactivate_users(scim).await;
         }
 
-        worker.advance_sync()?;
-        worker.send_group(scim).await?;
+        let urgency = worker.agenda.with(|agenda| {
+            agenda.round_urgency = agenda.users.urgency();
+            agenda.round_urgency
+        });
+        if urgency == Priority::Recent {
+            worker.advance_sync()?;
+            worker.send_group(scim).await?;
+        }
         worker.send_users(scim).await
     }
 }
@@ -174,6 +184,10 @@ impl<H: Host> Worker<H> {
 
     /// Notes what the result of a request about a user or group says about the application as a whole.
     pub(super) fn observe<T>(&self, object: &Uuid, result: Result<T, Error>) -> Result<T, Halt> {
+        if self.agenda.with(|agenda| agenda.pace.withheld.remove(&self.lane)) && result.is_err() {
+            return Err(Halt::Interrupted);
+        }
+
         let Err(Error::Unavailable { detail, retry_after }) = &result else {
             self.agenda.with(|agenda| {
                 agenda.backoff(self.lane).note_response();
@@ -209,7 +223,7 @@ impl<H: Host> Worker<H> {
 
     fn connect(&self) -> Result<Scim<H>, Halt> {
         match self.host.connect(&self.target) {
-            Ok(scim) => Ok(scim),
+            Ok(scim) => Ok(scim.map_transport(|inner| PacedTransport { worker: self.clone(), inner })),
             Err(failure) => {
                 self.report_error(&failure.to_string())?;
                 Err(failure.into())
@@ -217,7 +231,7 @@ impl<H: Host> Worker<H> {
         }
     }
 
-    fn report_error(&self, detail: &str) -> Result<(), Rejection> {
+    pub(super) fn report_error(&self, detail: &str) -> Result<(), Rejection> {
         let now = self.host.now();
         self.agenda.with(|agenda| {
             agenda.review_now();

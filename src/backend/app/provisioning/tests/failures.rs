@@ -1,11 +1,11 @@
 //! Applications that are down, slow, or reject something.
 
-use conclave_scim::outbound::mock::Fault;
+use conclave_scim::outbound::mock::{Fault, Quirk};
 use conclave_scim::outbound::{Method, Request, Response};
 use serde_json::json;
 use tokio::time::Duration;
 
-use super::{Fate, HOUR, MINUTE, QUICK, World, change_email, email, emails, mentions, pass};
+use super::{Fate, HOUR, MINUTE, QUICK, World, change_email, email, emails, mentions, pass, set_member};
 use crate::domain::provisioning::Progress;
 
 /// The whole seconds between the requests that were sent.
@@ -189,4 +189,40 @@ async fn a_sync_retries_a_request_that_fails_after_it_began() {
     world.request_sync();
     pass(2 * MINUTE).await;
     assert_eq!(world.active_users(), emails([0]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_error_of_all_requests_fails_the_application_and_no_user() {
+    for status in [403, 500] {
+        let world = World::with_users(0).await;
+        world.application.set_fault(Some(Fault::status(status)));
+        world.create_user(0);
+        pass(4).await;
+        assert!(world.status().error.is_some() && world.find_link(0).is_none());
+
+        world.application.set_fault(None);
+        pass(10).await;
+        assert_eq!(world.active_users(), emails([0]));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_internal_error_is_retried_within_seconds() {
+    let world = World::with_users(0).await;
+    world.application.queue_faults([None, Some(Fault::status(500))]);
+    world.create_user(0);
+    pass(10).await;
+    assert_eq!(world.active_users(), emails([0]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_member_whose_removal_is_ignored_has_failed() {
+    let world = World::with_users(1).await;
+    world.send_group(0, "Platform", [0]);
+    pass(5).await;
+
+    world.application.set_quirks(&[Quirk::SkipsRemovalsByFilter, Quirk::SkipsRemovalsByList]);
+    world.must(set_member(0, 0, false));
+    pass(MINUTE).await;
+    assert!(world.find_link(0).unwrap().error.is_some());
 }
