@@ -283,6 +283,8 @@ pub(super) fn add(context: &mut Context<'_>, owner: Owner) -> Result<(), Rejecti
 
 /// Closes the account when its root user is deleted. All other rows stay, for the audit trail.
 pub(super) fn close(context: &mut Context<'_>) -> Result<(), Rejection> {
+    crate::provisioning::check_closing(context)?;
+
     let mut account = open_account(context.rows, context.account)?;
     account.state = AccountState::Closed { at: context.at };
     logout::notify(context, logout::Scope::Account)?;

@@ -92,6 +92,7 @@ impl Resource {
                 .max(tables::PASSKEYS_ENABLE_MFA.revision(rows, account, &[]))
                 .max(tables::MFA_FOR_RESOURCE_ROLES.revision(rows, account, &[]))
                 .max(tables::REVIEW_MANUAL_GRANTS.revision(rows, account, &[]))
+                .max(tables::STRICT_OFFBOARDING.revision(rows, account, &[]))
                 .max(tables::SESSION_LIMITS.revision(rows, account, &[]))
                 .max(tables::KEEP_DELETED_LOGINS.revision(rows, account, &[]))
                 .max(tables::STATUS_ENABLED.revision(rows, account, &[]))

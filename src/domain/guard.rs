@@ -5,6 +5,7 @@
 //! |---|---|
 //! | a credential that somebody else has set | [`origin::record_authors`], [`machine::record_authors`], [`redirects::record_authors`] |
 //! | a changed provider or directory in `default` | [`sources::record_author`] |
+//! | a new email address or attribute | [`trust::record_caller`] |
 //! | new administrative rights | [`promotion::review`] |
 //! | lost access, or a tighter rule | [`Review`] |
 //! | a new or removed member | [`members::find_unrecorded`] |
@@ -28,6 +29,7 @@ use crate::effective::Grantor;
 use crate::effective::grantor::{self, Edges};
 use crate::offboarding::StatusChanges;
 use crate::openid::revocation::Review;
+use crate::provisioning::trust;
 use crate::{AccountId, Context, Rejection, audit, end_date, level};
 use journal::Journal;
 
@@ -54,12 +56,14 @@ pub(crate) fn run<T>(
     // These can remove identities, and with them memberships, which the other guards must see.
     if has_all_guards {
         let chosen = origin::find_chosen(&journal.diff())?;
+        let values = trust::find_changes(&journal.diff(), context.level)?;
         let has_reviews = context.level >= level::CREDENTIAL_REVIEWS;
         let machines = if has_reviews { machine::find_changes(&journal.diff())? } else { Vec::new() };
         let targets = if has_reviews { redirects::find_changes(&journal.diff())? } else { Vec::new() };
         let source = if has_reviews { sources::find_change(&journal.diff(), caller)? } else { None };
         let promotions = promotion::find(&journal.diff(), caller, context.level)?;
         let context = &mut Context { rows: &mut journal, ..*context };
+        trust::record_caller(context, &values)?;
         origin::record_authors(context, &chosen)?;
         machine::record_authors(context, &machines)?;
         redirects::record_authors(context, targets)?;
@@ -76,7 +80,7 @@ pub(crate) fn run<T>(
         let review = Review::of(&diff, at)?;
         let records = members::find_unrecorded(&diff, revision)?;
         let edges = Edges::of(&diff)?;
-        let offboardings = StatusChanges::of(&diff)?;
+        let offboardings = StatusChanges::of(&diff, context.level, at)?;
 
         review.store(context)?;
         grantor::record(context, &edges, by)?;

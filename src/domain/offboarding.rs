@@ -5,7 +5,10 @@
 //! | [`uses`] | one row for each application that a user has used, with the application's last responses |
 //! | [`logouts`], `links` | copy the results of back-channel logout and of outbound SCIM into those rows |
 //! | [`remote_accounts`] | remembers the accounts that an earlier client or provisioning has left active |
-//! | [`assumed`] | stands in for the uses from before the upgrade |
+//! | [`assumed`] | stands in for the uses from before the upgrade, and for those that a restore has lost |
+//! | [`allowed`] | finds the applications that admitted a leaver |
+//! | [`notes`] | stores these, and the logins of those who confirm |
+//! | [`last_use`] | the day of the last sign-in to each application |
 //! | [`items`] | derives the state of each application from the rows |
 //! | [`record`] | stores what cannot be derived: when access ended, and who confirmed what |
 //! | `changes` | the row guard that begins, resets and completes offboardings |
@@ -19,12 +22,15 @@
 //! Deleting a client, pausing its provisioning or restoring the account changes the items of any number of users. No command could
 //! rewrite them all.
 
+pub mod allowed;
 pub mod assumed;
 mod changes;
 mod command;
 pub mod items;
+pub mod last_use;
 mod links;
 pub mod logouts;
+pub mod notes;
 pub mod record;
 pub mod remote_accounts;
 pub mod tokens;

@@ -5,6 +5,8 @@
 //! | [`Provisioning`] | client | administrators |
 //! | [`Status`] | client | the leader |
 //! | [`UserLink`], [`GroupLink`] | [`ProvisioningId`], then the user or group | the leader |
+//! | [`Evidence`], with its [`Hold`] | as the user's link | the leader; administrators confirm holds |
+//! | [`orphans::Orphan`] | [`ProvisioningId`], then the remote ID | administrators, then the leader |
 //!
 //! The leader compares these rows with what is wanted ([`is_wanted`], [`Provisioning::wanted_groups`]), calls the application,
 //! and stores its progress with [`ProvisioningCommand::Record`]. [`changes`] tells it whom to compare.
@@ -14,12 +16,17 @@
 //! report about the old server finds no owner. A [purge](crate::purge) then deletes the rows.
 
 pub mod changes;
+mod closing;
 mod command;
+mod evidence;
+mod hold;
 mod link;
+pub mod orphans;
 mod record;
 pub(crate) mod restore;
 mod settings;
 mod status;
+pub(crate) mod trust;
 mod url;
 
 use serde::{Deserialize, Serialize};
@@ -34,17 +41,22 @@ use crate::{
     AccountId, GroupId, Label, Principal, ProvisioningId, Read, Rejection, Sealed, Stored, Timestamp, UserId,
     user,
 };
+pub(crate) use closing::check_closing;
 pub use command::ProvisioningCommand;
 pub(crate) use command::{may_change, may_set_options};
+pub use evidence::{Evidence, Finding, LinkOrigin, Outcome, evidence_of};
+pub use hold::{Hold, HoldReason};
 pub use link::{
     Fault, GroupLink, Member, Progress, UserLink, find_group_link, find_user_link, group_of_remote_id,
     list_group_links, list_user_links, list_waiting, oldest_waiting, user_of_remote_id,
 };
 pub(crate) use link::{erase_user, parse_user_link_key, purge_links};
-pub use record::{ACTIVATE_USER, DEACTIVATE_USER, Entry, MAX_ENTRIES, Record};
+pub use record::{ACTIVATE_USER, DEACTIVATE_USER, Entry, HOLD_USER, LINK_USER, MAX_ENTRIES, Record};
+pub use restore::find_unchecked_restore;
 pub use settings::{ProvisioningChanges, Token};
 pub(crate) use settings::{forget_client, forget_group, note_work};
 pub use status::{FinishedSync, OVERDUE_AFTER, Report, Status, is_overdue, status};
+pub use trust::{UserValues, is_match_trusted};
 pub use url::ProvisioningUrl;
 
 /// The provisioning settings of a client.

@@ -229,7 +229,7 @@ pub fn renew(
         }
         dropped.recovery_secrets += u64::from(drop_recovery(rows, account)?);
         webhook::renew(rows, account, at, matches!(why, Renewal::Restored { .. }))?;
-        provisioning::restore::renew(rows, account, matches!(why, Renewal::Restored { .. }))?;
+        provisioning::restore::renew(rows, account, at, matches!(why, Renewal::Restored { .. }))?;
         deletion::renew(rows, account)?;
         posix::restored(rows, account, false)?;
         expire_saml_requests(rows, account)?;
@@ -250,6 +250,10 @@ pub fn renew(
     let action = match why {
         Renewal::Restored { .. } => {
             tables::CLUSTER_SECRETS.delete(rows, &[]);
+            // The sign-ins since the backup are lost.
+            if level >= level::OFFBOARDING {
+                crate::offboarding::assumed::begin_tracking(rows, at)?;
+            }
             "cluster.restore"
         }
         Renewal::Recovered => "cluster.recover",

@@ -161,6 +161,7 @@ fn set_up(
         SignInSetting::PasskeysEnableMfa(true),
         SignInSetting::MfaForResourceRoles(true),
         SignInSetting::ReviewManualGrants(true),
+        SignInSetting::StrictOffboarding(true),
     ];
     sign_in.retain(|setting| setting.level() <= context.level);
     for action in [

@@ -110,6 +110,8 @@ pub enum SignInSetting {
     MfaForResourceRoles(bool),
     /// Administrative rights that a user grants revoke credentials, like those from any other source.
     ReviewManualGrants(bool),
+    /// An offboarding stays open for applications that the user was allowed but never opened.
+    StrictOffboarding(bool),
 }
 
 impl SignInSetting {
@@ -129,6 +131,7 @@ impl SignInSetting {
             Self::PasskeysEnableMfa(_) => level::GUARDS,
             Self::MfaForResourceRoles(_) => level::RESOURCE_GUARDS,
             Self::ReviewManualGrants(_) => level::CREDENTIAL_REVIEWS,
+            Self::StrictOffboarding(_) => level::EVIDENCE,
             Self::SessionLifetime(_) | Self::KeepSignedInDays(_) => level::SIGN_IN_DETAILS,
         }
     }
@@ -183,6 +186,11 @@ pub(crate) fn mfa_role_scope(rows: &dyn Read, account: AccountId) -> Result<Role
 /// The setting `review_manual_grants`.
 pub fn reviews_manual_grants(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
     is_on(&tables::REVIEW_MANUAL_GRANTS, rows, account)
+}
+
+/// The setting `strict_offboarding`.
+pub fn has_strict_offboarding(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+    is_on(&tables::STRICT_OFFBOARDING, rows, account)
 }
 
 /// Whether users may add a second factor of this kind.
@@ -310,6 +318,9 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
             }
             SignInSetting::ReviewManualGrants(to) => {
                 is_switched |= switch(context, &tables::REVIEW_MANUAL_GRANTS, to)?;
+            }
+            SignInSetting::StrictOffboarding(to) => {
+                is_switched |= switch(context, &tables::STRICT_OFFBOARDING, to)?;
             }
         }
     }

@@ -84,6 +84,12 @@ const EVENTS: &[Event] = &[
     Event::new("provisioning.activate-user", "User provisioned", "apps")
         .target("user/ID in client/ID")
         .done("{user} was provisioned in {client}"),
+    Event::new("provisioning.confirm-link", "Held account confirmed", "apps")
+        .target("user/ID in client/ID")
+        .done("{actor} confirmed the account of {user} in {client}"),
+    Event::new("provisioning.deactivate-orphan", "Orphaned account deactivated", "apps")
+        .target("client/ID")
+        .done("An orphaned account was deactivated in {client}"),
     Event::new("provisioning.deactivate-user", "User deprovisioned", "apps")
         .target("user/ID in client/ID")
         .done("{user} was deactivated in {client}"),
@@ -94,6 +100,15 @@ const EVENTS: &[Event] = &[
     Event::new("provisioning.forget-user", "Provisioned user unlinked", "apps")
         .target("user/ID in client/ID")
         .done("{actor} unlinked {user} from their account in {client}"),
+    Event::new("provisioning.hold-user", "Account held for confirmation", "apps")
+        .target("user/ID in client/ID")
+        .done("An account for {user} in {client} needs confirmation"),
+    Event::new("provisioning.link-user", "Existing account linked", "apps")
+        .target("user/ID in client/ID")
+        .done("{user} was linked to an existing account in {client}"),
+    Event::new("provisioning.reconcile", "Orphaned accounts selected", "apps")
+        .target("client/ID")
+        .done("{actor} requested the deactivation of orphaned accounts in {client}"),
     Event::new("provisioning.reseal", "Provisioning token re-encrypted", "key")
         .target("client/ID")
         .done("{actor} re-encrypted the provisioning token of {client}"),

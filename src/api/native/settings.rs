@@ -99,6 +99,8 @@ pub(super) struct SettingsView {
     /// Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set. Those from
     /// any other source always do. Disabling it requires `*`.
     review_manual_grants: bool,
+    /// Whether an offboarding stays open until each application is confirmed that the user was allowed but never opened.
+    strict_offboarding: bool,
     /// Whether access tokens refer to a Token Status List, so that services that validate them offline see revocations.
     status_lists: bool,
     /// Whether the username and email address of a deleted user are kept for the retention period of the audit log, so
@@ -200,6 +202,10 @@ pub(super) struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     review_manual_grants: Patch<bool>,
+    /// Whether an offboarding stays open until each application is confirmed that the user was allowed but never opened.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    strict_offboarding: Patch<bool>,
     /// Whether access tokens refer to a Token Status List, so that services that validate them offline see revocations.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
@@ -325,6 +331,7 @@ impl SettingsView {
             users_change_email: own.changes_email,
             strict_delegation: delegation::is_strict(rows, account)?,
             review_manual_grants: sign_in::reviews_manual_grants(rows, account)?,
+            strict_offboarding: sign_in::has_strict_offboarding(rows, account)?,
             keep_deleted_logins: deleted_logins::are_kept(rows, account)?,
             status_lists: status_list::is_enabled(rows, account)?,
             retention: RetentionRule {
@@ -364,8 +371,11 @@ impl SettingsPatch {
             sign_in.retain(|setting| !defaults.contains(setting));
         }
         if level::of(rows)? < level::CREDENTIAL_REVIEWS {
-            let defaults =
-                [SignInSetting::MfaForResourceRoles(false), SignInSetting::ReviewManualGrants(false)];
+            let defaults = [
+                SignInSetting::MfaForResourceRoles(false),
+                SignInSetting::ReviewManualGrants(false),
+                SignInSetting::StrictOffboarding(false),
+            ];
             sign_in.retain(|setting| !defaults.contains(setting));
         }
         for setting in &sign_in {
@@ -411,6 +421,7 @@ impl SettingsPatch {
             self.passkeys_enable_mfa.or(false).map(SignInSetting::PasskeysEnableMfa),
             self.mfa_for_resource_roles.or(false).map(SignInSetting::MfaForResourceRoles),
             self.review_manual_grants.or(false).map(SignInSetting::ReviewManualGrants),
+            self.strict_offboarding.or(false).map(SignInSetting::StrictOffboarding),
             self.session_lifetime_s
                 .or(SessionLimits::MAX_LIFETIME.seconds())
                 .map(|seconds| SignInSetting::SessionLifetime(Lifetime::from_secs(seconds))),
@@ -578,6 +589,7 @@ mod tests {
             (json!({"mfa_for_resource_roles": false, "review_manual_grants": null}), false),
             (json!({"mfa_for_resource_roles": true}), true),
             (json!({"review_manual_grants": true}), true),
+            (json!({"strict_offboarding": true}), true),
             (json!({"session_lifetime_s": 43_200, "keep_signed_in_days": null}), false),
             (json!({"session_lifetime_s": 3_600}), true),
             (json!({"keep_signed_in_days": 0}), true),

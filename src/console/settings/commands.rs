@@ -118,6 +118,9 @@ impl Form<'_> {
             ]),
             Part::Revocation => Action::StatusList(StatusListCommand::SetEnabled(self.is_on("status_lists"))),
             Part::Delegation => self.delegation(page)?,
+            Part::Offboarding => {
+                Action::ChangeSignIn(vec![SignInSetting::StrictOffboarding(self.is_on("strict_offboarding"))])
+            }
             Part::Retention => {
                 let acts = self.time("acts_days", DAY_S, old.retention.acts);
                 let retention = Some(Retention { acts, checks: self.number("checks") });

@@ -288,6 +288,14 @@ pub(super) static DELEGATION: [Setting; 2] = [
     ),
 ];
 
+pub(super) static OFFBOARDING: [Setting; 1] = [setting(
+    "strict_offboarding",
+    "Strict offboarding",
+    FLAG,
+    "An offboarding stays open until you confirm each application that the user was allowed but never opened. Also applies to earlier leavers.",
+    |known| switch(known.has_strict_offboarding),
+)];
+
 pub(super) static RETENTION: [Setting; 2] = [
     setting(
         "acts_days",

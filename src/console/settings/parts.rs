@@ -29,6 +29,7 @@ pub(crate) struct Known {
     pub(super) passkeys_enable_mfa: bool,
     pub(super) has_mfa_for_resource_roles: bool,
     pub(super) reviews_manual_grants: bool,
+    pub(super) has_strict_offboarding: bool,
     pub(crate) openid: OpenIdSettings,
 }
 
@@ -46,6 +47,7 @@ pub(crate) enum Part {
     Tokens,
     Revocation,
     Delegation,
+    Offboarding,
     Retention,
     DeletedUsers,
     Compatibility,
@@ -85,6 +87,7 @@ impl Known {
             passkeys_enable_mfa: sign_in::passkeys_enable_mfa(rows, account),
             has_mfa_for_resource_roles: sign_in::has_mfa_for_resource_roles(rows, account)?,
             reviews_manual_grants: sign_in::reviews_manual_grants(rows, account)?,
+            has_strict_offboarding: sign_in::has_strict_offboarding(rows, account)?,
             openid: openid::settings::of(rows, account)?,
         })
     }
@@ -96,7 +99,7 @@ impl Known {
 }
 
 impl Part {
-    pub(super) const ALL: [Self; 15] = [
+    pub(super) const ALL: [Self; 16] = [
         Self::Mfa,
         Self::SignIn,
         Self::Sessions,
@@ -108,6 +111,7 @@ impl Part {
         Self::Tokens,
         Self::Revocation,
         Self::Delegation,
+        Self::Offboarding,
         Self::Retention,
         Self::DeletedUsers,
         Self::Compatibility,
@@ -135,6 +139,7 @@ impl Part {
             Self::Delegation => {
                 ("delegation", "advanced", "Delegated administration", Account(&list::DELEGATION))
             }
+            Self::Offboarding => ("offboarding", "advanced", "Offboarding", Account(&list::OFFBOARDING)),
             Self::Retention => ("retention", "advanced", "Audit log retention", Account(&list::RETENTION)),
             Self::DeletedUsers => {
                 ("deleted-users", "advanced", "Deleted users", Account(&list::DELETED_USERS))

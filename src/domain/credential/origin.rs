@@ -332,6 +332,7 @@ pub(crate) fn confirm_first_address(context: &mut Context<'_>, user: UserId) -> 
     let stored = authors_of(context.rows, context.account, user)?;
     let Some(authors) = stored.filter(|authors| authors.address == Address::First) else { return Ok(()) };
 
+    crate::provisioning::trust::trust_email(context, user)?;
     store(context, user, &Authors { address: Address::Trusted, verified_by: None, ..authors })
 }
 

@@ -91,6 +91,16 @@ pub enum Share {
     Migrated,
 }
 
+/// What an event does to the accounts that outbound SCIM keeps in applications. The leader derives that from the rows, so they are no
+/// [`Kind`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProvisionedAccounts {
+    Keep,
+    Deactivate,
+    /// The event is rejected while one may be active.
+    Block,
+}
+
 impl Kind {
     pub const ALL: [Self; 9] = [
         Self::Password,
@@ -137,6 +147,34 @@ impl Cause {
             Self::Recovered                => [All,      All,     All,    All,  All,  All,    All,    All,       All],
             Self::Promoted                 => [All,      All,     All,    All,  All,  Recent, All,    Recent,    All],
             Self::MigrationTurnedOff       => [Migrated, Keep,    Keep,   Keep, Keep, Keep,   Keep,   Keep,      Keep],
+        }
+    }
+
+    pub const fn provisioned_accounts(self) -> ProvisionedAccounts {
+        match self {
+            Self::UserDisabled | Self::UserDeleted => ProvisionedAccounts::Deactivate,
+            Self::AccountClosed => ProvisionedAccounts::Block,
+            Self::SignedOutEverywhere
+            | Self::PasswordChanged
+            | Self::PasswordAssigned
+            | Self::UnconfirmedAddressProven
+            | Self::DirectoryPasswordChanged
+            | Self::PasswordMovedToDirectory
+            | Self::EmailChanged
+            | Self::EmailAssigned
+            | Self::EmailRestored
+            | Self::OwnerSignedIn
+            | Self::DirectoryTookOver
+            | Self::MfaTurnedOn
+            | Self::FactorRemoved
+            | Self::MfaReset
+            | Self::ProviderLost
+            | Self::UserEnabled
+            | Self::AccountReopened
+            | Self::Repaired
+            | Self::Recovered
+            | Self::Promoted
+            | Self::MigrationTurnedOff => ProvisionedAccounts::Keep,
         }
     }
 

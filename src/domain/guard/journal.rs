@@ -45,12 +45,15 @@ const WATCHED: [u8; 29] = [
 ];
 
 /// Those from [`level::CREDENTIAL_REVIEWS`] on, like the operators. A further table changes when all guards run, and what they see.
-const WATCHED_FOR_REVIEWS: [u8; 5] = [
+const WATCHED_FOR_REVIEWS: [u8; 8] = [
     tables::API_KEY.tag(),
     tables::CLIENT_SECRET.tag(),
     tables::FEDERATED_CREDENTIAL.tag(),
     tables::ROLE_MANAGES.tag(),
     tables::CLIENT_PREFIXES.tag(),
+    tables::USER_ATTRIBUTES.tag(),
+    tables::CONFIRMED_EMAIL.tag(),
+    tables::LINK_EVIDENCE.tag(),
 ];
 
 /// The same, but only in `default`.

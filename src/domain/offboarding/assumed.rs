@@ -1,5 +1,5 @@
 //! Stands in for the uses that earlier releases did not store: a user from before the upgrade may have used each application that
-//! existed then, and that admits the user.
+//! existed then, and that admits the user. A cluster from a backup has lost uses too, so it begins its tracking anew.
 
 use std::collections::BTreeSet;
 
@@ -61,7 +61,7 @@ impl Candidates {
     }
 }
 
-fn tracked_since(rows: &dyn Read) -> Result<Option<Timestamp>, Rejection> {
+pub(crate) fn tracked_since(rows: &dyn Read) -> Result<Option<Timestamp>, Rejection> {
     Ok(tables::USES_TRACKED_SINCE.get(rows, &[])?.map(|row| row.value))
 }
 

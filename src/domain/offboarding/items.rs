@@ -3,14 +3,16 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::allowed::Rules;
 use super::assumed::AssumedUse;
 use super::logouts::{self, LastLogout, LogoutFailure};
 use super::record::Offboarding;
+use super::remote_accounts::{self, RemoteAccounts};
 use super::uses::{self, RemoteUser, Use, Way};
-use super::{links, remote_accounts};
+use super::{links, notes};
 use crate::openid::client::{self, Client, ClientId};
 use crate::openid::logout;
-use crate::{AccountId, Label, Principal, Read, Rejection, Timestamp, UserId};
+use crate::{AccountId, Label, Principal, Read, Rejection, Timestamp, UserId, level};
 
 /// One application, and one channel through which access ends there.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,8 +21,21 @@ pub struct Item {
     pub name: String,
     pub channel: Channel,
     pub state: State,
-    /// Whether no use is known: the application only admitted a user from before the upgrade.
+    /// Whether no use is known: the application only admitted a user from before the upgrade or a restore.
     pub is_assumed: bool,
+    /// `None` unless the item has ended.
+    pub proof: Option<Proof>,
+}
+
+/// What has ended an item.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Proof {
+    /// The application has shown the account as inactive or gone, or Conclave decides each request itself.
+    Verified { at: Timestamp },
+    /// The application has accepted a logout or a deactivation, whose effect nobody has seen.
+    Told,
+    /// A person's word. A deleted user has a login only with `keep_deleted_logins`.
+    Confirmed { login: Option<String> },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +77,16 @@ pub enum Delay {
     Unlinked,
     /// There is no SCIM link, and there may be a session that no logout token names.
     NoChannel,
+    /// A matching account waits for confirmation, so it is not deactivated.
+    Held,
+    /// No account was linked, and a search has found none.
+    NoMatch,
+    /// The application has never shown `active` for the account.
+    ActiveNotShown,
+    /// The user has signed in while no account was linked, and may have one that SCIM does not reach.
+    OwnAccount,
+    /// The application admitted the user, but no sign-in or account is known.
+    NeverOpened,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,7 +98,10 @@ pub enum Failure {
 
 /// The clients that were read so far, so that a command about many users reads each once.
 #[derive(Default)]
-pub(super) struct Clients(BTreeMap<ClientId, Option<Client>>);
+pub(super) struct Clients {
+    known: BTreeMap<ClientId, Option<Client>>,
+    rules: Rules,
+}
 
 /// What the items of one user depend on.
 struct Facts<'f> {
@@ -82,8 +110,7 @@ struct Facts<'f> {
     user: UserId,
     /// `None` for an active user.
     offboarding: Option<&'f Offboarding>,
-    /// Where an earlier client or provisioning has left an account.
-    unlinked: BTreeSet<ClientId>,
+    level: u32,
     queued: BTreeSet<ClientId>,
     /// Whether the user has more sign-ins than one command could queue tokens for.
     is_queuing: bool,
@@ -104,7 +131,7 @@ impl Clients {
         id: &ClientId,
         at: Timestamp,
     ) -> Result<Option<&Client>, Rejection> {
-        let found = match self.0.entry(id.clone()) {
+        let found = match self.known.entry(id.clone()) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(new) => new.insert(client::find(rows, account, id)?.map(|row| row.value)),
         };
@@ -120,43 +147,77 @@ pub(super) fn list(
     (offboarding, assumed): (Option<&Offboarding>, &[AssumedUse]),
     clients: &mut Clients,
 ) -> Result<Vec<Item>, Rejection> {
+    let level = level::of(rows)?;
     let mut applications = BTreeMap::new();
-    let mut unlinked = BTreeSet::new();
     for (id, used) in uses::list(rows, account, user)? {
-        if remote_accounts::find(rows, account, user, &id)?.has_unlinked {
-            unlinked.insert(id.clone());
-        }
+        let accounts = remote_accounts::find(rows, account, user, &id)?;
 
         // Deleting a client ends nothing in the application. Only what was retired before the user left is omitted.
         let is_kept = id.is_self_made()
             || used.remote == Some(RemoteUser::MayBeActive)
-            || unlinked.contains(&id)
+            || accounts.has_unlinked
+            || accounts.has_own_account
             || offboarding.is_some_and(|offboarding| offboarding.clients.contains(&id));
         if is_kept || clients.find(rows, account, &id, used.first_at)?.is_some() {
-            applications.insert(id, (used, false));
+            applications.insert(id, (used, accounts, false));
         }
     }
     for AssumedUse { client: id, until, ways } in assumed {
         let first = Use { first_at: *until, ..Use::default() };
-        let (used, _) = applications.entry(id.clone()).or_insert((first, true));
+        let (used, ..) = applications.entry(id.clone()).or_insert((first, RemoteAccounts::default(), true));
         used.ways.extend(ways);
+        // Only a restore leaves a use that is older than the tracking.
+        if level >= level::EVIDENCE && used.first_at < *until {
+            used.assume_lost_session(*until);
+        }
     }
 
     let queued = logouts::list_queued(rows, account, user)?;
     let is_queuing = logout::is_sweeping(rows, account, user)?;
-    let facts = Facts { rows, account, user, offboarding, unlinked, queued, is_queuing };
+    let facts = Facts { rows, account, user, offboarding, level, queued, is_queuing };
 
     let mut items = Vec::new();
-    for (id, (used, is_assumed)) in applications {
+    for (id, (used, accounts, is_assumed)) in applications {
         let client = clients.find(rows, account, &id, used.first_at)?;
         let name =
             client.map(|client| &client.name).or(used.name.as_ref()).map_or(id.as_str(), Label::as_str);
-        for (channel, state) in facts.list_channels(&id, client, &used)? {
-            let state = facts.apply_confirmation(&id, &used, state);
-            items.push(Item { client: id.clone(), name: name.to_owned(), channel, state, is_assumed });
+        for (channel, state) in facts.list_channels(&id, client, &used, accounts)? {
+            let state = apply_confirmation(offboarding, &id, used.first_at, state);
+            let proof = find_proof(rows, account, user, (channel, &state), accounts.verified_at)?;
+            items.push(Item { client: id.clone(), name: name.to_owned(), channel, state, is_assumed, proof });
         }
     }
     Ok(items)
+}
+
+/// The applications that admit the user, or admitted the leaver, and have none of the `items`. Ordered by client ID.
+pub(super) fn list_unopened(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    (offboarding, items): (Option<&Offboarding>, &[Item]),
+    now: Timestamp,
+    clients: &mut Clients,
+) -> Result<Vec<Item>, Rejection> {
+    let at = offboarding.map_or(now, |offboarding| offboarding.ended_at);
+    let noted = notes::of(rows, account, user)?.allowed.filter(|_| offboarding.is_some());
+    let mut allowed = noted.map_or_else(|| clients.rules.select_for(rows, account, user, at), Ok)?;
+    for item in items {
+        allowed.remove(&item.client);
+    }
+
+    let channel = Channel::Manual;
+    let mut unopened = Vec::new();
+    for id in allowed {
+        let name = clients
+            .find(rows, account, &id, at)?
+            .map_or(id.as_str(), |client| client.name.as_str())
+            .to_owned();
+        let state = apply_confirmation(offboarding, &id, at, State::Pending(Delay::NeverOpened));
+        let proof = find_proof(rows, account, user, (channel, &state), None)?;
+        unopened.push(Item { client: id, name, channel, state, is_assumed: false, proof });
+    }
+    Ok(unopened)
 }
 
 impl Facts<'_> {
@@ -165,6 +226,7 @@ impl Facts<'_> {
         id: &ClientId,
         client: Option<&Client>,
         used: &Use,
+        accounts: RemoteAccounts,
     ) -> Result<Vec<(Channel, State)>, Rejection> {
         let mut channels = Vec::new();
         if let Some(remote) = used.remote {
@@ -184,7 +246,10 @@ impl Facts<'_> {
             }
         }
 
-        if self.unlinked.contains(id) {
+        if accounts.has_own_account && channels.iter().all(|(channel, _)| *channel != Channel::Manual) {
+            channels.push((Channel::Manual, State::Pending(Delay::OwnAccount)));
+        }
+        if accounts.has_unlinked {
             channels.retain(|(channel, _)| *channel != Channel::Manual);
             channels.push((Channel::Manual, State::Pending(Delay::Unlinked)));
         }
@@ -198,6 +263,12 @@ impl Facts<'_> {
     }
 
     fn judge_scim(&self, client: Option<&Client>, remote: RemoteUser) -> Result<(Channel, State), Rejection> {
+        if self.level >= level::EVIDENCE
+            && let Some(client) = client
+            && let Some(doubt) = links::find_doubt(self.rows, self.account, &client.id, self.user)?
+        {
+            return Ok((Channel::Manual, State::Pending(doubt)));
+        }
         if let RemoteUser::Deactivated { at } = remote {
             return Ok((Channel::Scim, State::Ended { at, confirmed_by: None }));
         }
@@ -226,18 +297,39 @@ impl Facts<'_> {
             None => None,
         }
     }
+}
 
-    /// The application's own response is the better proof, so a confirmation does not replace it.
-    fn apply_confirmation(&self, id: &ClientId, used: &Use, state: State) -> State {
-        let Some(offboarding) = self.offboarding else { return State::Active };
-        if matches!(state, State::Ended { .. }) {
-            return state;
-        }
-
-        let mut confirmations = offboarding.confirmations.iter();
-        match confirmations.find(|one| one.client == *id && used.first_at <= one.at) {
-            Some(confirmation) => State::Ended { at: confirmation.at, confirmed_by: Some(confirmation.by) },
-            None => state,
-        }
+/// The application's own response is the better proof, so a confirmation does not replace it. Nor does one from before `since` count.
+fn apply_confirmation(
+    offboarding: Option<&Offboarding>,
+    id: &ClientId,
+    since: Timestamp,
+    state: State,
+) -> State {
+    let Some(offboarding) = offboarding else { return State::Active };
+    if matches!(state, State::Ended { .. }) {
+        return state;
     }
+
+    match offboarding.confirmations.iter().find(|one| one.client == *id && since <= one.at) {
+        Some(confirmation) => State::Ended { at: confirmation.at, confirmed_by: Some(confirmation.by) },
+        None => state,
+    }
+}
+
+/// `verified_at` is that of the provisioned account.
+fn find_proof(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    (channel, state): (Channel, &State),
+    verified_at: Option<Timestamp>,
+) -> Result<Option<Proof>, Rejection> {
+    let State::Ended { at, confirmed_by } = *state else { return Ok(None) };
+    Ok(Some(match (confirmed_by, channel) {
+        (Some(by), _) => Proof::Confirmed { login: notes::find_login(rows, account, user, by)? },
+        (None, Channel::Conclave) => Proof::Verified { at },
+        (None, Channel::Scim) => verified_at.map_or(Proof::Told, |at| Proof::Verified { at }),
+        (None, Channel::BackchannelLogout | Channel::Manual) => Proof::Told,
+    }))
 }

@@ -1,27 +1,60 @@
 //! What the links of outbound SCIM say about an offboarding.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::items::{Delay, Failure, State};
 use super::uses::RemoteUser;
-use crate::guard::{Change, Diff};
+use crate::guard::Diff;
 use crate::openid::client::{Client, ClientId};
-use crate::provisioning::{self, Progress, UserLink};
+use crate::provisioning::{self, Evidence, LinkOrigin, Outcome, Progress, UserLink};
 use crate::rows::tables;
-use crate::{AccountId, ProvisioningId, Read, Rejection, UserId};
+use crate::{AccountId, ProvisioningId, Read, Rejection, Timestamp, UserId, level};
 
-/// A user who has become active or deactivated in an application.
+/// A link that now says something else about a user's account.
 pub(super) struct LinkChange {
     pub(super) user: UserId,
     pub(super) client: ClientId,
     pub(super) provisioning: ProvisioningId,
-    pub(super) remote: RemoteUser,
-    /// Whether the link had sent nothing before.
-    pub(super) is_first: bool,
+    pub(super) before: LinkFacts,
+    /// `None` if the link was deleted.
+    pub(super) after: Option<LinkFacts>,
 }
 
-/// Deleting a link changes nothing in the application, so it is not among these.
-pub(super) fn list_changes(diff: &Diff<'_>) -> Result<Vec<LinkChange>, Rejection> {
+/// What a link says about the account.
+#[derive(Clone, Copy, Default)]
+pub(super) struct LinkFacts {
+    /// `None` if nothing was created or found.
+    pub(super) remote: Option<RemoteUser>,
+    pub(super) is_linked: bool,
+    pub(super) is_created: bool,
+    pub(super) verified_at: Option<Timestamp>,
+}
+
+impl LinkChange {
+    /// What the use must say from now on. Deleting a link changes nothing in the application.
+    pub(super) fn find_news(&self, level: u32) -> Option<RemoteUser> {
+        let remote = self.after.unwrap_or(self.before).remote;
+        // An earlier release may have taken the same link for a proof.
+        let is_repeated = level >= level::EVIDENCE && remote == Some(RemoteUser::MayBeActive);
+        remote.filter(|_| is_repeated || remote != self.before.remote)
+    }
+}
+
+impl LinkFacts {
+    fn new(link: &UserLink, evidence: &Evidence, level: u32) -> Self {
+        let is_doubted = level >= level::EVIDENCE && judge_evidence(link, evidence).is_some();
+        let verified = evidence.judge(link).filter(|finding| finding.outcome.is_verified());
+        Self {
+            remote: if is_doubted { Some(RemoteUser::MayBeActive) } else { remote_user(link) },
+            is_linked: link.remote_id.is_some(),
+            is_created: evidence.origin == Some(LinkOrigin::Created),
+            verified_at: verified.map(|finding| finding.at),
+        }
+    }
+}
+
+pub(super) fn list_changes(diff: &Diff<'_>, level: u32) -> Result<Vec<LinkChange>, Rejection> {
+    // New evidence rewrites its link.
     if !diff.touches(&tables::USER_LINK) {
         return Ok(Vec::new());
     }
@@ -30,24 +63,45 @@ pub(super) fn list_changes(diff: &Diff<'_>) -> Result<Vec<LinkChange>, Rejection
     let clients: BTreeMap<_, _> =
         provisioned.into_iter().map(|(client, row)| (row.value.id, client)).collect();
 
+    let mut keys = BTreeSet::new();
+    keys.extend(diff.of(&tables::USER_LINK)?.into_iter().map(|change| change.key));
+    keys.extend(diff.of(&tables::LINK_EVIDENCE)?.into_iter().map(|change| change.key));
+
     let mut changes = Vec::new();
-    for Change { key, before, after } in diff.of(&tables::USER_LINK)? {
+    for key in keys {
         let (id, user) = provisioning::parse_user_link_key(&key)?;
-        let earlier = before.as_ref().and_then(remote_user);
-        if let Some(client) = clients.get(&id)
-            && let Some(remote) = after.as_ref().and_then(remote_user)
-            && earlier != Some(remote)
-        {
-            changes.push(LinkChange {
-                user,
-                client: client.clone(),
-                provisioning: id,
-                remote,
-                is_first: earlier.is_none(),
-            });
+        let Some(client) = clients.get(&id) else { continue };
+
+        let links = [
+            find_link(&diff.before(), diff.account, id, user)?,
+            find_link(diff.after, diff.account, id, user)?,
+        ];
+        let [before, after] =
+            links.map(|found| found.map(|(link, evidence)| LinkFacts::new(&link, &evidence, level)));
+        let change = LinkChange {
+            user,
+            client: client.clone(),
+            provisioning: id,
+            before: before.unwrap_or_default(),
+            after,
+        };
+        if level >= level::EVIDENCE || change.find_news(level).is_some() {
+            changes.push(change);
         }
     }
     Ok(changes)
+}
+
+/// Why the account may be active, although no further request will be sent.
+pub(super) fn find_doubt(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+    user: UserId,
+) -> Result<Option<Delay>, Rejection> {
+    let Some(settings) = provisioning::find(rows, account, client)? else { return Ok(None) };
+    let found = find_link(rows, account, settings.value.id, user)?;
+    Ok(found.and_then(|(link, evidence)| judge_evidence(&link, &evidence)))
 }
 
 /// Why the application has not confirmed a deactivation yet. `None` if none will be sent.
@@ -78,6 +132,27 @@ pub(super) fn judge_deactivation(
         State::Pending(error.map_or(Delay::Queued, |error| Delay::Unavailable(error.detail.to_string())))
     };
     Ok(Some(state))
+}
+
+fn find_link(
+    rows: &dyn Read,
+    account: AccountId,
+    id: ProvisioningId,
+    user: UserId,
+) -> Result<Option<(UserLink, Evidence)>, Rejection> {
+    let Some(link) = provisioning::find_user_link(rows, account, id, user)? else { return Ok(None) };
+    Ok(Some((link.value, provisioning::evidence_of(rows, account, id, user)?)))
+}
+
+fn judge_evidence(link: &UserLink, evidence: &Evidence) -> Option<Delay> {
+    if evidence.is_match_held() {
+        return Some(Delay::Held);
+    }
+    match evidence.judge(link)?.outcome {
+        Outcome::NoMatch => Some(Delay::NoMatch),
+        Outcome::ActiveNotShown => Some(Delay::ActiveNotShown),
+        Outcome::Inactive | Outcome::Gone | Outcome::Accepted => None,
+    }
 }
 
 /// `None` if nothing was ever sent.

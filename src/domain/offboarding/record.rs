@@ -8,15 +8,16 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use super::allowed::Rules;
 use super::assumed::{self, AssumedUse, Candidates};
 use super::items::{self, Clients, Item};
-use super::{logouts, tokens, uses};
+use super::{logouts, notes, tokens, uses};
 use crate::openid::client::ClientId;
 use crate::rows::tables;
 use crate::user::{self, User, UserStatus};
 use crate::{
     AccountId, Context, Lifetime, Noun, Principal, Read, Rejection, Reply, Timestamp, UserId, audit, level,
-    lockout,
+    lockout, sign_in,
 };
 
 /// What cannot be derived from the uses.
@@ -49,6 +50,10 @@ pub struct Report {
     /// `None` for an active user, and for one who never had access.
     pub ended_at: Option<Timestamp>,
     pub items: Vec<Item>,
+    /// The other applications that admitted the user.
+    pub unopened: Vec<Item>,
+    /// Whether these must be confirmed too: the setting `strict_offboarding`. A reader may set it.
+    pub is_strict: bool,
 }
 
 /// Where a user stands.
@@ -67,9 +72,11 @@ pub(super) enum Phase {
 pub const KEPT_AFTER_DELETION: Lifetime = Lifetime::from_secs(90 * 86_400);
 
 impl Report {
-    /// Whether the user is inactive, and access has ended in every application.
+    /// Whether the user is inactive, and all items that count have ended.
     pub fn is_complete(&self) -> bool {
-        self.status != UserStatus::Active && self.items.iter().all(Item::has_ended)
+        self.status != UserStatus::Active
+            && self.items.iter().all(Item::has_ended)
+            && (!self.is_strict || self.unopened.iter().all(Item::has_ended))
     }
 }
 
@@ -106,6 +113,19 @@ impl Offboarding {
     ) -> Result<Vec<Item>, Rejection> {
         items::list(rows, account, user, (Some(self), &self.assumed), clients)
     }
+
+    fn add_unopened(
+        &self,
+        context: &Context<'_>,
+        user: UserId,
+        items: &mut Vec<Item>,
+        clients: &mut Clients,
+    ) -> Result<(), Rejection> {
+        let known = (Some(self), items.as_slice());
+        let unopened = items::list_unopened(context.rows, context.account, user, known, context.at, clients)?;
+        items.extend(unopened);
+        Ok(())
+    }
 }
 
 impl Phase {
@@ -141,33 +161,49 @@ pub fn find(
     user: UserId,
     now: Timestamp,
 ) -> Result<Option<Report>, Rejection> {
-    let candidates = &mut Candidates::default();
-    let clients = &mut Clients::default();
+    find_with(rows, account, user, now, &mut Clients::default())
+}
 
-    let (status, ended_at, items) = match Phase::of(rows, account, user, now)? {
+/// Like [`find`], for one of many users.
+pub(super) fn find_with(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    now: Timestamp,
+    clients: &mut Clients,
+) -> Result<Option<Report>, Rejection> {
+    let candidates = &mut Candidates::default();
+    let phase = Phase::of(rows, account, user, now)?;
+    let is_draft = matches!(phase, Phase::Draft(_));
+
+    let mut assumed_if_active = Vec::new();
+    let (status, offboarding) = match phase {
         Phase::Active(found) => {
-            let assumed = candidates.select_for(rows, account, &found)?;
-            (UserStatus::Active, None, items::list(rows, account, user, (None, &assumed), clients)?)
+            assumed_if_active = candidates.select_for(rows, account, &found)?;
+            (UserStatus::Active, None)
         }
-        Phase::Stored(status, stored) => {
-            (status, Some(stored.ended_at), stored.list_items(rows, account, user, clients)?)
-        }
+        Phase::Stored(status, stored) => (status, Some(stored)),
         Phase::Draft(found) => {
             if found.status == UserStatus::Deleted && assumed::is_untracked(rows, found.updated_at)? {
                 return Ok(None);
             }
-
-            let draft = Offboarding::draft(rows, account, &found, candidates)?;
-            let items = draft.list_items(rows, account, user, clients)?;
-            (found.status, (!items.is_empty()).then_some(draft.ended_at), items)
+            (found.status, Some(Offboarding::draft(rows, account, &found, candidates)?))
         }
         Phase::Removed => {
-            let draft = Offboarding::new(rows, account, user, now, Vec::new())?;
-            (UserStatus::Deleted, Some(now), draft.list_items(rows, account, user, clients)?)
+            (UserStatus::Deleted, Some(Offboarding::new(rows, account, user, now, Vec::new())?))
         }
         Phase::Expired => return Ok(None),
     };
-    Ok(Some(Report { user, status, ended_at, items }))
+
+    let offboarding = offboarding.as_ref();
+    let assumed = offboarding.map_or(&assumed_if_active, |offboarding| &offboarding.assumed);
+    let items = items::list(rows, account, user, (offboarding, assumed.as_slice()), clients)?;
+    let unopened = items::list_unopened(rows, account, user, (offboarding, items.as_slice()), now, clients)?;
+
+    let ended_at =
+        offboarding.filter(|_| !is_draft || !items.is_empty()).map(|offboarding| offboarding.ended_at);
+    let is_strict = sign_in::has_strict_offboarding(rows, account)?;
+    Ok(Some(Report { user, status, ended_at, items, unopened, is_strict }))
 }
 
 /// At most `limit` incomplete offboardings that follow `after`, ordered by user ID.
@@ -178,6 +214,7 @@ pub fn list_incomplete(
     limit: usize,
     now: Timestamp,
 ) -> Result<Vec<Report>, Rejection> {
+    let clients = &mut Clients::default();
     let mut reports = Vec::new();
     let mut cursor = after.map(|id| id.uuid().as_bytes().to_vec());
 
@@ -185,7 +222,7 @@ pub fn list_incomplete(
     while reports.len() < limit
         && let Some((key, _)) = tables::OPEN_OFFBOARDING.scan(rows, account, &[], cursor.as_deref(), 1)?.pop()
     {
-        let found = find(rows, account, parse_user(&key)?, now)?;
+        let found = find_with(rows, account, parse_user(&key)?, now, clients)?;
         reports.extend(found.filter(|report| report.status != UserStatus::Active && !report.is_complete()));
         cursor = Some(key);
     }
@@ -203,7 +240,8 @@ pub(super) fn reconcile(context: &mut Context<'_>, users: &BTreeSet<UserId>) -> 
             Phase::Active(_) => reset(context, user)?,
             Phase::Stored(_, stored) => {
                 let items = stored.list_items(context.rows, context.account, user, clients)?;
-                update(context, user, stored, &items)?
+                let is_erased = notes::erase_logins(context, user)?;
+                update(context, user, stored, items, clients)? || is_erased
             }
             Phase::Draft(found) => {
                 let draft = Offboarding::draft(context.rows, context.account, &found, candidates)?;
@@ -213,14 +251,14 @@ pub(super) fn reconcile(context: &mut Context<'_>, users: &BTreeSet<UserId>) -> 
                 }
 
                 save(context, user, &draft)?;
-                update(context, user, draft, &items)?;
+                update(context, user, draft, items, clients)?;
                 true
             }
             Phase::Removed => {
                 let draft = Offboarding::new(context.rows, context.account, user, context.at, Vec::new())?;
                 let items = draft.list_items(context.rows, context.account, user, clients)?;
                 save(context, user, &draft)?;
-                update(context, user, draft, &items)?;
+                update(context, user, draft, items, clients)?;
                 true
             }
             Phase::Expired => erase(context, user)?,
@@ -231,16 +269,29 @@ pub(super) fn reconcile(context: &mut Context<'_>, users: &BTreeSet<UserId>) -> 
 
 /// Stores the draft of a user who is about to be deleted, while the groups and roles are still there. The guard does the rest.
 pub(crate) fn keep_draft(context: &mut Context<'_>, user: &User) -> Result<(), Rejection> {
-    if context.level < level::OFFBOARDING
-        || user.is_active()
-        || is_stored(context.rows, context.account, user.id)
-    {
+    if context.level < level::OFFBOARDING || user.is_active() {
         return Ok(());
+    }
+    if let Some(stored) = find_stored(context.rows, context.account, user.id)? {
+        return keep_allowed(context, user.id, stored.ended_at);
     }
 
     let draft = Offboarding::draft(context.rows, context.account, user, &mut Candidates::default())?;
-    let has_items = !draft.assumed.is_empty() || uses::has_any(context.rows, context.account, user.id);
-    if has_items { save(context, user.id, &draft) } else { Ok(()) }
+    if draft.assumed.is_empty() && !uses::has_any(context.rows, context.account, user.id) {
+        return notes::clear(context, user.id);
+    }
+    save(context, user.id, &draft)?;
+    keep_allowed(context, user.id, draft.ended_at)
+}
+
+/// Stores which applications admit a leaver, unless the guard has.
+fn keep_allowed(context: &mut Context<'_>, user: UserId, ended_at: Timestamp) -> Result<(), Rejection> {
+    if context.level < level::EVIDENCE || notes::of(context.rows, context.account, user)?.allowed.is_some() {
+        return Ok(());
+    }
+
+    let allowed = Rules::default().select_for(context.rows, context.account, user, ended_at)?;
+    notes::edit(context, user, |notes| notes.allowed = Some(allowed)).map(drop)
 }
 
 /// Ends the open items of one application. The guard does the rest, so that `user.offboarded` follows the record of this command.
@@ -258,7 +309,11 @@ pub(super) fn confirm(
         Phase::Expired => return Err(Rejection::NotFound(Noun::User)),
     };
 
-    let mut items = offboarding.list_items(rows, account, user, &mut Clients::default())?;
+    let clients = &mut Clients::default();
+    let mut items = offboarding.list_items(rows, account, user, clients)?;
+    if context.level >= level::EVIDENCE {
+        offboarding.add_unopened(context, user, &mut items, clients)?;
+    }
     items.retain(|item| item.client == confirmation.client);
     if items.is_empty() {
         return Err(Rejection::NotFound(Noun::Client));
@@ -267,6 +322,8 @@ pub(super) fn confirm(
         return Ok(Reply::Changed(false));
     }
 
+    keep_allowed(context, user, offboarding.ended_at)?;
+    notes::keep_login(context, user, confirmation.by)?;
     offboarding.confirmations.retain(|earlier| earlier.client != confirmation.client);
     offboarding.confirmations.push(confirmation);
     save(context, user, &offboarding)?;
@@ -281,6 +338,7 @@ pub(super) fn reset(context: &mut Context<'_>, user: UserId) -> Result<bool, Rej
 
     tables::USER_OFFBOARDING.delete(context.rows, context.account, user.uuid().as_bytes());
     set_open(context, user, false)?;
+    notes::clear(context, user)?;
     logouts::forget_failures(context, user)?;
     Ok(true)
 }
@@ -319,8 +377,13 @@ fn update(
     context: &mut Context<'_>,
     user: UserId,
     stored: Offboarding,
-    items: &[Item],
+    mut items: Vec<Item>,
+    clients: &mut Clients,
 ) -> Result<bool, Rejection> {
+    if sign_in::has_strict_offboarding(context.rows, context.account)? {
+        stored.add_unopened(context, user, &mut items, clients)?;
+    }
+
     let is_complete = items.iter().all(Item::has_ended);
     let is_changed = set_open(context, user, !is_complete)?;
     if !is_complete || items.is_empty() || stored.is_announced {

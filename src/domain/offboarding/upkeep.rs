@@ -1,10 +1,11 @@
-//! Finds the offboardings that the guard cannot keep current: they have expired, or a restore has changed them together with any
-//! number of others.
+//! Finds the offboardings that the guard cannot keep current: they have expired, or a restore or a setting has changed them together
+//! with any number of others.
 
 use std::collections::BTreeSet;
 
+use super::items::Clients;
 use super::record::{self, Phase};
-use super::uses;
+use super::{notes, uses};
 use crate::rows::tables;
 use crate::{AccountId, Read, Rejection, Timestamp, UserId, user};
 
@@ -13,9 +14,10 @@ pub(super) const MAX_USERS: usize = 100;
 
 /// Some users for whom [`Reconcile`](super::OffboardingCommand::Reconcile) has work. Reads all uses of the account.
 pub fn find_outdated(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Vec<UserId>, Rejection> {
+    let clients = &mut Clients::default();
     let mut outdated = Vec::new();
     for user in list_candidates(rows, account)? {
-        if is_outdated(rows, account, user, now)? {
+        if is_outdated(rows, account, user, now, clients)? {
             outdated.push(user);
         }
         if outdated.len() == MAX_USERS {
@@ -40,12 +42,19 @@ fn list_candidates(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<UserI
     Ok(users)
 }
 
-fn is_outdated(rows: &dyn Read, account: AccountId, user: UserId, now: Timestamp) -> Result<bool, Rejection> {
-    let find_report = || record::find(rows, account, user, now);
+fn is_outdated(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    now: Timestamp,
+    clients: &mut Clients,
+) -> Result<bool, Rejection> {
+    let mut find_report = || record::find_with(rows, account, user, now, clients);
     Ok(match Phase::of(rows, account, user, now)? {
         Phase::Active(_) => record::is_stored(rows, account, user),
         Phase::Stored(..) => {
             find_report()?.is_some_and(|report| report.is_complete() == record::is_open(rows, account, user))
+                || !notes::list_erased(rows, account, user)?.is_empty()
         }
         Phase::Draft(_) => find_report()?.is_some_and(|report| !report.items.is_empty()),
         Phase::Removed | Phase::Expired => true,

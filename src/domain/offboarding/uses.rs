@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::logouts::LastLogout;
-use super::{record, remote_accounts};
+use super::{last_use, record, remote_accounts};
 use crate::openid::client::{self, Client, ClientId};
 use crate::openid::logout::KEPT;
 use crate::openid::{cli_client, consent};
@@ -76,13 +76,26 @@ pub(crate) fn note_sign_in(
         if !is_tracked && used.untracked_at.is_none_or(|at| at.plus(KEPT) <= now) {
             used.untracked_at = Some(now);
         }
-    })
+    })?;
+
+    if way == Way::OwnSession {
+        remote_accounts::note_sign_in(context, user, client)?;
+    }
+    last_use::note(context, user, client)
 }
 
 impl Use {
     /// The application may have a session again that no logout has ended.
     pub(super) fn forget_acknowledgement(&mut self) {
         self.logout = self.logout.filter(|last| !matches!(last, LastLogout::Acknowledged { .. }));
+    }
+
+    /// A restore has lost the sign-ins until then, and what their logout tokens need.
+    pub(super) fn assume_lost_session(&mut self, until: Timestamp) {
+        self.untracked_at = self.untracked_at.max(Some(until));
+        if matches!(self.logout, Some(LastLogout::Acknowledged { at }) if at < until) {
+            self.forget_acknowledgement();
+        }
     }
 
     /// Whether a session that no logout token ends may have lasted until then.
@@ -183,6 +196,7 @@ pub(super) fn erase_all(context: &mut Context<'_>, user: UserId) -> Result<(), R
     for (client, _) in list(context.rows, context.account, user)? {
         tables::APPLICATION_USE.forget(context.rows, context.account, &key(user, &client));
         remote_accounts::erase(context, user, &client);
+        last_use::erase(context, user, &client);
     }
     Ok(())
 }

@@ -24,8 +24,10 @@ pub enum Change {
     Client(ClientId),
     /// No user, but when this application is sent to: it may be disabled or enabled, or a sync requested.
     Status(ClientId),
-    /// This link. Mostly the leader's own write, but an administrator may have forgotten it.
+    /// This link. Mostly the leader's own write, but an administrator may have forgotten or confirmed it.
     Link(ProvisioningId, UserId),
+    /// The queue of orphaned accounts.
+    Orphans(ProvisioningId),
     /// All users of all applications: nested groups, the roles of a group, or many memberships at once.
     Wide,
 }
@@ -34,7 +36,7 @@ pub enum Change {
 type Classify = fn(&[u8]) -> Option<Change>;
 
 /// Each table's tag, with the meaning of its keys.
-const WATCHED: [(u8, Classify); 17] = [
+const WATCHED: [(u8, Classify); 20] = [
     (tables::USER.tag(), of_user),
     (tables::OWN_EMAIL.tag(), of_user),
     (tables::CONFIRMED_EMAIL.tag(), of_user),
@@ -52,6 +54,9 @@ const WATCHED: [(u8, Classify); 17] = [
     (tables::OPENID_CLIENT.tag(), of_status),
     (tables::PROVISIONING_STATUS.tag(), of_status),
     (tables::USER_LINK.tag(), of_link),
+    (tables::LINK_EVIDENCE.tag(), of_link),
+    (tables::ORPHAN.tag(), of_orphan),
+    (tables::RESTORED_AT.tag(), |_| Some(Change::Wide)),
 ];
 
 /// The prefixes of the keys that [`classify`] knows.
@@ -96,4 +101,8 @@ fn of_status(key: &[u8]) -> Option<Change> {
 
 fn of_link(key: &[u8]) -> Option<Change> {
     parse_user_link_key(key).ok().map(|(id, user)| Change::Link(id, user))
+}
+
+fn of_orphan(key: &[u8]) -> Option<Change> {
+    Some(Change::Orphans(ProvisioningId::new(Uuid::from_bytes(*key.first_chunk()?))))
 }

@@ -1,8 +1,11 @@
 //! The commands of outbound provisioning, and who may send them.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
-use super::{ProvisioningChanges, Record, record, settings, status};
+use super::orphans::{self, OrphanResult};
+use super::{Evidence, ProvisioningChanges, Record, hold, record, settings, status};
 use crate::authority::{Me, permission, system_only};
 use crate::openid::access::Access;
 use crate::openid::assurance::Assurance;
@@ -38,6 +41,29 @@ pub enum ProvisioningCommand {
     Notify {
         client: ClientId,
     },
+    /// Like `Record`, with the evidence for its users. That of a skipped entry is skipped too.
+    RecordWithEvidence {
+        record: Record,
+        evidence: BTreeMap<UserId, Evidence>,
+    },
+    /// Ends the hold of a user, if it is still about this account.
+    ConfirmLink {
+        client: ClientId,
+        user: UserId,
+        remote_id: String,
+    },
+    /// Queues the deactivation of accounts that belong to no allowed user. `id` says which server has listed them.
+    DeactivateOrphans {
+        client: ClientId,
+        id: ProvisioningId,
+        remote_ids: Vec<String>,
+    },
+    /// Stores the results of these deactivations, by remote ID.
+    RecordOrphans {
+        client: ClientId,
+        id: ProvisioningId,
+        results: Vec<(String, OrphanResult)>,
+    },
 }
 
 impl Rule for ProvisioningCommand {
@@ -50,23 +76,43 @@ impl Rule for ProvisioningCommand {
             Self::Record(_) | Self::Notify { .. } => {
                 Spec::new(level::PROVISIONING, Callers::System).standalone(UNAUDITED).unaudited()
             }
+            Self::ConfirmLink { .. } | Self::DeactivateOrphans { .. } => {
+                Spec::new(level::EVIDENCE, Callers::SignedIn)
+            }
+            Self::RecordWithEvidence { .. } | Self::RecordOrphans { .. } => {
+                Spec::new(level::EVIDENCE, Callers::System).standalone(UNAUDITED).unaudited()
+            }
         }
     }
 
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
-            Self::Set { .. } | Self::Delete { .. } | Self::Sync { .. } | Self::ForgetUser { .. } => {
-                may_change(me)
-            }
-            Self::Record(_) | Self::Notify { .. } => Err(system_only()),
+            Self::Set { .. }
+            | Self::Delete { .. }
+            | Self::Sync { .. }
+            | Self::ForgetUser { .. }
+            | Self::ConfirmLink { .. }
+            | Self::DeactivateOrphans { .. } => may_change(me),
+            Self::Record(_)
+            | Self::Notify { .. }
+            | Self::RecordWithEvidence { .. }
+            | Self::RecordOrphans { .. } => Err(system_only()),
         }
     }
 
     /// Pausing and forgetting count too: they let a leaver keep an account. A sync sends only what is due anyway.
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(match self {
-            Self::Set { .. } | Self::Delete { .. } | Self::ForgetUser { .. } => true,
-            Self::Sync { .. } | Self::Record(_) | Self::Notify { .. } => false,
+            Self::Set { .. }
+            | Self::Delete { .. }
+            | Self::ForgetUser { .. }
+            | Self::ConfirmLink { .. }
+            | Self::DeactivateOrphans { .. } => true,
+            Self::Sync { .. }
+            | Self::Record(_)
+            | Self::Notify { .. }
+            | Self::RecordWithEvidence { .. }
+            | Self::RecordOrphans { .. } => false,
         })
     }
 
@@ -75,7 +121,14 @@ impl Rule for ProvisioningCommand {
             Self::Set { client, .. } | Self::Delete { client } => {
                 vec![Effect::Changes(Audited::Provisioning(client))]
             }
-            Self::Sync { .. } | Self::ForgetUser { .. } | Self::Record(_) | Self::Notify { .. } => vec![],
+            Self::Sync { .. }
+            | Self::ForgetUser { .. }
+            | Self::Record(_)
+            | Self::Notify { .. }
+            | Self::ConfirmLink { .. }
+            | Self::DeactivateOrphans { .. }
+            | Self::RecordWithEvidence { .. }
+            | Self::RecordOrphans { .. } => vec![],
         }
     }
 
@@ -85,7 +138,13 @@ impl Rule for ProvisioningCommand {
             Self::Delete { client } => settings::delete(context, client),
             Self::Sync { client } => status::request_sync(context, client),
             Self::ForgetUser { client, user } => record::forget_user(context, client, *user),
-            Self::Record(record) => record.apply(context),
+            Self::Record(record) => record.apply(context, &BTreeMap::new()),
+            Self::RecordWithEvidence { record, evidence } => record.apply(context, evidence),
+            Self::ConfirmLink { client, user, remote_id } => hold::confirm(context, client, *user, remote_id),
+            Self::DeactivateOrphans { client, id, remote_ids } => {
+                orphans::queue(context, client, *id, remote_ids)
+            }
+            Self::RecordOrphans { client, id, results } => orphans::record(context, client, *id, results),
             Self::Notify { client } => status::notify(context, client),
         }
     }
@@ -98,7 +157,14 @@ impl Rule for ProvisioningCommand {
             Self::ForgetUser { client, user } => {
                 ("provisioning.forget-user", record::describe_link(client, *user))
             }
-            Self::Record(_) | Self::Notify { .. } => ("", String::new()),
+            Self::ConfirmLink { client, user, .. } => {
+                ("provisioning.confirm-link", record::describe_link(client, *user))
+            }
+            Self::DeactivateOrphans { client, .. } => ("provisioning.reconcile", format!("client/{client}")),
+            Self::Record(_)
+            | Self::Notify { .. }
+            | Self::RecordWithEvidence { .. }
+            | Self::RecordOrphans { .. } => ("", String::new()),
         }
     }
 }

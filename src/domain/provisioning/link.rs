@@ -222,6 +222,9 @@ pub(super) fn set_user_link(
     move_entry(&tables::LINK_REMOTE_ID, rows, account, remote_keys, user.uuid())?;
     move_entry(&tables::LINK_WAITING, rows, account, waiting_keys, &())?;
 
+    if after.is_none() {
+        tables::LINK_EVIDENCE.set(rows, account, &link_key(id, user.uuid()), None)?;
+    }
     tables::USER_LINK.set(rows, account, &link_key(id, user.uuid()), after.as_ref())?;
     Ok(true)
 }
@@ -253,7 +256,7 @@ pub(crate) fn erase_user(context: &mut Context<'_>, user: UserId) -> Result<(), 
         let link = find_user_link(context.rows, context.account, row.value.id, user)?;
         set_user_link(context, row.value.id, user, link.map(|link| link.value))?;
     }
-    Ok(())
+    super::trust::forget_user(context, user)
 }
 
 /// Deletes a page of forgotten links.
@@ -264,6 +267,8 @@ pub(crate) fn purge_links(
 ) -> Result<Position, Rejection> {
     let has_more = delete_page(context, &tables::LINK_WAITING, id, step)?
         || delete_page(context, &tables::LINK_REMOTE_ID, id, step)?
+        || delete_page(context, &tables::ORPHAN, id, step)?
+        || delete_page(context, &tables::LINK_EVIDENCE, id, step)?
         || delete_page(context, &tables::GROUP_LINK, id, step)?
         || delete_page(context, &tables::USER_LINK, id, step)?;
 
@@ -334,7 +339,7 @@ fn delete_page<V: Serialize + DeserializeOwned>(
 }
 
 /// The key of the link of a user or group.
-fn link_key(id: ProvisioningId, linked: &Uuid) -> Vec<u8> {
+pub(super) fn link_key(id: ProvisioningId, linked: &Uuid) -> Vec<u8> {
     [*id.uuid().as_bytes(), *linked.as_bytes()].concat()
 }
 

@@ -22,9 +22,12 @@ use crate::ldap::app_password::AppPassword;
 use crate::lockout::{Attempts, Count, Known};
 use crate::mail::ConfirmedEmail;
 use crate::membership::Membership;
+use crate::offboarding::allowed::LostGrant;
 use crate::offboarding::assumed::AssumedUse;
 use crate::offboarding::logouts::LastLogout;
+use crate::offboarding::notes::OffboardingNotes;
 use crate::offboarding::record::{Confirmation, Offboarding};
+use crate::offboarding::remote_accounts::RemoteAccounts;
 use crate::offboarding::uses::{RemoteUser, Use};
 use crate::openid::assertion::UsedAssertion;
 use crate::openid::client::Client;
@@ -33,7 +36,7 @@ use crate::openid::federated::FederatedCredential;
 use crate::openid::key::Key;
 use crate::openid::secret::ClientSecret;
 use crate::password_source::PasswordSource;
-use crate::provisioning::{Fault, GroupLink, Progress, Provisioning, UserLink};
+use crate::provisioning::{Evidence, Fault, Finding, GroupLink, Hold, Progress, Provisioning, UserLink};
 use crate::resource::Registered;
 use crate::role::Role;
 use crate::rows::{Table, next_account, tables};
@@ -269,6 +272,12 @@ has_times! {
     UserLink { progress, error } but { user_name, match_email, remote_id, groups, was_active };
     GroupLink { error } but { name, remote_id, is_confirmed };
     Fault { at } but { detail };
+    Evidence { deactivation, hold, checked_restore } but { origin, has_shown_active };
+    Finding { at } but { outcome };
+    Hold { since } but { reason, remote_id };
+    RemoteAccounts { verified_at } but { latest, has_unlinked, was_linked, has_own_account };
+    OffboardingNotes { lost } but { allowed, logins };
+    LostGrant { at } but { grant };
     UserMark { password_set_at } but { user, is_matched, epoch, is_disabled, is_verified, digests, groups, roles };
 }
 

@@ -34,7 +34,7 @@ macro_rules! tags {
 tags! {
     USER, USER_NAME, USER_EMAIL, PASSWORD, AWAITED_PASSWORD, CONFIRMED_EMAIL, VOUCHED_EMAIL, OWN_EMAIL, TRUSTED_EMAIL, FACTOR,
     FAILED_CODES, IDENTITY, OWN_IDENTITY, MAPPED_MEMBER, GROUP_MEMBER, MEMBER_GROUP, CREDENTIAL_AUTHORS, LASTING_REVOCATION,
-    LDAP_PASSWORD_VERSION, SERVICE, OPENID_CLIENT, DEAD_LETTER, NON_OPERATOR_AUTHORS
+    LDAP_PASSWORD_VERSION, SERVICE, OPENID_CLIENT, DEAD_LETTER, NON_OPERATOR_AUTHORS, UNTRUSTED_VALUES
 }
 
 /// The account in the cluster and in the backup. Identities are merged before users, and users before all other tables here.
@@ -74,6 +74,9 @@ impl Revoked<'_> {
                 if self.is_marked(user_in(rest)?)? =>
             {
                 current()
+            }
+            UNTRUSTED_VALUES if self.is_marked(user_in(rest)?)? => {
+                crate::provisioning::trust::merge_rows(row.current.as_deref(), row.saved.as_deref())?
             }
             FACTOR | FAILED_CODES if self.is_marked(user_in(rest)?)? => current(),
             // Without a version, the next sync could not see that the password of the backup is outdated.

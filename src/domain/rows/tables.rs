@@ -42,8 +42,8 @@ use crate::level::{
     OPENID, RESOURCE_GUARDS, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
 use crate::level::{END_DATES, GUARDS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
+use crate::level::{EVIDENCE, LASTING_USES, OFFBOARDING};
 use crate::level::{INVITATION_END_DATES, KEPT_END_DATES, REVOKED_MIGRATIONS, TOMBSTONES};
-use crate::level::{LASTING_USES, OFFBOARDING};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::first_password::DailyCount;
@@ -53,6 +53,7 @@ use crate::mail::outbox::Mail;
 use crate::mail::server::{MailServer, OAuthClient};
 use crate::mail::text::MailText;
 use crate::membership::Membership;
+use crate::offboarding::notes::OffboardingNotes;
 use crate::offboarding::record::Offboarding;
 use crate::offboarding::remote_accounts::RemoteAccounts;
 use crate::offboarding::uses::Use;
@@ -446,7 +447,7 @@ tables! {
     /// By webhook id.
     WEBHOOK_HEADER: Header = 0xb8, since WEBHOOK_HEADERS, restore KeepCurrent, times none;
     /// By user id, then client id: only beside an `APPLICATION_USE`.
-    REMOTE_ACCOUNTS: RemoteAccounts = 0xbd, since LASTING_USES, restore KeepCurrent, times none;
+    REMOTE_ACCOUNTS: RemoteAccounts = 0xbd, since LASTING_USES, restore KeepCurrent, times shift;
     /// By user id: when the last access token expires whose session a restore has deleted.
     DROPPED_TOKENS: Timestamp = 0xbe, since LASTING_USES, restore KeepCurrent, times shift;
     /// By client id.
@@ -461,6 +462,20 @@ tables! {
     LINK_REMOTE_ID: uuid::Uuid = 0x7b, since PROVISIONING, restore KeepCurrent, times none;
     /// By provisioning id, then since when a deactivation has been waiting (big endian), then user id.
     LINK_WAITING: () = 0x7c, since PROVISIONING, restore KeepCurrent, times none;
+    /// By the key of a `USER_LINK`.
+    LINK_EVIDENCE: provisioning::Evidence = 0x5b, since EVIDENCE, restore KeepCurrent, times shift;
+    /// By provisioning id, then the state (one byte), then the remote ID.
+    ORPHAN: provisioning::orphans::Orphan = 0x5c, since EVIDENCE, restore OnlyCurrent, times dropped;
+    /// By user id: the values that link no existing account without a confirmation.
+    UNTRUSTED_VALUES: provisioning::UserValues = 0x5d, since EVIDENCE, restore FromBackup, times none;
+    /// The last restore at which the account had a provisioned client.
+    RESTORED_AT: Timestamp = 0x5e, since EVIDENCE, restore KeepCurrent, times shift;
+    /// By user id. It outlives the user, like `USER_OFFBOARDING`.
+    OFFBOARDING_NOTES: OffboardingNotes = 0x5f, since EVIDENCE, restore KeepCurrent, times shift;
+    /// By user id, then client id: only beside an `APPLICATION_USE`.
+    LAST_USE: Timestamp = 0x66, since EVIDENCE, restore KeepCurrent, times shift;
+    /// The setting `strict_offboarding`.
+    STRICT_OFFBOARDING: bool = 0x67, since EVIDENCE, restore FromBackup, times none;
     /// By group id, then the id of a group inside it.
     GROUP_CHILD: Membership = 0xc0, since BINDINGS, restore FromBackup, times shift;
     /// By group id, then the id of a group that contains it.

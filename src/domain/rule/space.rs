@@ -435,8 +435,13 @@ impl ProvisioningCommand {
     fn frees_space(&self) -> bool {
         match self {
             // No deactivation is sent before it is recorded.
-            Self::Delete { .. } | Self::ForgetUser { .. } | Self::Record(_) => true,
-            Self::Set { .. } | Self::Sync { .. } | Self::Notify { .. } => false,
+            Self::Delete { .. }
+            | Self::ForgetUser { .. }
+            | Self::Record(_)
+            | Self::DeactivateOrphans { .. }
+            | Self::RecordWithEvidence { .. }
+            | Self::RecordOrphans { .. } => true,
+            Self::Set { .. } | Self::Sync { .. } | Self::Notify { .. } | Self::ConfirmLink { .. } => false,
         }
     }
 }

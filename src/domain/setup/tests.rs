@@ -134,6 +134,7 @@ fn one_command_sets_everything_up_and_a_second_changes_nothing() {
     assert!(crate::sign_in::passkeys_enable_mfa(&rows, DEFAULT));
     assert_eq!(crate::sign_in::has_mfa_for_resource_roles(&rows, DEFAULT), Ok(true));
     assert_eq!(crate::sign_in::reviews_manual_grants(&rows, DEFAULT), Ok(true));
+    assert_eq!(crate::sign_in::has_strict_offboarding(&rows, DEFAULT), Ok(true));
     assert_eq!(["main", "fernway"].map(|name| slug::resolve(&rows, name).unwrap()), [Some(DEFAULT); 2]);
     assert_eq!(events(&rows, CLUSTER), ["openid-base.set", "sign-up.update", "cluster.set-up"]);
     let of_users = events(&rows, DEFAULT).into_iter().filter(|event| event.starts_with("user."));

@@ -1,5 +1,7 @@
 //! Tests the settings and links of outbound SCIM, and where they meet deletions, restores and previews.
 
+mod ownership;
+
 use std::collections::BTreeSet;
 
 use uuid::Uuid;

@@ -84,6 +84,7 @@ impl Facts {
             .with("passkeys_enable_mfa", sign_in::passkeys_enable_mfa(rows, account))
             .with("mfa_for_resource_roles", sign_in::has_mfa_for_resource_roles(rows, account)?)
             .with("review_manual_grants", sign_in::reviews_manual_grants(rows, account)?)
+            .with("strict_offboarding", sign_in::has_strict_offboarding(rows, account)?)
             .with("session_lifetime_s", lifetime.seconds())
             .with("keep_signed_in_days", kept_days)
             .with("users_change_names", changes_names)

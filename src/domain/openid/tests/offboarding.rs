@@ -1,5 +1,7 @@
 //! Tests what an offboarding says about each application, and when it is complete.
 
+mod evidence;
+
 use super::logouts::signed_in;
 use super::*;
 use crate::audit::{self, Trail};
@@ -109,8 +111,14 @@ impl World {
         }));
     }
 
-    /// Each ID has its own URL. User 2 becomes active there.
+    /// User 2 becomes active there.
     fn provision_at(&mut self, id: ProvisioningId) {
+        self.connect_at(id);
+        self.link(Progress::Active { digest: [0; 16], at: self.at() }, None);
+    }
+
+    /// Each ID has its own URL.
+    fn connect_at(&mut self, id: ProvisioningId) {
         let url = ProvisioningUrl::parse(&format!("https://scim.example.com/{}", id.uuid())).unwrap();
         let changes = ProvisioningChanges {
             token: Some(Token { url: url.clone(), sealed: Sealed::new(vec![1]) }),
@@ -119,16 +127,19 @@ impl World {
             ..ProvisioningChanges::default()
         };
         self.act(Action::Provisioning(ProvisioningCommand::Set { client: orders(), id, changes }));
-        self.link(Progress::Active { digest: [0; 16], at: self.at() }, None);
     }
 
     fn link(&mut self, progress: Progress, error: Option<Fault>) {
+        let remote_id = Some("42".to_owned());
+        let link = UserLink { remote_id, progress, error, ..UserLink::new("user-2@example.com".to_owned()) };
+        self.act(Action::Provisioning(ProvisioningCommand::Record(self.record_of(link))));
+    }
+
+    fn record_of(&self, link: UserLink) -> Record {
         let id = provisioning::find(&self.rows, account(), &orders()).unwrap().unwrap().value.id;
         let stored = provisioning::find_user_link(&self.rows, account(), id, user(2)).unwrap();
-        let link = UserLink { progress, error, ..UserLink::new("user-2@example.com".to_owned()) };
         let entry = Entry { id: user(2), revision: stored.map(|row| row.revision), link: Some(link) };
-        let record = Record { client: orders(), id, users: vec![entry], groups: Vec::new(), status: None };
-        self.act(Action::Provisioning(ProvisioningCommand::Record(record)));
+        Record { client: orders(), id, users: vec![entry], groups: Vec::new(), status: None }
     }
 
     /// The user signs in, with a session of the same number plus 100, and confirms for user 2.

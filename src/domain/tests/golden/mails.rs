@@ -32,6 +32,7 @@ pub(super) fn sign_in_settings() -> Vec<SignInSetting> {
         SignInSetting::KeepSignedInDays(7),
         SignInSetting::MfaForResourceRoles(true),
         SignInSetting::ReviewManualGrants(true),
+        SignInSetting::StrictOffboarding(true),
     ]
 }
 

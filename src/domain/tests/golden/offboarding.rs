@@ -1,15 +1,17 @@
 //! Samples of offboardings, and of the uses that they are derived from.
 
-use super::samples::{at, label, user};
+use super::samples::{at, group, label, user};
 use super::variants_of;
 use crate::offboarding::OffboardingCommand;
+use crate::offboarding::allowed::{DirectGrant, LostGrant};
 use crate::offboarding::assumed::AssumedUse;
 use crate::offboarding::logouts::{Delivery, LastLogout, LogoutFailure};
+use crate::offboarding::notes::OffboardingNotes;
 use crate::offboarding::record::{Confirmation, Offboarding};
 use crate::offboarding::remote_accounts::RemoteAccounts;
 use crate::offboarding::uses::{RemoteUser, Use, Way};
 use crate::openid::client::ClientId;
-use crate::{Principal, ProvisioningId};
+use crate::{Principal, ProvisioningId, RoleName};
 
 const WAYS: [Way; 2] = [Way::OwnSession, Way::Checked];
 const FAILURE: LogoutFailure = LogoutFailure::Status(503);
@@ -37,7 +39,13 @@ pub(super) fn application_use() -> Use {
 }
 
 pub(super) fn remote_accounts() -> RemoteAccounts {
-    RemoteAccounts { latest: Some(ProvisioningId::new(uuid::Uuid::from_u128(7))), has_unlinked: true }
+    RemoteAccounts {
+        latest: Some(ProvisioningId::new(uuid::Uuid::from_u128(7))),
+        has_unlinked: true,
+        was_linked: false,
+        has_own_account: true,
+        verified_at: Some(at()),
+    }
 }
 
 pub(super) fn stored() -> Offboarding {
@@ -47,6 +55,14 @@ pub(super) fn stored() -> Offboarding {
         assumed: vec![AssumedUse { client: client(), until: at(), ways: WAYS.into() }],
         confirmations: vec![Confirmation { client: client(), by: Principal::User(user()), at: at() }],
         is_announced: true,
+    }
+}
+
+pub(super) fn notes() -> OffboardingNotes {
+    OffboardingNotes {
+        lost: vec![LostGrant { grant: DirectGrant::Group(group()), at: at() }],
+        allowed: Some([client()].into()),
+        logins: [(Principal::User(user()), "alice".to_owned())].into(),
     }
 }
 
@@ -60,4 +76,9 @@ pub(super) fn lines(text: &mut String) {
     variants_of("LogoutDelivery", &deliveries, text);
     variants_of("LogoutFailure", &[LogoutFailure::NoResponse, FAILURE], text);
     variants_of("LastLogout", &logouts, text);
+    variants_of(
+        "DirectGrant",
+        &[DirectGrant::Group(group()), DirectGrant::Role(RoleName::parse("editor").unwrap())],
+        text,
+    );
 }

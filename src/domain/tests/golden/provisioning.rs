@@ -3,13 +3,14 @@
 use super::openid::client_id;
 use super::samples::{at, group, label, sealed, user, uuid};
 use super::variants_of;
-use crate::ProvisioningId;
 use crate::openid::mapping::Source;
+use crate::provisioning::orphans::{Orphan, OrphanResult};
 use crate::provisioning::{
-    AttributeMapping, Entry, Fault, FinishedSync, GroupLink, Member, Profile, Progress, Provisioning,
-    ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, Record, Report, State, Status, Token,
-    UserLink,
+    AttributeMapping, Entry, Evidence, Fault, Finding, FinishedSync, GroupLink, Hold, HoldReason, LinkOrigin,
+    Member, Outcome, Profile, Progress, Provisioning, ProvisioningChanges, ProvisioningCommand,
+    ProvisioningUrl, Record, Report, State, Status, Token, UserLink, UserValues,
 };
+use crate::{Principal, ProvisioningId};
 
 pub(super) fn id() -> ProvisioningId {
     ProvisioningId::new(uuid(0xaa))
@@ -41,8 +42,20 @@ pub(super) fn commands() -> Vec<ProvisioningCommand> {
         ProvisioningCommand::Delete { client: client_id() },
         ProvisioningCommand::Sync { client: client_id() },
         ProvisioningCommand::ForgetUser { client: client_id(), user: user() },
-        ProvisioningCommand::Record(record),
+        ProvisioningCommand::Record(record.clone()),
         ProvisioningCommand::Notify { client: client_id() },
+        ProvisioningCommand::RecordWithEvidence { record, evidence: [(user(), evidence())].into() },
+        ProvisioningCommand::ConfirmLink { client: client_id(), user: user(), remote_id: "42".to_owned() },
+        ProvisioningCommand::DeactivateOrphans {
+            client: client_id(),
+            id: id(),
+            remote_ids: vec!["42".to_owned()],
+        },
+        ProvisioningCommand::RecordOrphans {
+            client: client_id(),
+            id: id(),
+            results: vec![("42".to_owned(), OrphanResult::Sent(finding()))],
+        },
     ]
 }
 
@@ -81,6 +94,29 @@ pub(super) fn group_link() -> GroupLink {
     GroupLink { name: label(), remote_id: Some("43".to_owned()), is_confirmed: true, error: Some(fault()) }
 }
 
+pub(super) fn evidence() -> Evidence {
+    Evidence {
+        origin: Some(LinkOrigin::Matched),
+        has_shown_active: true,
+        deactivation: Some(finding()),
+        hold: Some(Hold { reason: HoldReason::Reactivation, remote_id: "42".to_owned(), since: at() }),
+        checked_restore: Some(at()),
+    }
+}
+
+pub(super) fn orphan() -> Orphan {
+    Orphan {
+        remote_id: "42".to_owned(),
+        requested_by: Some(Principal::User(user())),
+        requested_at: at(),
+        result: Some(OrphanResult::Sent(finding())),
+    }
+}
+
+pub(super) fn user_values() -> UserValues {
+    UserValues { has_email: true, has_confirmation: false, attributes: ["upn".to_owned()].into() }
+}
+
 pub(super) fn lines(text: &mut String) {
     let progress = [
         Progress::Unsent,
@@ -93,8 +129,20 @@ pub(super) fn lines(text: &mut String) {
     variants_of("ProvisioningProfile", &Profile::ALL, text);
     variants_of("ProvisioningState", &State::ALL, text);
     variants_of("LinkProgress", &progress, text);
+
+    let outcomes =
+        [Outcome::Inactive, Outcome::Gone, Outcome::Accepted, Outcome::NoMatch, Outcome::ActiveNotShown];
+    let results = [OrphanResult::Sent(finding()), OrphanResult::Failed(fault()), OrphanResult::Skipped];
+    variants_of("LinkOrigin", &[LinkOrigin::Created, LinkOrigin::Matched], text);
+    variants_of("DeactivationOutcome", &outcomes, text);
+    variants_of("HoldReason", &[HoldReason::Match, HoldReason::Reactivation], text);
+    variants_of("OrphanResult", &results, text);
 }
 
 fn fault() -> Fault {
     Fault { detail: label(), at: at() }
+}
+
+fn finding() -> Finding {
+    Finding { outcome: Outcome::Gone, at: at() }
 }

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::variants;
-use crate::credential::table::{Kind, Share};
+use crate::credential::table::{Kind, ProvisionedAccounts, Share};
 use crate::credential::{Cause, clients};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/revocation.md");
@@ -14,12 +14,18 @@ fn the_manual_shows_what_each_event_revokes() {
     for kind in Kind::ALL {
         write!(table, " {} |", heading(kind)).unwrap();
     }
-    writeln!(table, " Outlasts a restore |\n|{}", "---|".repeat(Kind::ALL.len() + 2)).unwrap();
+    writeln!(table, " Provisioned accounts | Outlasts a restore |\n|{}", "---|".repeat(Kind::ALL.len() + 3))
+        .unwrap();
     for cause in variants::all::<Cause>() {
         write!(table, "| {} |", event(cause)).unwrap();
         for (kind, share) in Kind::ALL.into_iter().zip(cause.shares()) {
             write!(table, " {} |", cell(kind, share)).unwrap();
         }
+        table.push_str(match cause.provisioned_accounts() {
+            ProvisionedAccounts::Keep => "  |",
+            ProvisionedAccounts::Deactivate => " deactivated |",
+            ProvisionedAccounts::Block => " must be inactive or unlinked first |",
+        });
         writeln!(table, " {} |", if cause.outlasts_restore() { "yes" } else { "" }).unwrap();
     }
     table.push('\n');

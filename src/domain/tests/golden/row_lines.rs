@@ -231,6 +231,12 @@ pub(super) fn lines(text: &mut String) {
         REMOTE_ACCOUNTS(b"path") = offboarding::remote_accounts();
         DROPPED_TOKENS(b"id") = offboarding::stored().ended_at;
         USER_OFFBOARDING(b"id") = offboarding::stored();
+        OFFBOARDING_NOTES(b"id") = offboarding::notes();
+        LAST_USE(b"path") = offboarding::stored().ended_at;
+        LINK_EVIDENCE(&[7; 32]) = provisioning::evidence();
+        ORPHAN(b"path") = provisioning::orphan();
+        UNTRUSTED_VALUES(b"id") = provisioning::user_values();
+        RESTORED_AT(&[]) = provisioning::settings().created_at;
         OPEN_OFFBOARDING(b"id") = ();
         USER_LOGOUT_DUE(b"path") = ();
         FAILED_SIGN_INS(b"id") = mails::failed_sign_ins();

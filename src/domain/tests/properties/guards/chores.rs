@@ -26,8 +26,10 @@ use crate::openid::federated::CredentialRef;
 use crate::openid::redirect::RedirectUri;
 use crate::openid::secret::{ClientSecretId, NewClientSecret, SecretTerms};
 use crate::password_source::{PasswordSource, SourceKind};
+use crate::provisioning::orphans::OrphanResult;
 use crate::provisioning::{
-    Entry, Progress, ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, Record, Token, UserLink,
+    Entry, Evidence, Hold, HoldReason, Progress, ProvisioningChanges, ProvisioningCommand, ProvisioningUrl,
+    Record, Token, UserLink,
 };
 use crate::saml::application::Refresh;
 use crate::saml::key::{NewKey, Owner, WARNING_DAYS};
@@ -162,6 +164,9 @@ impl Company {
             link: Some(UserLink { progress, ..UserLink::new("owner".to_owned()) }),
         }];
 
+        let hold = Some(Hold { reason: HoldReason::Match, remote_id: "1".to_owned(), since: self.world.at });
+        let held = vec![Entry { id: user, revision: None, link: Some(UserLink::new("owner".to_owned())) }];
+
         let commands = [
             ProvisioningCommand::Set { client: client(), id, changes },
             ProvisioningCommand::Record(Record {
@@ -174,6 +179,17 @@ impl Company {
             ProvisioningCommand::Notify { client: client() },
             ProvisioningCommand::Sync { client: client() },
             ProvisioningCommand::ForgetUser { client: client(), user },
+            ProvisioningCommand::RecordWithEvidence {
+                record: Record { client: client(), id, users: held, groups: Vec::new(), status: None },
+                evidence: [(user, Evidence { hold, ..Evidence::default() })].into(),
+            },
+            ProvisioningCommand::ConfirmLink { client: client(), user, remote_id: "1".to_owned() },
+            ProvisioningCommand::DeactivateOrphans { client: client(), id, remote_ids: vec!["2".to_owned()] },
+            ProvisioningCommand::RecordOrphans {
+                client: client(),
+                id,
+                results: vec![("2".to_owned(), OrphanResult::Skipped)],
+            },
             ProvisioningCommand::Delete { client: client() },
         ];
         commands.map(Action::Provisioning).into()

@@ -7,6 +7,7 @@ use super::moves::{self, Move, Staff, history};
 use crate::offboarding::record::{self, Report};
 use crate::offboarding::{OffboardingCommand, upkeep};
 use crate::rows::tables;
+use crate::sign_in::SignInSetting;
 use crate::user::UserStatus;
 use crate::{Action, Actor, Reply};
 
@@ -39,6 +40,10 @@ proptest! {
 
         run_upkeep(&mut company);
         check_list(&company)?;
+
+        // The upkeep must also catch up with the setting.
+        drop(company.run(&Actor::System, Action::ChangeSignIn(vec![SignInSetting::StrictOffboarding(true)])));
+        run_upkeep(&mut company);
     }
 }
 

@@ -1,0 +1,234 @@
+//! Tests that only accounts which are ours get changed: matches, holds, restores, orphans and the closing of the account.
+
+use super::*;
+use crate::credential::Cause;
+use crate::credential::table::ProvisionedAccounts;
+use crate::effective::Grantor;
+use crate::provisioning::orphans::{self, DEACTIVATE_ORPHAN, OrphanResult};
+use crate::provisioning::{Evidence, Finding, HOLD_USER, Hold, HoldReason, LINK_USER, Outcome};
+use crate::user::attributes::Attributes;
+use crate::user::{UserChanges, UserCommand, UserStatus};
+use crate::{Context, Email, Timestamp, authority, guard, level, mail};
+
+impl Stage {
+    fn set_email(&mut self, by: Actor, email: &str) {
+        let changes = UserChanges { email: Email::parse(email).ok(), ..UserChanges::default() };
+        self.run_as(by, Action::UpdateUser { user: self.employee, changes }).unwrap();
+    }
+
+    fn trusts(&self, source: &Source) -> bool {
+        provisioning::is_match_trusted(&self.rows, self.account, self.employee, source).unwrap()
+    }
+
+    /// Runs a part of a command, with the guards.
+    fn write_as(
+        &mut self,
+        by: &Actor,
+        write: impl FnOnce(&mut Context<'_>) -> Result<(), Rejection>,
+    ) -> Result<(), Rejection> {
+        let caller = authority::caller(&self.rows, self.account, by, self.at).unwrap();
+        let origin = Origin::default();
+        self.rows.revision += 1;
+        let revision = self.rows.revision;
+
+        let mut context = Context {
+            rows: &mut self.rows,
+            level: level::LEVEL,
+            account: self.account,
+            at: self.at,
+            revision,
+            caller: &caller,
+            origin: &origin,
+        };
+        let grantor = Grantor::of_caller(&context);
+        guard::run(&mut context, &grantor, write)
+    }
+
+    fn report_evidence(&self, link: UserLink, evidence: Evidence) -> Action {
+        let id = self.settings().id;
+        let stored = provisioning::find_user_link(&self.rows, self.account, id, self.employee).unwrap();
+        let users =
+            vec![Entry { id: self.employee, revision: stored.map(|row| row.revision), link: Some(link) }];
+        let record = Record { client: crm(), id, users, groups: Vec::new(), status: None };
+        Action::Provisioning(record.into_command(level::LEVEL, [(self.employee, evidence)].into()))
+    }
+
+    fn find_unchecked_restore(&self) -> Option<Timestamp> {
+        let settings = self.settings();
+        let evidence =
+            provisioning::evidence_of(&self.rows, self.account, settings.id, self.employee).unwrap();
+        provisioning::find_unchecked_restore(&self.rows, self.account, &settings, self.employee, &evidence)
+            .unwrap()
+    }
+}
+
+#[test]
+fn an_address_from_the_help_desk_links_nothing_whichever_row_names_its_author() {
+    for is_from_last_release in [false, true] {
+        let mut stage = set_stage();
+        assert!(stage.trusts(&Source::Email));
+        stage.set_email(stage.desk.clone(), "owner@crm.example");
+
+        let key = *stage.employee.uuid().as_bytes();
+        if is_from_last_release {
+            tables::UNTRUSTED_VALUES.delete(&mut stage.rows, stage.account, &key);
+        } else {
+            tables::CREDENTIAL_AUTHORS.delete(&mut stage.rows, stage.account, &key);
+        }
+        assert!(!stage.trusts(&Source::Email) && !stage.trusts(&Source::Login) && stage.trusts(&Source::Id));
+
+        stage.set_email(stage.administrator.clone(), "amara@crm.example");
+        assert!(stage.trusts(&Source::Email));
+    }
+}
+
+#[test]
+fn the_confirmation_of_the_owner_counts_but_not_that_of_an_import() {
+    for (by, is_trusted) in [(Actor::Anonymous, true), (set_stage().desk, false)] {
+        let mut stage = set_stage();
+        stage.set_email(stage.desk.clone(), "owner@crm.example");
+
+        let user = stage.employee;
+        let email = Email::parse("owner@crm.example").unwrap();
+        stage.write_as(&by, |context| mail::confirm_assigned(context, user, &email)).unwrap();
+        assert_eq!(stage.trusts(&Source::Email), is_trusted);
+    }
+}
+
+#[test]
+fn each_attribute_has_its_own_author() {
+    let mut stage = set_stage();
+    for (by, json, expected) in [
+        (stage.administrator.clone(), r#"{"a":1,"b":1}"#, [true, true]),
+        (stage.desk.clone(), r#"{"a":1,"b":2}"#, [true, false]),
+        (stage.administrator.clone(), r#"{"a":2,"b":2}"#, [true, false]),
+        (stage.administrator.clone(), r#"{"a":2,"b":3}"#, [true, true]),
+    ] {
+        let attributes = Attributes::new(json.to_owned()).unwrap();
+        stage
+            .run_as(by, Action::User(UserCommand::SetAttributes { user: stage.employee, attributes }))
+            .unwrap();
+        assert_eq!(
+            ["a", "b"].map(|key| stage.trusts(&Source::Attribute(Label::parse(key).unwrap()))),
+            expected,
+            "{json}"
+        );
+    }
+}
+
+#[test]
+fn a_confirmation_links_only_the_account_that_was_shown() {
+    let mut stage = provisioned();
+    let hold = Some(Hold { reason: HoldReason::Match, remote_id: "7".to_owned(), since: stage.at });
+    stage
+        .run(
+            stage
+                .report_evidence(UserLink::new("owner".to_owned()), Evidence { hold, ..Evidence::default() }),
+        )
+        .unwrap();
+
+    let user = stage.employee;
+    let confirm = |id: &str| {
+        Action::Provisioning(ProvisioningCommand::ConfirmLink {
+            client: crm(),
+            user,
+            remote_id: id.to_owned(),
+        })
+    };
+    assert!(matches!(stage.run_as(stage.desk.clone(), confirm("7")), Err(Rejection::Forbidden(_))));
+    assert!(matches!(stage.run(confirm("8")), Err(Rejection::Invalid { .. })));
+
+    for is_changed in [true, false] {
+        assert_eq!(stage.run_as(stage.administrator.clone(), confirm("7")), Ok(Reply::Changed(is_changed)));
+    }
+    assert_eq!(stage.link().unwrap().remote_id.as_deref(), Some("7"));
+    assert_eq!([HOLD_USER, LINK_USER].map(|event| stage.count_records(event)), [1, 1]);
+}
+
+#[test]
+fn each_restore_needs_a_check_of_its_own() {
+    let mut stage = provisioned();
+    assert_eq!(stage.find_unchecked_restore(), None);
+
+    for _ in 0..2 {
+        stage.restore(stage.back_up());
+        let checked_restore = stage.find_unchecked_restore();
+        assert!(checked_restore.is_some());
+
+        let stale = stage.report_evidence(stage.link().unwrap(), Evidence::default());
+        stage
+            .run(
+                stage.report_evidence(
+                    stage.link().unwrap(),
+                    Evidence { checked_restore, ..Evidence::default() },
+                ),
+            )
+            .unwrap();
+        assert_eq!((stage.run(stale), stage.find_unchecked_restore()), (Ok(Reply::Changed(false)), None));
+    }
+}
+
+#[test]
+fn a_cluster_from_a_backup_of_either_level_needs_a_check() {
+    for saved_level in [level::EVIDENCE - 1, level::EVIDENCE] {
+        let mut stage = provisioned();
+        tables::LEVEL.put(&mut stage.rows, &[], &saved_level).unwrap();
+        let at = stage.at.plus(OVERDUE_AFTER);
+        restore::renew(&mut stage.rows, at, 1_000, Renewal::Restored { keep_api_keys: true }, "").unwrap();
+
+        tables::LEVEL.put(&mut stage.rows, &[], &level::EVIDENCE).unwrap();
+        assert_eq!(stage.find_unchecked_restore(), Some(at));
+    }
+}
+
+#[test]
+fn only_orphans_are_queued_and_their_results_go_with_the_links() {
+    let mut stage = provisioned();
+    let id = stage.settings().id;
+    let queue = |remote_id: &str| {
+        Action::Provisioning(ProvisioningCommand::DeactivateOrphans {
+            client: crm(),
+            id,
+            remote_ids: vec![remote_id.to_owned()],
+        })
+    };
+    assert!(matches!(stage.run_as(stage.desk.clone(), queue("7")), Err(Rejection::Forbidden(_))));
+    for wrong in ["42", "", "..", "a\n"] {
+        assert!(matches!(stage.run(queue(wrong)), Err(Rejection::Invalid { .. })), "{wrong}");
+    }
+    stage.run(queue("7")).unwrap();
+    assert_eq!(orphans::count_queued(&stage.rows, stage.account, id), 1);
+
+    let result = OrphanResult::Sent(Finding { outcome: Outcome::Inactive, at: stage.at });
+    let results = vec![("7".to_owned(), result.clone()), ("8".to_owned(), result.clone())];
+    stage
+        .run(Action::Provisioning(ProvisioningCommand::RecordOrphans { client: crm(), id, results }))
+        .unwrap();
+    assert_eq!(orphans::find(&stage.rows, stage.account, id, "7").unwrap().unwrap().result, Some(result));
+    assert_eq!(stage.count_records(DEACTIVATE_ORPHAN), 1);
+
+    stage.set(endpoint("https://other.example/scim")).unwrap();
+    assert_eq!(tables::ORPHAN.count(&stage.rows, stage.account, &[], 1), 0);
+    assert!(matches!(stage.run(queue("7")), Err(Rejection::Invalid { .. })));
+}
+
+#[test]
+fn provisioned_accounts_follow_the_table_of_revocations() {
+    let mut stage = provisioned();
+    let user = stage.employee;
+    for (cause, action) in [
+        (Cause::UserDisabled, Action::SetUserStatus { user, status: UserStatus::Disabled }),
+        (Cause::UserEnabled, Action::SetUserStatus { user, status: UserStatus::Active }),
+        (Cause::UserDeleted, Action::DeleteUser { user }),
+    ] {
+        stage.run(action).unwrap();
+        let is_kept = cause.provisioned_accounts() == ProvisionedAccounts::Keep;
+        assert_eq!(provisioning::is_wanted(&stage.rows, stage.account, &crm(), user), Ok(is_kept));
+    }
+
+    let by = stage.administrator.clone();
+    assert_eq!(Cause::AccountClosed.provisioned_accounts(), ProvisionedAccounts::Block);
+    assert!(matches!(stage.write_as(&by, crate::account::close), Err(Rejection::Misplaced(_))));
+    stage.advance(Progress::Deactivated { at: stage.at, is_read_back: true });
+    assert_eq!(stage.write_as(&by, crate::account::close), Ok(()));
+}
