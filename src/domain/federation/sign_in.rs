@@ -196,6 +196,7 @@ fn begin(
         };
         UserCommand::CreatePasswordless(new).apply(context)?;
         attach(context, id, provider, assertion, decision)?;
+        crate::provisioning::trust::record_provider(context, id)?;
     }
     if let Decision::Known(_) | Decision::Create = decision {
         groups::synchronize(context, id, provider, assertion)?;

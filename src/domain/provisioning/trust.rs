@@ -159,6 +159,15 @@ pub(crate) fn record_inviter(
     save(context, user, &untrusted)
 }
 
+/// For a user whom a sign-in at a provider has just created. Its users may enter any address that it does not verify.
+pub(crate) fn record_provider(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
+    let user = user::existing(context.rows, context.account, id)?;
+    if context.level < level::EVIDENCE || mail::is_confirmed(context.rows, context.account, &user)? {
+        return Ok(());
+    }
+    save(context, id, &UserValues { has_email: true, ..UserValues::default() })
+}
+
 /// Call this if a directory names the user's current email address as the owner's.
 pub(crate) fn trust_email(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     let stored = tables::UNTRUSTED_VALUES.get(context.rows, context.account, user.uuid().as_bytes())?;
