@@ -75,7 +75,7 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
             let first = mail::ItemId { revision: context.revision, number: 0 };
             let attributes = mail::invitation::profile::of(rows, account, first)?.attributes;
             let end_date = mail::invitation::end_date_of(rows, account, first)?;
-            Some(Facts::of_attributes(&attributes).with_value("expires_at", end_date.map(Value::time)))
+            Some(Facts::of_attributes(&attributes).with_end_date(end_date))
         }
         Audited::Role(name) => role::find(rows, account, name)?.map(|row| Facts::of_role(&row.value)),
         Audited::RolesOf(who) => {

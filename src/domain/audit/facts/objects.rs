@@ -63,7 +63,11 @@ impl Facts {
     }
 
     pub(in crate::audit) fn of_end_date(expires_at: Option<Timestamp>) -> Self {
-        Self::default().with_value("expires_at", expires_at.map(Value::time))
+        Self::default().with_end_date(expires_at)
+    }
+
+    pub(in crate::audit) fn with_end_date(self, expires_at: Option<Timestamp>) -> Self {
+        self.with_value("expires_at", expires_at.map(Value::time))
     }
 
     pub(in crate::audit) fn of_service(service: &ServiceAccount) -> Self {
