@@ -14,6 +14,7 @@ mod credentials;
 mod directories;
 mod end_dates;
 mod enum_lines;
+mod export_rules;
 mod factors;
 mod federation;
 mod guards;
