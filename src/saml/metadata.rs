@@ -125,9 +125,25 @@ impl IdentityProvider {
             return Err(role.lacks("SingleSignOnService with the HTTP-Redirect or HTTP-POST binding"));
         }
         if provider.signing_certificates.is_empty() {
-            return Err(Error::new(Rule::Certificate, "The metadata has no signing certificate."));
+            let missing = || Error::new(Rule::Certificate, "The metadata has no signing certificate.");
+            return Err(keys(role, "signing").find_map(find_wrong_namespace).unwrap_or_else(missing));
         }
         Ok(provider)
+    }
+
+    /// Says for each signing certificate that [`Self::read`] leaves out which one it is, and why.
+    pub fn list_warnings(bytes: &[u8]) -> Result<Vec<String>, Error> {
+        let source = decode(bytes)?;
+        let document = source.parse()?;
+        let (_, role) = find_role(document.root(), "IDPSSODescriptor")?;
+
+        let mut warnings = Vec::new();
+        for (key, number) in keys(role, "signing").zip(1..) {
+            if let Some(error) = parse_chain(key)?.err().or_else(|| find_wrong_namespace(key)) {
+                warnings.push(format!("Signing certificate {number} of the metadata was left out. {error}"));
+            }
+        }
+        Ok(warnings)
     }
 
     /// The URL for sign-in requests with this binding.
@@ -250,19 +266,10 @@ fn acs(role: Node<'_>) -> Result<Vec<Acs>, Error> {
 /// The certificates for a `usage`. Unusable ones are skipped, unless no other remains: that would turn verification off.
 fn certificates(role: Node<'_>, usage: &str) -> Result<Vec<Certificate>, Error> {
     let (mut found, mut error) = (Vec::new(), None);
-    for key in
-        role.all(MD, "KeyDescriptor").filter(|key| key.attribute("use").is_none_or(|given| given == usage))
-    {
-        let chains = key.all(DS, "KeyInfo").flat_map(|info| info.all(DS, "X509Data"));
-        let texts = chains.flat_map(|data| data.all(DS, "X509Certificate")).map(Node::text);
-        let texts = texts.collect::<Result<Vec<_>, _>>()?;
-        let parsed = texts
-            .iter()
-            .filter(|text| !text.trim().is_empty())
-            .map(|text| Certificate::parse(text.as_bytes()));
+    for key in keys(role, usage) {
         // A descriptor may hold a chain. The keys of its certificate authorities must not sign messages, so it is skipped as a
         // whole: without the leaf, an authority would pass for it.
-        let chain = match parsed.collect::<Result<Vec<_>, _>>() {
+        let chain = match parse_chain(key)? {
             Ok(chain) => chain,
             Err(unusable) => {
                 error.get_or_insert(unusable);
@@ -276,6 +283,28 @@ fn certificates(role: Node<'_>, usage: &str) -> Result<Vec<Certificate>, Error> 
         }
     }
     error.filter(|_| found.is_empty()).map_or(Ok(found), Err)
+}
+
+fn keys<'a>(role: Node<'a>, usage: &str) -> impl Iterator<Item = Node<'a>> {
+    role.all(MD, "KeyDescriptor").filter(move |key| key.attribute("use").is_none_or(|given| given == usage))
+}
+
+/// The outer error is one of the document, the inner one that of a certificate.
+fn parse_chain(key: Node<'_>) -> Result<Result<Vec<Certificate>, Error>, Error> {
+    let chains = key.all(DS, "KeyInfo").flat_map(|info| info.all(DS, "X509Data"));
+    let texts = chains.flat_map(|data| data.all(DS, "X509Certificate")).map(Node::text);
+    let texts = texts.collect::<Result<Vec<_>, _>>()?;
+
+    let filled = texts.iter().filter(|text| !text.trim().is_empty());
+    Ok(filled.map(|text| Certificate::parse(text.as_bytes())).collect())
+}
+
+fn find_wrong_namespace(key: Node<'_>) -> Option<Error> {
+    let is_signature_part = |name| matches!(name, "KeyInfo" | "X509Data" | "X509Certificate");
+    let wrong = key.descendants().find(|node| is_signature_part(node.name()) && node.namespace() != DS)?;
+
+    let error = Error::new(Rule::Certificate, "The certificate is not in the XML Signature namespace.");
+    Some(error.expected(format!("{} in {DS}", wrong.name())).received(wrong.describe()))
 }
 
 fn name_id_formats(role: Node<'_>) -> Result<Vec<String>, Error> {

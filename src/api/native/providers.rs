@@ -82,6 +82,10 @@ pub struct ProviderView {
     kind: &'static str,
     /// Whether users can sign in there.
     enabled: bool,
+    /// The certificates in the SAML metadata that were left out, each with the reason. Only the response to that write has them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    warnings: Vec<String>,
     /// For LDAP: `openldap` or `active_directory`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -339,6 +343,7 @@ async fn create(
     let kind = body.kind()?;
     let uid = ProviderUid::new(by.app.draw_id(&by.request)?);
     body.fetch_metadata(&by.app, account, kind).await?;
+    let warnings = body.list_warnings();
     let parsed = body.parse(&by.app, account, kind, uid)?;
     let options = parsed.new_options();
     let new = parsed.into_new()?;
@@ -350,7 +355,7 @@ async fn create(
     by.app.complete_saml(account, &command.action, &by.request).await;
 
     let stored = existing(&done.view, account, id.as_str())?;
-    let body = ProviderView::new(&by.app, &done.view, account, &stored.value)?;
+    let body = ProviderView { warnings, ..ProviderView::new(&by.app, &done.view, account, &stored.value)? };
     Ok(Created::new(done.revision, stored.revision, &location(account, "identity-providers", &id), &body))
 }
 
@@ -371,6 +376,7 @@ async fn change(
     let rows = by.read_rows().await?;
     let before = existing(&rows, account, id)?.value;
     body.fetch_metadata(&by.app, account, before.kind()).await?;
+    let warnings = body.list_warnings();
     let parsed = body.parse(&by.app, account, before.kind(), before.uid)?;
     let options = parsed.changed_options(&rows, account)?;
     let changes = parsed.into_changes(&before)?;
@@ -378,7 +384,7 @@ async fn change(
     let action = Action::Federation(FederationCommand::update_provider(before.reference(), changes, options));
     let done = by.execute_on(Resource::Provider(before.id), action).await?;
     let stored = existing(&done.view, account, id)?;
-    let body = ProviderView::new(&by.app, &done.view, account, &stored.value)?;
+    let body = ProviderView { warnings, ..ProviderView::new(&by.app, &done.view, account, &stored.value)? };
     Ok(Tagged::new(done.revision, stored.revision, &body))
 }
 

@@ -83,6 +83,7 @@ pub(super) async fn create(page: &Page<'_>, kind: &str) -> Answer {
     let defaults = Values::from_iter([("update_profile", ON.to_owned())]);
     let values =
         if kind == ProviderKind::Saml { saml::with_metadata(page, &typed).await } else { Ok(typed.clone()) };
+    let left_out = values.as_ref().map(saml::describe_left_out).unwrap_or_default();
     let parsed = match values.and_then(|values| parse(page, (kind, uid), &fields, &values, &defaults)) {
         Ok(parsed) => parsed,
         Err(rejected) => return show_new(page, kind, &typed, Some(&rejected)),
@@ -100,7 +101,13 @@ pub(super) async fn create(page: &Page<'_>, kind: &str) -> Answer {
                 None,
             );
         }
-        Ok(_) => return page.done(&back, "The provider was created. It is now on the sign-in page.", None),
+        Ok(_) => {
+            return page.done(
+                &back,
+                &format!("The provider was created. It is now on the sign-in page.{left_out}"),
+                None,
+            );
+        }
         Err(Failure::Rejected(Rejection::IdTaken)) => typed.invalid(ID.name, "Another provider has this ID."),
         Err(failure) => rejected_by(page, &typed, failure)?,
     };

@@ -19,7 +19,7 @@ use crate::page::{Page, page};
 use crate::saml_keys::KeysPanel;
 use crate::time::Moment;
 use crate::upload::{METADATA_LIMIT, SMALL_FILE};
-pub(super) use import::with_metadata;
+pub(super) use import::{describe_left_out, with_metadata};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

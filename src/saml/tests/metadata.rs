@@ -105,6 +105,7 @@ fn wrong_metadata_is_rejected_with_the_cause() {
         (TestSp::new("https://sp.example").metadata().to_xml(), Rule::Structure, "Received: SPSSODescriptor"),
         (change(&ours, "2.0:protocol", "1.1:protocol"), Rule::Unsupported, "SAML 1"),
         (without(&ours, "KeyDescriptor"), Rule::Certificate, "no signing certificate"),
+        (ours.replace("ds:KeyInfo", "KeyInfo"), Rule::Certificate, "KeyInfo in no namespace"),
         (ours.replace("bindings:HTTP", "bindings:Other"), Rule::Structure, "no SingleSignOnService"),
         ("<html><body/></html>".to_owned(), Rule::Structure, "html"),
         (ours[..200].to_owned(), Rule::Xml, "well-formed"),
@@ -113,6 +114,18 @@ fn wrong_metadata_is_rejected_with_the_cause() {
         rejected(IdentityProvider::read(xml.as_bytes()), rule, words);
     }
     rejected(ServiceProvider::read(adfs().as_bytes()), Rule::Unsupported, "HTTP-POST");
+}
+
+#[test]
+fn a_certificate_that_is_left_out_is_named() {
+    let ours = TestIdp::new("https://idp.example").metadata().to_xml();
+    let unusable = key_descriptor("xmlns='urn:oasis:names:tc:SAML:2.0:metadata'", &[b"no certificate"]);
+    let both = ours.replace("</md:KeyDescriptor>", &format!("</md:KeyDescriptor>{unusable}"));
+
+    assert!(IdentityProvider::list_warnings(ours.as_bytes()).unwrap().is_empty());
+    assert_eq!(IdentityProvider::read(both.as_bytes()).unwrap().signing_certificates.len(), 1);
+    let warnings = IdentityProvider::list_warnings(both.as_bytes()).unwrap();
+    assert!(matches!(&warnings[..], [one] if one.starts_with("Signing certificate 2 ")), "{warnings:?}");
 }
 
 #[test]

@@ -51,6 +51,12 @@ impl ProviderRequest {
         }
         Ok(())
     }
+
+    /// What is left out of the metadata, unless the request has its own certificates.
+    pub fn list_warnings(&self) -> Vec<String> {
+        let used = self.metadata.as_deref().filter(|_| self.certificates.is_none());
+        used.map(ProviderMetadata::list_warnings).unwrap_or_default()
+    }
 }
 
 /// The document at this URL, if it is the metadata of an identity provider.

@@ -6,6 +6,7 @@ use super::fields::{FILE, MANUAL, METADATA, METADATA_URL, SOURCE, SSO_BINDING};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::native::providers::fetch_metadata;
+use crate::app::federation::saml::ProviderMetadata;
 use crate::controls::Input::Choice;
 use crate::controls::{Controls, Field, Rejected, Values, field_error};
 use crate::domain::Action;
@@ -73,6 +74,12 @@ pub(in crate::providers) async fn with_metadata(page: &Page<'_>, typed: &Values)
     Ok(values)
 }
 
+/// The sentences about certificates that are left out, each after a space. They travel in a cookie, so only the first ones.
+pub(in crate::providers) fn describe_left_out(values: &Values) -> String {
+    let warnings = ProviderMetadata::list_warnings(values.text(METADATA.name));
+    warnings.iter().take(3).flat_map(|warning| [" ", warning.as_str()]).collect()
+}
+
 pub(super) async fn form(page: &Page<'_>) -> Answer {
     page.require_recent_factor()?;
     show(page, &existing(page, &page.permit()?)?.value, None)
@@ -82,6 +89,7 @@ pub(super) async fn import(page: &Page<'_>) -> Answer {
     let provider = existing(page, &page.permit()?)?.value;
     let (typed, stored) = (Values::typed(&FIELDS, page.call.form_text()?), values_of(&provider)?);
     let parsed = with_metadata(page, &typed).await;
+    let left_out = parsed.as_ref().map(describe_left_out).unwrap_or_default();
     let parsed = match parsed
         .and_then(|values| parse(page, (provider.kind(), provider.uid), &FIELDS, &values, &stored))
     {
@@ -96,7 +104,9 @@ pub(super) async fn import(page: &Page<'_>) -> Answer {
         options,
     ));
     match page.submit(&page.request()?, action).await {
-        Ok(_) => page.done(&page_of(page, &provider.id), "The metadata was imported.", None),
+        Ok(_) => {
+            page.done(&page_of(page, &provider.id), &format!("The metadata was imported.{left_out}"), None)
+        }
         Err(failure) => show(page, &provider, Some(&rejected_by(page, &typed, failure)?)),
     }
 }

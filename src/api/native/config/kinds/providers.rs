@@ -110,7 +110,8 @@ impl Kind for Providers {
         for (value, group) in mapped_groups(fields.get_mut("groups")) {
             scope.resolve_group(group, &format!("groups.map.{value}"))?;
         }
-        let (request, mut steps) = (parse::<ProviderRequest>(&fields)?, Steps::default());
+        let request = parse::<ProviderRequest>(&fields)?;
+        let mut steps = Steps { warnings: request.list_warnings(), ..Steps::default() };
         let command = if let Some(stored) =
             provider::find(rows, account, &ProviderId::parse(item.name)?)?.map(|row| row.value)
         {

@@ -66,6 +66,11 @@ impl ProviderMetadata {
         })
     }
 
+    /// The certificates that are left out. Empty for a document that [`Self::parse`] rejects as a whole.
+    pub fn list_warnings(xml: &str) -> Vec<String> {
+        IdentityProvider::list_warnings(xml.as_bytes()).unwrap_or_default()
+    }
+
     /// The SSO URL for this binding, if the provider offers it.
     pub fn sso_url_for(&self, binding: Binding) -> Option<&ProviderUrl> {
         let other = self.other_sso.as_ref().filter(|(other, _)| *other == binding).map(|(_, url)| url);
