@@ -165,6 +165,8 @@ pub const EVIDENCE: u32 = 8;
 pub const IMPORTED_END_DATES: u32 = 8;
 /// An invitation can give its user an end date.
 pub const INVITATION_END_DATES: u32 = 8;
+/// Who granted operator rights.
+pub const OPERATOR_GRANTORS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

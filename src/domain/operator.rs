@@ -15,6 +15,7 @@ use crate::audit::{self, Observation, Trail};
 use crate::authority::Me;
 use crate::credential::origin::{self, non_operators};
 use crate::credential::{self, Cause};
+use crate::effective::{Granted, Grantor};
 use crate::factor;
 use crate::factor::phones;
 use crate::federation::sessions;
@@ -261,12 +262,25 @@ pub(crate) fn set(context: &mut Context<'_>, id: UserId, rights: Rights) -> Resu
         return Ok(Reply::Changed(false));
     }
     tables::OPERATOR.put(context.rows, id.uuid().as_bytes(), &rights)?;
+
+    if context.level >= level::OPERATOR_GRANTORS {
+        let granted = Granted { by: Grantor::of_caller(context), at: context.at };
+        tables::OPERATOR_GRANTED.put(context.rows, context.account, id.uuid().as_bytes(), &granted)?;
+    }
     Ok(Reply::Changed(true))
+}
+
+/// Who granted the user's current rights, unless that was before [`level::OPERATOR_GRANTORS`].
+pub(crate) fn find_grant(rows: &dyn Read, id: UserId) -> Result<Option<Granted>, Rejection> {
+    Ok(tables::OPERATOR_GRANTED.get(rows, AccountId::DEFAULT, id.uuid().as_bytes())?.map(|row| row.value))
 }
 
 /// Removes the operator rights of a deleted user.
 pub(crate) fn forget(context: &mut Context<'_>, id: UserId) {
     if context.account == AccountId::DEFAULT {
         tables::OPERATOR.delete(context.rows, id.uuid().as_bytes());
+    }
+    if tables::OPERATOR_GRANTED.has(context.rows, context.account, id.uuid().as_bytes()) {
+        tables::OPERATOR_GRANTED.delete(context.rows, context.account, id.uuid().as_bytes());
     }
 }

@@ -247,13 +247,17 @@ impl<'r> Tracer<'r> {
     fn trace_root(&self, visit: VisitEnding<'_>) -> Result<(), Interruption> {
         let root = user::find(self.rows, self.account, self.user)?.filter(|row| row.value.is_root);
         root.map_or(Ok(()), |row| {
-            visit(None, &without_grantor(Entitlement::Root, Some(row.value.created_at)))
+            visit(None, &single_step(Entitlement::Root, Some(row.value.created_at), None))
         })
     }
 
     fn trace_operator(&self, visit: VisitEnding<'_>) -> Result<(), Interruption> {
-        let rights = operator::rights(self.rows, self.account, &self.principal())?;
-        rights.map_or(Ok(()), |_| visit(None, &without_grantor(Entitlement::Operator, None)))
+        if operator::rights(self.rows, self.account, &self.principal())?.is_none() {
+            return Ok(());
+        }
+
+        let (at, by) = operator::find_grant(self.rows, self.user)?.map(|grant| (grant.at, grant.by)).unzip();
+        visit(None, &single_step(Entitlement::Operator, at, by))
     }
 
     fn trace_administration(&self, visit: VisitEnding<'_>) -> Result<(), Interruption> {
@@ -292,6 +296,6 @@ impl<'r> Tracer<'r> {
     }
 }
 
-fn without_grantor(to: Entitlement, granted_at: Option<Timestamp>) -> Path {
-    vec![Step { to, is_open_to_all: false, granted_at, granted_by: None, expires_at: None }]
+fn single_step(to: Entitlement, granted_at: Option<Timestamp>, granted_by: Option<Grantor>) -> Path {
+    vec![Step { to, is_open_to_all: false, granted_at, granted_by, expires_at: None }]
 }

@@ -43,7 +43,7 @@ use crate::level::{
 };
 use crate::level::{END_DATES, GUARDS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
 use crate::level::{EVIDENCE, LASTING_USES, OFFBOARDING};
-use crate::level::{INVITATION_END_DATES, KEPT_END_DATES, REVOKED_MIGRATIONS, TOMBSTONES};
+use crate::level::{INVITATION_END_DATES, KEPT_END_DATES, OPERATOR_GRANTORS, REVOKED_MIGRATIONS, TOMBSTONES};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::first_password::DailyCount;
@@ -369,6 +369,8 @@ tables! {
     GROUP_NAMESAKE: () = 0x8f, since GUARDS, restore FromBackup, times none;
     /// By the tag of the table that has the grant, then its key there.
     GRANTED: Granted = 0x88, since GUARDS, restore FromBackup, times shift;
+    /// By user id, in `default`. The rights themselves belong to the cluster, and so outlast a restore of the account.
+    OPERATOR_GRANTED: Granted = 0x7d, since OPERATOR_GRANTORS, restore KeepCurrent, times shift;
     /// By user id, then client id. It outlives the user, as the next two do.
     APPLICATION_USE: Use = 0x89, since OFFBOARDING, restore KeepCurrent, times shift;
     /// By user id.

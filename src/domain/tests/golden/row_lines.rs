@@ -88,6 +88,7 @@ pub(super) fn lines(text: &mut String) {
         GROUP_NAME(b"name") = sample::group();
         GROUP_NAMESAKE(b"key") = ();
         GRANTED(b"key") = access::granted();
+        OPERATOR_GRANTED(b"id") = access::granted();
         VOID(b"path") = purges::void();
         VOID_KEPT(b"path") = 300;
         PURGE(b"key") = purges::task();

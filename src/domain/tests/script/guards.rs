@@ -283,3 +283,19 @@ fn a_limit_ends_what_the_principal_was_known_to_manage() {
     assert!(me.managed().unwrap().is_all);
     assert!(!me.limited(limit).managed().unwrap().is_all);
 }
+
+#[test]
+fn operator_rights_name_their_grantor() {
+    let mut runner = Runner::start(
+        "in default
+        [system] open-default -> Changed
+        [system] create-user chief -> Done
+        [system] create-user ann -> Done
+        [system] set-operator chief operate -> Changed
+        open c1 chief -> SessionOpened
+        [chief c1] set-operator ann read -> Changed",
+    );
+
+    let grant = crate::operator::find_grant(&runner.rows, runner.labels.user("ann")).unwrap().unwrap();
+    assert_eq!(grant.by.principal, Some(runner.labels.principal("chief")));
+}
