@@ -115,6 +115,11 @@ impl Field {
         matches!(&*self.attribute, "userName" | "emails" | "name" | "displayName")
     }
 
+    /// Whether a value that differs there is an error. Applications fill in and rewrite contact details and preferences.
+    pub(super) fn is_verified(&self) -> bool {
+        self.is_extension || self.holds_json() || matches!(&*self.attribute, "title" | "userType")
+    }
+
     /// The name in two parts, which takes no allocation. The second part may be empty.
     pub(super) fn name_parts(&self) -> [&str; 2] {
         let part = if let Shape::Part(part) | Shape::AddressPart(part) = self.shape { part } else { "" };

@@ -45,7 +45,8 @@ impl<T: Transport> Client<T> {
             Dialect::Generic | Dialect::GitHub => "emails.value",
         };
         let page = match self.list(USERS, &filter_query(attribute, email)).await {
-            Err(Error::Rejected { .. }) => return Ok(EmailSearch::Unsupported),
+            // Some respond with 500 to a filter that they do not know. That must not hold up a creation for ever.
+            Err(Error::Rejected { .. } | Error::Uncertain { .. }) => return Ok(EmailSearch::Unsupported),
             other => other?,
         };
         if page.resources.is_empty() && page.is_complete() {

@@ -1,5 +1,6 @@
 //! An application in memory, for tests. Clones share their state, so a test keeps one to inject faults and to look inside.
 
+mod extras;
 mod rate_limit;
 mod server;
 
@@ -68,6 +69,8 @@ pub enum Quirk {
     PatchNotAllowed,
     /// A search by email address gets 400.
     NoEmailFilter,
+    /// Once a user has `title` or `roles`, no request changes them.
+    KeepsGrants,
     IgnoresStartIndex,
     IgnoresCount,
     /// A page has at most three resources.

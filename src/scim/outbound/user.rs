@@ -1,6 +1,6 @@
 //! A user as the application should have them, and as it has them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
@@ -107,6 +107,10 @@ impl User {
         }
     }
 
+    pub(super) fn has_verified_fields(&self) -> bool {
+        self.values.keys().any(Field::is_verified)
+    }
+
     /// One partial user for each attribute that may grant something.
     pub(super) fn split_grants(&self) -> Vec<Self> {
         let mut parts: BTreeMap<&str, Self> = BTreeMap::new();
@@ -160,6 +164,22 @@ impl RemoteUser {
         value::member(&self.resource, "externalId").and_then(to_text)
     }
 
+    pub fn has_user_name(&self, name: &str) -> bool {
+        self.user_name().is_some_and(|shown| is_same_name(&shown, name))
+    }
+
+    /// Whether the account has an `externalId`, and it is not this one.
+    pub fn has_other_external_id(&self, own: &str) -> bool {
+        self.external_id().is_some_and(|id| !id.is_empty() && !id.eq_ignore_ascii_case(own))
+    }
+
+    /// An attribute such as `roles` or `title` in which the account has a value that `intended` lacks.
+    pub fn find_excess_grant<'u>(&self, intended: &'u User) -> Option<&'u Field> {
+        let mut values = intended.values.iter();
+        let found = values.find(|(field, text)| field.is_verified() && self.exceeds(field, text.as_deref()));
+        found.map(|(field, _)| field)
+    }
+
     pub fn has_email(&self, email: &str) -> bool {
         self.emails().iter().any(|shown| is_same_name(shown, email))
     }
@@ -169,12 +189,9 @@ impl RemoteUser {
     /// Applications drop attributes, fill in defaults and reformat values, and sending the user again would not change that.
     /// So only a different value counts, never a missing one. Do not use this to skip the first update of a linked user.
     pub fn has_drifted_from(&self, intended: &User) -> bool {
-        let external_id = self.external_id();
-        let has_other_external_id =
-            external_id.is_some_and(|id| !id.is_empty() && !id.eq_ignore_ascii_case(&intended.external_id));
-
         read_active(&self.resource) == Some(false)
-            || has_other_external_id
+            || self.has_other_external_id(&intended.external_id)
+            || self.find_excess_grant(intended).is_some()
             || intended
                 .values
                 .iter()
@@ -193,22 +210,30 @@ impl RemoteUser {
         })
     }
 
+    fn exceeds(&self, field: &Field, intended: Option<&str>) -> bool {
+        let expected = field.expected_texts(intended);
+        let items: BTreeSet<String> = expected.iter().flat_map(|text| list_items(text)).collect();
+
+        let is_covered = |shown: &String| {
+            let is_unset = expected.is_empty() && matches!(shown.as_str(), "false" | "0");
+            is_unset
+                || list_items(shown).is_subset(&items)
+                || expected.iter().any(|sent| is_reformatted(shown, sent))
+        };
+        !field.read(&self.resource).iter().all(is_covered)
+    }
+
     fn agrees(&self, dialect: Dialect, field: &Field, intended: Option<&str>) -> bool {
         let shown = field.read(&self.resource);
-        if field.holds_json() {
-            // Each further role grants something.
-            let expected = field.expected_texts(intended);
-            return shown.iter().all(|text| expected.iter().any(|other| is_same_name(text, other)));
-        }
-
-        let Some(intended) = intended else { return true };
+        // A list may lack the items that the application does not know.
+        let Some(intended) = intended.filter(|_| !field.holds_json()) else { return true };
         let is_equivalent = |text: &String| match field.name_parts() {
             ["userName", _] => dialect.matches_by_email() || is_same_name(text, intended),
             ["emails", _] => is_same_name(text, intended),
             ["displayName", _] | ["name", "formatted"] => {
                 essence(text) == essence(intended) || self.is_derived_name(text)
             }
-            _ => essence(text) == essence(intended),
+            _ => is_reformatted(text, intended),
         };
         shown.is_empty() || shown.iter().any(is_equivalent)
     }
@@ -231,7 +256,21 @@ pub(super) fn is_same_name(one: &str, other: &str) -> bool {
     one.is_ascii() == other.is_ascii() && one.to_lowercase() == other.to_lowercase()
 }
 
+/// Whether `shown` is `sent` in another spelling or order, or cut to the length of a column.
+fn is_reformatted(shown: &str, sent: &str) -> bool {
+    let is_cut = shown.len() >= MIN_CUT_BYTES && sent.starts_with(shown);
+    is_cut || essence(shown) == essence(sent) || list_items(shown) == list_items(sent)
+}
+
+/// The roles or groups that are joined in one text.
+fn list_items(text: &str) -> BTreeSet<String> {
+    text.split([',', ';']).map(essence).filter(|item| !item.is_empty()).collect()
+}
+
 /// What is left of a value however it is formatted: `en_US` is `en-us`, and `+1 555-0100` is `+15550100`.
 fn essence(text: &str) -> String {
     text.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
+
+/// A shorter beginning may be another role: `admin` is not `admin-readonly`.
+const MIN_CUT_BYTES: usize = 50;

@@ -72,15 +72,20 @@ impl<T: Transport> Client<T> {
         })
     }
 
-    /// Activates the user, and sets or clears all attributes of `user`. Others keep their values.
+    /// Activates the user, and sets or clears all attributes of `user`. Others keep their values. Returns the account if the
+    /// application shows it: see [`RemoteUser::find_excess_grant`].
     ///
     /// If that fails, each attribute that may grant something is still sent, so that no invalid name holds back a demotion.
-    pub async fn update_user(&mut self, id: &str, user: &User) -> Result<(), Error> {
-        let result = self.change_user(id, Change::Update(user)).await.map(drop);
+    pub async fn update_user(&mut self, id: &str, user: &User) -> Result<Option<RemoteUser>, Error> {
+        let result = self.change_user(id, Change::Update(user)).await;
         if matches!(result, Err(Error::Rejected { .. } | Error::Conflict { .. } | Error::Uncertain { .. })) {
             self.send_grants(id, user).await?;
         }
-        result
+
+        match result? {
+            Seen::Account(shown) => RemoteUser::parse(shown).map(Some),
+            Seen::Gone | Seen::Nothing => Ok(None),
+        }
     }
 
     /// Sets `active` to false and changes nothing else, so that no invalid value can prevent it.
@@ -135,7 +140,7 @@ impl<T: Transport> Client<T> {
 
         let replaced = self.put(USERS, id, resource).await?;
         match self.show_change(id, change, replaced).await? {
-            // Values that differ after a PUT are ones that the application rewrites.
+            // Values that differ after a PUT are ones that the application rewrites or keeps.
             Ok(Seen::Account(user)) => change.check_active(&user).map(|()| Seen::Account(user)),
             Ok(seen) => Ok(seen),
             // The application has no PUT, and the first error says more.
@@ -147,7 +152,7 @@ impl<T: Transport> Client<T> {
         }
     }
 
-    /// Reads the user if a deactivation got 204. An application may ignore it, and a success completes an offboarding.
+    /// Reads the user if a change that may end access got 204, because an application may ignore it.
     async fn show_change(
         &mut self,
         id: &str,
@@ -157,8 +162,8 @@ impl<T: Transport> Client<T> {
         let seen = match (written, change) {
             (Written::Rejected(rejection), _) => return Ok(Err(rejection)),
             (Written::Shown(user), _) => Seen::Account(user.object),
-            (Written::NotShown, Change::Update(_)) => Seen::Nothing,
-            (Written::NotShown, Change::Deactivation) => match self.read(USERS, id).await {
+            (Written::NotShown, Change::Update(user)) if !user.has_verified_fields() => Seen::Nothing,
+            (Written::NotShown, _) => match self.read(USERS, id).await {
                 Ok(user) => Seen::Account(user.object),
                 // Some applications hide deactivated users.
                 Err(Error::NotFound) => Seen::Gone,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 
-use super::Quirk;
+use super::{Quirk, extras};
 use crate::outbound::{Dialect, Field, MAX_MEMBER_CHANGES, Method, Request, Response};
 use crate::{
     Error, Filter, MemberChange, Object, Patch, Query, ResourceType, Selection, error_response,
@@ -109,7 +109,8 @@ impl Server {
         let count = if self.has(Quirk::CapsPages) { count.min(3) } else { count };
         let selection = query.selection(of);
         let page = found.into_iter().skip(skipped).take(count);
-        let page: Vec<Value> = page.map(|found| selection.render(self.hide_active(found))).collect();
+        let page: Vec<Value> =
+            page.map(|found| extras::render(&selection, self.hide_active(found))).collect();
 
         let end = skipped + page.len();
         let excess = if self.has(Quirk::OverstatesTotal) && filter.is_none() { 10 } else { 0 };
@@ -149,7 +150,7 @@ impl Server {
 
     fn create_user(&mut self, body: &str) -> Handled {
         let (user, _) = resource::parse(ResourceType::User, body.as_bytes())?;
-        let mut user = self.accept_user(None, user)?;
+        let mut user = self.accept_user(None, extras::apply(user, body))?;
         let id = self.insert_user(user.clone());
         user.insert("id".to_owned(), id.into());
         Ok(render(201, ResourceType::User, self.hide_active(user)))
@@ -171,7 +172,7 @@ impl Server {
             Method::Post => return Err(fail(405, "POST is not supported.")),
         };
 
-        let mut new = self.accept_user(Some(id), new)?;
+        let mut new = self.accept_user(Some(id), extras::apply(new, body))?;
         new.insert("id".to_owned(), id.into());
         self.users.insert(id.to_owned(), new.clone());
         if self.has(Quirk::DeletesDeactivated) && !is_active(&new) {
@@ -211,6 +212,11 @@ impl Server {
             }
         }
 
+        if self.has(Quirk::KeepsGrants) {
+            let mut kept = id.and_then(|id| self.users.get(id)).cloned().unwrap_or_default();
+            kept.retain(|name, _| matches!(name.as_str(), "title" | "roles"));
+            user.extend(kept);
+        }
         if self.has(Quirk::DropsActive) {
             let was_active = id.and_then(|id| self.users.get(id)).is_none_or(is_active);
             user.insert("active".to_owned(), was_active.into());
@@ -337,7 +343,7 @@ pub(super) fn is_active(user: &Object) -> bool {
 }
 
 fn render(status: u16, of: ResourceType, resource: Object) -> Response {
-    Response::new(status, Selection::new(of, &[], &[]).render(resource).to_string())
+    Response::new(status, extras::render(&Selection::new(of, &[], &[]), resource).to_string())
 }
 
 fn fail(status: u16, detail: &str) -> Response {

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::{AMARA, amara, connect, respond, run};
+use crate::outbound::mock::Quirk;
 use crate::outbound::{Dialect, Error, attribute_name};
 use crate::schema::{ENTERPRISE_USER, USER};
 
@@ -52,4 +53,40 @@ fn a_rejected_name_holds_back_no_demotion() {
     let result = run(client.update_user(&id, &amara(&[("userName", "taken"), ("title", "")])));
     assert!(matches!(result, Err(Error::Conflict { .. })));
     assert!(!application.user(AMARA).unwrap().contains_key("title"));
+}
+
+#[test]
+fn a_cleared_grant_is_read_back_and_sent_as_a_put() {
+    let level = format!("{VENDOR}:rights.level");
+    for name in ["title", "roles", level.as_str()] {
+        for quirks in [&[][..], &[Quirk::NoContent, Quirk::IgnoresPatch][..]] {
+            let (_, mut client) = connect(Dialect::Generic, quirks);
+            let demoted = amara(&[(name, "")]);
+            let created = run(client.create_user(&amara(&[(name, "admin")]))).unwrap();
+            assert_eq!(created.find_excess_grant(&demoted).unwrap().name(), name);
+
+            let shown = run(client.update_user(&created.id, &demoted)).unwrap().unwrap();
+            assert_eq!(shown.find_excess_grant(&demoted), None);
+        }
+    }
+}
+
+#[test]
+fn a_reformatted_value_grants_nothing_more() {
+    let long = "engineer ".repeat(10);
+    for (name, sent, shown, is_excess) in [
+        ("title", "team-lead, editor", json!("Editor;Team Lead"), false),
+        ("title", long.as_str(), json!(long[..64]), false),
+        ("roles", r#"["read-only", "unknown"]"#, json!([{"value": "READ_ONLY"}]), false),
+        ("timezone", "", json!("UTC"), false),
+        ("title", "admin-readonly", json!("admin"), true),
+        ("title", "editor", json!("admin, editor"), true),
+    ] {
+        let (application, mut client) = connect(Dialect::Generic, &[]);
+        let id = application.insert_user(AMARA);
+        application.set_attribute(&id, name, shown);
+
+        let account = run(client.get_user(&id)).unwrap();
+        assert_eq!(account.find_excess_grant(&amara(&[(name, sent)])).is_some(), is_excess, "{sent}");
+    }
 }

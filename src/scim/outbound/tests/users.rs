@@ -215,12 +215,16 @@ fn slack_gets_short_names_and_is_searched_by_email() {
 
 #[test]
 fn only_a_different_value_is_drift() {
-    let user =
-        amara(&[("phoneNumbers", "+1 555-0100"), ("locale", "en_US"), ("displayName", "Ama"), ("title", "")]);
+    let user = amara(&[
+        ("phoneNumbers", "+1 555-0100"),
+        ("locale", "en_US"),
+        ("displayName", "Ama"),
+        ("timezone", ""),
+    ]);
     for (shown, has_drifted) in [
         (json!({}), false),
         (json!({"userName": "AMARA@example.com", "active": "True", "externalId": ""}), false),
-        (json!({"phoneNumbers": [{"value": "+15550100"}], "locale": "en-us", "title": "Member"}), false),
+        (json!({"phoneNumbers": [{"value": "+15550100"}], "locale": "en-us", "timezone": "UTC"}), false),
         (
             json!({"name": {"givenName": "Amara", "familyName": "Okafor"}, "displayName": "Amara Okafor"}),
             false,
