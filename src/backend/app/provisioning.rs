@@ -7,7 +7,7 @@
 //! |---|---|---|
 //! | compare | finds who needs a request, stores waiting deactivations and the status | `compare`, `status` |
 //! | deactivate | sends deactivations | `deactivate` |
-//! | update | sends all other requests | `users`, `members`, `groups` |
+//! | update | sends all other requests | `users`, `linking`, `restore`, `members`, `groups`, `orphans` |
 //!
 //! # Why deactivations have a lane of their own
 //! Going first in one queue is not enough: the request that is on its way may take 15 seconds, and listing a large group takes
@@ -19,12 +19,16 @@ mod deactivate;
 mod draft;
 mod groups;
 mod job;
+mod linking;
 pub mod listing;
 mod members;
+mod orphans;
+mod ownership;
 mod pace;
 mod plan;
 pub mod preview;
 mod resource;
+mod restore;
 mod schedule;
 pub mod settings;
 mod status;

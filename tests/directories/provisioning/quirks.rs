@@ -42,3 +42,21 @@ async fn access_ends_despite_quirks_and_a_missing_value() {
         wiki.await_user("amara", false).await;
     }
 }
+
+#[tokio::test]
+async fn an_account_with_another_name_is_linked_after_a_conflict_and_deactivated() {
+    let cluster = Own::start(1, ALLOWED).await;
+    let account = Account::open(&cluster).await;
+    let wiki = Wiki::provision(&cluster, &account).await;
+    let remote_id = wiki.application.insert_user("m.okafor");
+    wiki.application.set_attribute(&remote_id, "emails", json!([{"value": "mara@example.com"}]));
+    wiki.application.set_quirks(&[Quirk::UniqueEmails]);
+
+    wiki.send("POST", "/users", json!({"name": "mara", "email": "mara@example.com", "passwordless": true}))
+        .await;
+    wiki.await_user("mara", true).await;
+    assert_eq!(wiki.application.user_id("mara"), Some(remote_id));
+
+    wiki.ask("POST", "/users/mara/disable").await;
+    wiki.await_user("mara", false).await;
+}

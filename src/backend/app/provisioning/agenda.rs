@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use conclave_cluster::state::View;
 use tokio::time::Instant;
+use uuid::Uuid;
 
 use super::pace::Pace;
 use super::plan::MemberChange;
@@ -55,12 +56,18 @@ pub(super) struct Agenda {
     pub(super) leavers: Schedule<UserId>,
     pub(super) users: Schedule<UserId>,
     pub(super) groups: Schedule<GroupId>,
+    /// The queued orphaned accounts, by a hash of their remote IDs.
+    pub(super) orphans: Schedule<Uuid>,
+    /// The users whose last own request met an outage.
+    pub(super) stalled_users: BTreeSet<UserId>,
     /// The group whose members met the last outage.
     pub(super) stalled_group: Option<(MemberChange, GroupId)>,
     /// The users about whom a request is on its way. Another one could overtake it.
     pub(super) claimed: BTreeSet<UserId>,
     /// The users whom a search has just not found, and who can be created without another one.
     pub(super) absent: BTreeSet<UserId>,
+    /// The users whose link announces a creation, although none can have arrived.
+    pub(super) uncreated: BTreeSet<UserId>,
     /// By `userName`, the remote ID of another link that a creation has returned. Repeating it would activate that account again.
     pub(super) returned_ids: BTreeMap<String, String>,
 
@@ -112,9 +119,12 @@ impl SharedAgenda {
             leavers: Schedule::new(),
             users: Schedule::new(),
             groups: Schedule::new(),
+            orphans: Schedule::new(),
+            stalled_users: BTreeSet::new(),
             stalled_group: None,
             claimed: BTreeSet::new(),
             absent: BTreeSet::new(),
+            uncreated: BTreeSet::new(),
             returned_ids: BTreeMap::new(),
             sync: None,
             unchecked_users: BTreeSet::new(),
@@ -136,7 +146,10 @@ impl Agenda {
             Lane::Deactivate => self.target.is_sent_to() && self.leavers.is_due(),
             Lane::Update => {
                 self.target.is_sent_to()
-                    && (self.users.is_due() || self.groups.is_due() || self.is_sync_next())
+                    && (self.users.is_due()
+                        || self.groups.is_due()
+                        || self.orphans.is_due()
+                        || self.is_sync_next())
             }
         };
         is_due && !self.backoff(lane).is_delayed()
@@ -179,6 +192,7 @@ impl Agenda {
         self.leavers.retry_all();
         self.users.retry_all();
         self.groups.retry_all();
+        self.orphans.retry_all();
     }
 
     pub(super) fn check_user(&mut self, user: UserId) {

@@ -1,5 +1,6 @@
 //! Compares users with their links, and hands those who need a request to the other lanes. It sends nothing.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use conclave_cluster::state::View;
@@ -10,7 +11,7 @@ use super::schedule::Priority;
 use super::target::Target;
 use super::worker::{Halt, Host, Worker};
 use crate::app::Failure;
-use crate::domain::provisioning::{Entry, State, UserLink};
+use crate::domain::provisioning::{Entry, Evidence, State, UserLink};
 use crate::domain::{Timestamp, UserId, user};
 
 /// What one round compares.
@@ -25,6 +26,7 @@ struct Batch {
 struct Findings {
     /// The links whose deactivation begins to wait, or no longer does.
     entries: Vec<Entry<UserId, UserLink>>,
+    evidence: BTreeMap<UserId, Evidence>,
     leavers: Vec<(UserId, Priority)>,
     users: Vec<(UserId, Priority)>,
     /// The end of each page, if another one may follow.
@@ -74,8 +76,8 @@ impl<H: Host> Worker<H> {
         let now = self.host.now();
         let findings = self.host.scan(move || batch.compare(&target, recent, now)).await??;
 
-        let Findings { entries, leavers, users, last_link, last_user } = findings;
-        self.store_links(entries).await?;
+        let Findings { entries, evidence, leavers, users, last_link, last_user } = findings;
+        self.store_links(entries, evidence).await?;
         self.agenda.with(|agenda| {
             for (user, priority) in leavers {
                 agenda.leavers.push(user, priority);
@@ -134,9 +136,12 @@ impl Findings {
         let is_waiting = match &plan.step {
             Step::Store(link) => link.as_ref().is_some_and(|link| link.waiting_since().is_some()),
             Step::Deactivate => true,
-            Step::Done | Step::Link(_) | Step::Update { .. } | Step::Check { .. } | Step::ReadBack { .. } => {
-                false
-            }
+            Step::Done
+            | Step::Link(_)
+            | Step::Update { .. }
+            | Step::Check { .. }
+            | Step::CheckRestore { .. }
+            | Step::ReadBack { .. } => false,
         };
         let has_other_work =
             !matches!(plan.step, Step::Done | Step::Deactivate) || !plan.member_changes.is_empty();
@@ -150,6 +155,7 @@ impl Findings {
         if is_waiting != was_waiting
             && let Step::Store(link) = plan.step
         {
+            self.evidence.insert(user, plan.evidence);
             self.entries.push(Entry { id: user, revision: plan.stored.map(|row| row.revision), link });
         }
     }

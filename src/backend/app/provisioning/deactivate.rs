@@ -1,6 +1,6 @@
 //! Deactivates users in an application. This lane does nothing else, so no other request delays a deactivation.
 
-use conclave_scim::outbound::Error;
+use conclave_scim::outbound::{Deactivation, Error};
 use tokio::time::{Duration, Instant};
 
 use super::agenda::Lane;
@@ -8,11 +8,13 @@ use super::draft::{AFTER_CLAIM, Draft, Source};
 use super::schedule::{Fingerprint, Priority, Retry};
 use super::worker::{Halt, Host, Scim, Worker};
 use crate::domain::UserId;
-use crate::domain::provisioning::{MAX_ENTRIES, Progress};
+use crate::domain::provisioning::{MAX_ENTRIES, Outcome};
 
 const LEAVERS: Source = |agenda| &mut agenda.leavers;
 /// After this time, the results are stored: an administrator is waiting for them.
 const ROUND: Duration = Duration::from_millis(200);
+pub(super) const STILL_ACTIVE: &str =
+    "The application has accepted the deactivation, but the user is still active.";
 
 impl<H: Host> Worker<H> {
     pub(super) async fn deactivate_users(&self, scim: &mut Scim<H>) -> Result<(), Halt> {
@@ -79,49 +81,69 @@ impl<H: Host> Worker<H> {
 
         let fingerprint = Fingerprint::of(&since);
         let is_waiting = self.agenda.with(|agenda| agenda.leavers.is_waiting(user, fingerprint));
-        Ok((!is_waiting).then(|| Draft::new(user, stored, fingerprint)))
+        Ok((!is_waiting).then(|| Draft::load(&self.target, &rows, user, fingerprint)).transpose()?)
     }
 
     async fn deactivate_user(&self, scim: &mut Scim<H>, draft: &mut Draft) -> Result<(), Halt> {
         let Some(remote_id) = draft.link.remote_id.clone() else {
+            if self.agenda.with(|agenda| agenda.uncreated.remove(&draft.user)) {
+                draft.unlink();
+                return Ok(());
+            }
             return self.search_leaver(scim, draft).await;
         };
         let seen = self.observe(draft.user.uuid(), scim.deactivate_user(&remote_id).await);
         if matches!(seen, Err(Halt::Remote(Error::NotFound))) {
             return self.search_leaver(scim, draft).await;
         }
-        seen?;
+        let mut outcome = judge_deactivation(seen?, draft.evidence.has_shown_active);
 
-        // An application that accepts deactivations and ignores them would otherwise never be reported.
-        if draft.link.error.is_some() && self.is_active_there(scim, draft.user, &remote_id).await? {
-            return Err(Halt::rejected(
-                "The application has accepted the deactivation, but the user is still active.",
-            ));
+        // An application that only echoes deactivations would otherwise never be reported.
+        if draft.link.error.is_some() && outcome != Outcome::Accepted {
+            outcome = self
+                .read_outcome(scim, draft, &remote_id)
+                .await?
+                .ok_or_else(|| Halt::rejected(STILL_ACTIVE))?;
         }
-        self.confirm_deactivation(draft);
+        self.confirm_deactivation(draft, outcome);
         Ok(())
     }
 
     /// For a user whose creation got no response, or whose ID the application does not know. A match is only linked here.
     async fn search_leaver(&self, scim: &mut Scim<H>, draft: &mut Draft) -> Result<(), Halt> {
-        let Some(found) = self.search_own_user(scim, draft).await? else {
-            self.confirm_deactivation(draft);
+        let was_linked = draft.link.remote_id.is_some();
+        let mut found = self.search_stored_name(scim, draft).await?;
+        if found.is_none() {
+            found = self.search_email(scim, draft).await?;
+        }
+        let Some(found) = found else {
+            self.confirm_deactivation(draft, if was_linked { Outcome::Gone } else { Outcome::NoMatch });
             return Ok(());
         };
 
-        let was_linked = draft.link.remote_id.is_some();
-        if draft.link.remote_id.as_ref() != Some(&found.id) {
-            draft.set_remote_id(Some(found.id));
-        } else if !found.is_active() {
-            self.confirm_deactivation(draft);
+        if draft.link.remote_id.as_ref() == Some(&found.account.id) {
+            let outcome = draft.note_account(&found.account).ok_or(Halt::Remote(Error::NotFound))?;
+            self.confirm_deactivation(draft, outcome);
             return Ok(());
         }
+
         // The failure delays the next attempt, in case the application knows this ID no better.
-        if was_linked { Err(Halt::Remote(Error::NotFound)) } else { Ok(()) }
+        if self.adopt(draft, &found) && was_linked { Err(Halt::Remote(Error::NotFound)) } else { Ok(()) }
     }
 
-    fn confirm_deactivation(&self, draft: &mut Draft) {
-        draft.link.progress = Progress::Deactivated { at: self.host.now(), is_read_back: false };
+    fn confirm_deactivation(&self, draft: &mut Draft, outcome: Outcome) {
+        draft.set_deactivated(outcome, false, self.host.now());
         draft.link.error = None;
+    }
+}
+
+pub(super) fn judge_deactivation(seen: Deactivation, has_shown_active: bool) -> Outcome {
+    match seen {
+        Deactivation::Inactive => Outcome::Inactive,
+        Deactivation::WithoutActive => {
+            Outcome::of_active(None, has_shown_active).unwrap_or(Outcome::ActiveNotShown)
+        }
+        Deactivation::Gone => Outcome::Gone,
+        Deactivation::Unreadable => Outcome::Accepted,
     }
 }

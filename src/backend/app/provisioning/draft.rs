@@ -1,22 +1,31 @@
 //! The new link of a user while a round works on it. One command stores the drafts of a round.
 
-use conclave_scim::outbound::Error;
+use conclave_cluster::state::View;
+use conclave_scim::outbound::{Error, RemoteUser, User};
 use tokio::time::Duration;
 
 use super::agenda::{Agenda, Lane};
 use super::plan::{MemberChange, set_error};
 use super::schedule::{Fingerprint, Priority, Retry, Schedule};
+use super::target::Target;
 use super::worker::{Halt, Host, Worker};
-use crate::domain::provisioning::{Entry, Progress, UserLink};
-use crate::domain::{GroupId, Rejection, Stored, Timestamp, UserId};
+use crate::domain::provisioning::{Entry, Evidence, Finding, Hold, HoldReason, Outcome, Progress, UserLink};
+use crate::domain::{GroupId, Rejection, Stored, Timestamp, UserId, level};
 
 pub(super) struct Draft {
     pub(super) user: UserId,
-    /// A blank link stands for none.
+    /// A blank link without a hold stands for none.
     pub(super) link: UserLink,
+    pub(super) evidence: Evidence,
+    /// The restore that may have brought the user back after leaving.
+    pub(super) unchecked_restore: Option<Timestamp>,
+    /// Whether the user only leaves groups in this round.
+    pub(super) is_step_skipped: bool,
     pub(super) member_changes: Vec<(GroupId, MemberChange)>,
     pub(super) next: Next,
     stored: Option<Stored<UserLink>>,
+    /// `None` if the feature level is too low to store any.
+    stored_evidence: Option<Evidence>,
     fingerprint: Fingerprint,
 }
 
@@ -37,9 +46,30 @@ pub(super) type Source = fn(&mut Agenda) -> &mut Schedule<UserId>;
 pub(super) const AFTER_CLAIM: Duration = Duration::from_millis(100);
 
 impl Draft {
-    pub(super) fn new(user: UserId, stored: Option<Stored<UserLink>>, fingerprint: Fingerprint) -> Self {
-        let link = stored.as_ref().map_or_else(blank_link, |row| row.value.clone());
-        Self { user, link, member_changes: Vec::new(), next: Next::IfChanged, stored, fingerprint }
+    pub(super) fn load(
+        target: &Target,
+        rows: &View,
+        user: UserId,
+        fingerprint: Fingerprint,
+    ) -> Result<Self, Rejection> {
+        let stored = target.find_link(rows, user)?;
+        let evidence = target.evidence_of(rows, user)?;
+        Ok(Self {
+            user,
+            link: stored.as_ref().map_or_else(blank_link, |row| row.value.clone()),
+            unchecked_restore: target.find_unchecked_restore(rows, user, &evidence)?,
+            is_step_skipped: false,
+            member_changes: Vec::new(),
+            next: Next::IfChanged,
+            stored_evidence: (level::of(rows)? >= level::EVIDENCE).then(|| evidence.clone()),
+            evidence,
+            stored,
+            fingerprint,
+        })
+    }
+
+    pub(super) const fn can_hold(&self) -> bool {
+        self.stored_evidence.is_some()
     }
 
     pub(super) fn replace_link(&mut self, link: Option<UserLink>) {
@@ -49,10 +79,46 @@ impl Draft {
     /// Sets another remote user, whose memberships are unknown.
     pub(super) fn set_remote_id(&mut self, remote_id: Option<String>) {
         self.link.remote_id = remote_id;
+        self.evidence = Evidence { checked_restore: self.evidence.checked_restore, ..Evidence::default() };
         self.member_changes.clear();
         for member in &mut self.link.groups {
             member.is_confirmed = false;
         }
+    }
+
+    pub(super) fn set_name(&mut self, user: &User) {
+        user.user_name().clone_into(&mut self.link.user_name);
+        self.link.match_email = user.match_email().map(str::to_owned);
+    }
+
+    /// Says that no account there is ours, so none is deactivated with the user.
+    pub(super) fn unlink(&mut self) {
+        self.set_remote_id(None);
+        self.link.progress = Progress::Unsent;
+        self.link.groups.clear();
+    }
+
+    /// Notes a response about the linked account. `None` if that is active.
+    pub(super) fn note_account(&mut self, shown: &RemoteUser) -> Option<Outcome> {
+        self.evidence.has_shown_active |= shown.is_active();
+        Outcome::of_active(shown.active(), self.evidence.has_shown_active)
+    }
+
+    /// An outcome that repeats keeps its time, so that nothing has to be stored.
+    pub(super) fn set_deactivated(&mut self, outcome: Outcome, is_read_back: bool, now: Timestamp) {
+        let at = if let Progress::Deactivated { at, .. } = self.link.progress { at } else { now };
+        self.link.progress = Progress::Deactivated { at, is_read_back };
+        if self.evidence.deactivation.is_none_or(|known| known.outcome != outcome) {
+            self.evidence.deactivation = Some(Finding { outcome, at: now });
+        }
+    }
+
+    /// A hold that repeats keeps its time too.
+    pub(super) fn hold(&mut self, reason: HoldReason, remote_id: &str, now: Timestamp) {
+        let known = self.stored_evidence.as_ref().and_then(|evidence| evidence.hold.as_ref());
+        let since = known.filter(|hold| hold.remote_id == remote_id).map_or(now, |hold| hold.since);
+        self.evidence.hold = Some(Hold { reason, remote_id: remote_id.to_owned(), since });
+        self.link.error = None;
     }
 
     /// An outage is an error of the application, not of the link.
@@ -67,9 +133,13 @@ impl Draft {
 
     /// `None` if there is nothing to store.
     fn to_entry(&self) -> Option<Entry<UserId, UserLink>> {
-        let link = Some(&self.link).filter(|link| **link != blank_link());
+        let link = Some(&self.link).filter(|link| **link != blank_link() || self.evidence.hold.is_some());
         let revision = self.stored.as_ref().map(|row| row.revision);
-        let is_changed = link != self.stored.as_ref().map(|row| &row.value);
+        let has_new_evidence = link
+            .zip(self.stored_evidence.as_ref())
+            .is_some_and(|(link, stored)| self.evidence.clone().fitted_to(link) != *stored);
+
+        let is_changed = has_new_evidence || link != self.stored.as_ref().map(|row| &row.value);
         is_changed.then(|| Entry { id: self.user, revision, link: link.cloned() })
     }
 
@@ -114,7 +184,8 @@ impl<H: Host> Worker<H> {
         sent: Result<(), Halt>,
     ) -> Result<(), Halt> {
         let entries = drafts.iter().filter_map(Draft::to_entry).collect();
-        let stored = self.store_links(entries).await;
+        let evidence = drafts.iter().map(|draft| (draft.user, draft.evidence.clone())).collect();
+        let stored = self.store_links(entries, evidence).await;
 
         let result = stored.and(sent);
         self.agenda.with(|agenda| {

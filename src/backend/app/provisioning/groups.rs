@@ -3,6 +3,7 @@
 //! A link stays unconfirmed until the members there have been compared too: a group that was matched or created anew has other
 //! members than the links of the users say.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use conclave_scim::outbound::{Error, MemberSet};
@@ -197,7 +198,7 @@ impl<H: Host> Worker<H> {
             let Matches { links, last } = self.select_links(after, &has_drifted).await?;
             let users: Vec<UserId> = links.iter().map(|(user, _)| *user).collect();
             let entries = links.into_iter().map(|(user, row)| unconfirm(user, row, group)).collect();
-            self.store_links(entries).await?;
+            self.store_links(entries, BTreeMap::new()).await?;
             self.agenda.with(|agenda| {
                 for user in users {
                     // A member may be missing because the user was deleted there. Their old ID must not be added.

@@ -11,7 +11,7 @@ use super::schedule::{Fingerprint, Priority};
 use super::target::{RemoteGroups, Target};
 use crate::app::Failure;
 use crate::app::mail::one_line;
-use crate::domain::provisioning::{Fault, Member, Progress, UserLink};
+use crate::domain::provisioning::{Evidence, Fault, HoldReason, Member, Progress, UserLink};
 use crate::domain::{GroupId, Lifetime, Rejection, Stored, Timestamp, UserId, user};
 
 /// Plans for the users of one application.
@@ -25,6 +25,8 @@ pub(super) struct Planner<'p> {
 pub(super) struct Plan {
     pub(super) stored: Option<Stored<UserLink>>,
     pub(super) step: Step,
+    /// As [`Step::Store`] must store it.
+    pub(super) evidence: Evidence,
     /// They follow the step.
     pub(super) member_changes: Vec<(GroupId, MemberChange)>,
     pub(super) fingerprint: Fingerprint,
@@ -47,6 +49,10 @@ pub(super) enum Step {
     Check {
         remote_id: String,
         intended: User,
+    },
+    /// Reads an account before anything can reactivate it after a restore.
+    CheckRestore {
+        remote_id: String,
     },
     Deactivate,
     /// Confirms that the user is not active there.
@@ -75,6 +81,17 @@ enum Intent {
     Spared,
 }
 
+/// What keeps an account from being linked or activated.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Gate {
+    Open,
+    UncheckedRestore,
+    HeldReactivation,
+    HeldMatch,
+}
+
+/// If a deactivation takes longer, the user leaves the groups meanwhile.
+const DEACTIVATION_HEAD_START: Lifetime = Lifetime::from_secs(10);
 /// A request of a former leader has arrived by then, or never will.
 const READ_BACK_AFTER: Lifetime = Lifetime::from_secs(60);
 
@@ -95,9 +112,25 @@ impl Planner<'_> {
         let stored = self.target.find_link(self.rows, user)?;
         let link = stored.as_ref().map(|row| &row.value);
         let intent = self.find_intent(user, link)?;
-        let fingerprint = self.take_fingerprint(&intent, link);
+        let known = self.target.evidence_of(self.rows, user)?;
+        let restore = self.target.find_unchecked_restore(self.rows, user, &known)?;
 
-        let prepared = self.prepare(&intent, link)?;
+        let mut evidence = known.clone();
+        if link.is_some() && matches!(intent, Intent::Unwanted) {
+            // Whoever gives access back from now on means it.
+            evidence.checked_restore = restore.or(known.checked_restore);
+            evidence.hold.take_if(|hold| hold.reason == HoldReason::Reactivation);
+        }
+        let has_account = link.is_some_and(|link| link.remote_id.is_some());
+        let gate = match known.hold.as_ref().map(|hold| hold.reason) {
+            Some(HoldReason::Match) => Gate::HeldMatch,
+            Some(HoldReason::Reactivation) => Gate::HeldReactivation,
+            None if restore.is_some() && has_account => Gate::UncheckedRestore,
+            None => Gate::Open,
+        };
+        let fingerprint = self.take_fingerprint(&intent, link, gate);
+
+        let prepared = self.prepare(&intent, link, gate)?;
         let linked = prepared.as_ref().filter(|link| link.remote_id.is_some());
         let leaves_group = linked.is_some_and(|link| {
             link.groups.iter().any(|member| !self.keeps_member(&intent, link, member.group))
@@ -106,12 +139,12 @@ impl Planner<'_> {
             && linked
                 .is_some_and(|link| link.was_active && matches!(link.progress, Progress::Sending { .. }));
 
-        let (step, member_changes) = if prepared.as_ref() == link {
-            self.choose_requests(&intent, link, is_unchecked)
+        let (step, member_changes) = if prepared.as_ref() == link && evidence == known {
+            self.choose_requests(&intent, link, gate, is_unchecked)
         } else {
             (Step::Store(prepared), Vec::new())
         };
-        Ok(Plan { stored, step, member_changes, fingerprint, leaves_group, may_demote })
+        Ok(Plan { stored, step, evidence, member_changes, fingerprint, leaves_group, may_demote })
     }
 
     fn find_intent(&self, user: UserId, link: Option<&UserLink>) -> Result<Intent, Failure> {
@@ -134,25 +167,34 @@ impl Planner<'_> {
         Ok(Intent::Wanted { user, missing, groups })
     }
 
-    fn take_fingerprint(&self, intent: &Intent, link: Option<&UserLink>) -> Fingerprint {
+    fn take_fingerprint(&self, intent: &Intent, link: Option<&UserLink>, gate: Gate) -> Fingerprint {
         let Intent::Wanted { user, groups, .. } = intent else {
             return Fingerprint::of(&link.map(|link| (link.may_be_active(), link.waiting_since())));
         };
         let remote_ids: Vec<_> = groups.iter().map(|group| self.groups.get(group)).collect();
-        Fingerprint::of(&(user.as_ref().map(digest), remote_ids, link.is_some()))
+        Fingerprint::of(&(user.as_ref().map(digest), remote_ids, link.is_some(), gate))
     }
 
     /// The link as it must be stored before the next request.
-    fn prepare(&self, intent: &Intent, stored: Option<&UserLink>) -> Result<Option<UserLink>, Rejection> {
+    fn prepare(
+        &self,
+        intent: &Intent,
+        stored: Option<&UserLink>,
+        gate: Gate,
+    ) -> Result<Option<UserLink>, Rejection> {
         let missing = self.find_missing_value(intent);
         let mut link = match (stored, intent) {
-            (Some(link), Intent::Unwanted) if link.progress == Progress::Unsent => return Ok(None),
+            (Some(link), Intent::Unwanted)
+                if link.progress == Progress::Unsent && gate != Gate::HeldMatch =>
+            {
+                return Ok(None);
+            }
             (Some(link), _) => link.clone(),
             (None, _) if missing.is_some() => UserLink::new(String::new()),
             (None, _) => return Ok(None),
         };
 
-        if let Some(progress) = self.choose_progress(intent, &link) {
+        if let Some(progress) = self.choose_progress(intent, &link, gate) {
             link.progress = progress;
             link.error = None;
         }
@@ -171,9 +213,13 @@ impl Planner<'_> {
     }
 
     /// The progress that announces what is to be sent, unless the link has it.
-    fn choose_progress(&self, intent: &Intent, link: &UserLink) -> Option<Progress> {
+    fn choose_progress(&self, intent: &Intent, link: &UserLink, gate: Gate) -> Option<Progress> {
         let is_outdated = match (intent, link.progress) {
             (Intent::Unwanted, Progress::Sending { .. } | Progress::Active { .. }) => {
+                return Some(Progress::Deactivating { since: self.now });
+            }
+            // The user could sign in during the hold, which may have activated the account.
+            (Intent::Unwanted, Progress::Deactivated { .. }) if gate == Gate::HeldReactivation => {
                 return Some(Progress::Deactivating { since: self.now });
             }
             // A restore enables users who have really left, also during a pause.
@@ -186,7 +232,7 @@ impl Planner<'_> {
             }
             _ => false,
         };
-        is_outdated.then_some(Progress::Sending { since: self.now })
+        (is_outdated && gate == Gate::Open).then_some(Progress::Sending { since: self.now })
     }
 
     /// Marks each membership that is to be added or removed as unconfirmed.
@@ -227,19 +273,42 @@ impl Planner<'_> {
         &self,
         intent: &Intent,
         link: Option<&UserLink>,
+        gate: Gate,
         is_unchecked: bool,
     ) -> (Step, Vec<(GroupId, MemberChange)>) {
-        let step = self.choose_step(intent, link, is_unchecked);
+        let gated = link.and_then(|link| self.choose_gated_step(intent, link, gate, is_unchecked));
+        let step = gated.unwrap_or_else(|| self.choose_step(intent, link, is_unchecked));
         let Some(link) = link else { return (step, Vec::new()) };
         let member_changes = self.list_member_changes(intent, link, &step);
 
         let is_settled = matches!(step, Step::Done)
             && member_changes.is_empty()
-            && matches!(link.progress, Progress::Active { .. } | Progress::Deactivated { .. });
+            && (gate == Gate::HeldMatch
+                || matches!(link.progress, Progress::Active { .. } | Progress::Deactivated { .. }));
         if is_settled && link.error.is_some() && self.find_missing_value(intent).is_none() {
             return (Step::Store(Some(UserLink { error: None, ..link.clone() })), member_changes);
         }
         (step, member_changes)
+    }
+
+    /// The step that takes the place of the usual one. A sync looks at held accounts again.
+    fn choose_gated_step(
+        &self,
+        intent: &Intent,
+        link: &UserLink,
+        gate: Gate,
+        is_unchecked: bool,
+    ) -> Option<Step> {
+        let Intent::Wanted { user, .. } = intent else { return None };
+        match gate {
+            Gate::Open => None,
+            Gate::HeldMatch => (!is_unchecked && has_name(link, user.as_ref()?)).then_some(Step::Done),
+            Gate::HeldReactivation if !is_unchecked => Some(Step::Done),
+            Gate::HeldReactivation | Gate::UncheckedRestore => {
+                let remote_id = link.remote_id.clone()?;
+                self.target.is_active().then_some(Step::CheckRestore { remote_id })
+            }
+        }
     }
 
     fn choose_step(&self, intent: &Intent, link: Option<&UserLink>, is_unchecked: bool) -> Step {
@@ -277,13 +346,16 @@ impl Planner<'_> {
         link: &UserLink,
         step: &Step,
     ) -> Vec<(GroupId, MemberChange)> {
-        // The deactivation goes first. If it is rejected, the user leaves the groups at least.
-        let is_waiting = link.waiting_since().is_some() && link.error.is_none();
+        // The deactivation goes first. If it fails, the user leaves the groups at least.
+        let is_waiting = link.error.is_none()
+            && link.waiting_since().is_some_and(|since| self.now < since.plus(DEACTIVATION_HEAD_START));
         if is_waiting || link.remote_id.is_none() {
             return Vec::new();
         }
 
-        let may_add = self.target.is_active() && (link.was_active || matches!(step, Step::Update { .. }));
+        let may_add = self.target.is_active()
+            && !matches!(step, Step::CheckRestore { .. })
+            && (link.was_active || matches!(step, Step::Update { .. }));
         let choose = |member: &Member| {
             if self.keeps_member(intent, link, member.group) {
                 may_add.then_some((member.group, MemberChange::Add))
@@ -304,7 +376,12 @@ pub(super) fn set_error(error: &mut Option<Fault>, detail: &str, at: Timestamp) 
     Ok(())
 }
 
+/// Whether a search for the link is one for this user.
+pub(super) fn has_name(link: &UserLink, user: &User) -> bool {
+    link.user_name == user.user_name() && link.match_email.as_deref() == user.match_email()
+}
+
 /// Whether the user is active there, or about to be.
-const fn is_open(link: &UserLink) -> bool {
+pub(super) const fn is_open(link: &UserLink) -> bool {
     matches!(link.progress, Progress::Sending { .. } | Progress::Active { .. })
 }

@@ -63,6 +63,12 @@ impl Template {
         self.sources.keys().any(|field| !field.is_identity())
     }
 
+    /// Whether the user's value of this attribute may link an existing account without a confirmation.
+    pub(super) fn trusts_field(&self, view: &View, user: UserId, field: &Field) -> Result<bool, Rejection> {
+        let Some(source) = self.sources.get(field) else { return Ok(false) };
+        provisioning::is_match_trusted(view, self.account, user, source)
+    }
+
     pub(super) fn maps_manager(&self) -> bool {
         self.sources.contains_key(&Field::MANAGER)
     }

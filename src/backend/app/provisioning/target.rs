@@ -7,8 +7,8 @@ use conclave_scim::outbound::RemoteUser;
 
 use super::resource::Template;
 use crate::domain::openid::client::{self, ClientId};
-use crate::domain::provisioning::{self, GroupLink, Provisioning, Record, State, UserLink};
-use crate::domain::{AccountId, GroupId, Label, Rejection, Stored, UserId, group};
+use crate::domain::provisioning::{self, Evidence, GroupLink, Provisioning, Record, State, UserLink};
+use crate::domain::{AccountId, GroupId, Label, Rejection, Stored, Timestamp, UserId, group};
 
 /// An application that is provisioned.
 #[derive(Debug)]
@@ -78,6 +78,19 @@ impl Target {
 
     pub(super) fn find_link(&self, rows: &View, user: UserId) -> Result<Option<Stored<UserLink>>, Rejection> {
         provisioning::find_user_link(rows, self.account, self.settings.id, user)
+    }
+
+    pub(super) fn evidence_of(&self, rows: &View, user: UserId) -> Result<Evidence, Rejection> {
+        provisioning::evidence_of(rows, self.account, self.settings.id, user)
+    }
+
+    pub(super) fn find_unchecked_restore(
+        &self,
+        rows: &View,
+        user: UserId,
+        evidence: &Evidence,
+    ) -> Result<Option<Timestamp>, Rejection> {
+        provisioning::find_unchecked_restore(rows, self.account, &self.settings, user, evidence)
     }
 
     pub(super) fn list_links(

@@ -1,7 +1,10 @@
 //! Runs the reconciler against a mock application and rows that real commands write, with paused time and without a cluster.
 
+mod actors;
 mod attributes;
+mod evidence;
 mod failures;
+mod ownership;
 mod rate_limits;
 mod simulation;
 mod stories;
@@ -28,10 +31,12 @@ use crate::domain::account::NewAccount;
 use crate::domain::group::{GroupCommand, NewGroup};
 use crate::domain::key::{KeyAlgorithm, NewSigningKey};
 use crate::domain::level::LEVEL;
+use crate::domain::offboarding::record::{self, Report};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
 use crate::domain::provisioning::{
-    self, Profile, ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, State, Status, Token, UserLink,
+    self, Evidence, Profile, ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, State, Status, Token,
+    UserLink,
 };
 use crate::domain::user::{NewUser, UserChanges, UserStatus};
 use crate::domain::{
@@ -178,6 +183,14 @@ impl World {
         let found =
             provisioning::find_user_link(&self.node.view(), account(), provisioning_id(), user(number));
         found.unwrap().map(|row| row.value)
+    }
+
+    fn evidence_of(&self, number: usize) -> Evidence {
+        provisioning::evidence_of(&self.node.view(), account(), provisioning_id(), user(number)).unwrap()
+    }
+
+    fn find_offboarding(&self, number: usize) -> Option<Report> {
+        record::find(&self.node.view(), account(), user(number), self.node.now()).unwrap()
     }
 
     fn status(&self) -> Status {

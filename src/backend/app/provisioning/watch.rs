@@ -167,7 +167,7 @@ impl Agenda {
         for group in linked.chain(self.target.settings.groups.clone()) {
             self.groups.push(group, Priority::Backlog);
         }
-        Ok(())
+        self.schedule_orphans(rows)
     }
 
     fn note_change(&mut self, views: Views<'_>, change: &Change) -> Result<(), Rejection> {
@@ -177,6 +177,10 @@ impl Agenda {
                 let is_urgent = self.changed.count_recent() < MAX_RECENT
                     || self.target.find_link(views.after, *user)?.is_some();
                 self.changed.push(*user, if is_urgent { Priority::Recent } else { Priority::Backlog });
+                if self.target.evidence_of(views.after, *user)?.is_match_held() {
+                    // The email address may be another one now, or confirmed.
+                    self.check_user(*user);
+                }
             }
             Change::Group(group) => self.note_group(views, *group)?,
             Change::Client(client) if *client == self.target.client => self.compare_all(),
@@ -186,7 +190,8 @@ impl Agenda {
                 self.changed.push(*user, Priority::Backlog);
                 self.note_link(views, *user)?;
             }
-            Change::Client(_) | Change::Status(_) | Change::Link(..) => {}
+            Change::Orphans(id) if *id == self.target.settings.id => self.schedule_orphans(views.after)?,
+            Change::Client(_) | Change::Status(_) | Change::Link(..) | Change::Orphans(_) => {}
         }
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! Runs one lane of one application, and has what the lanes share: current rows, commits, and the handling of outages.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use conclave_cluster::Proposal;
@@ -15,8 +16,8 @@ use super::plan::set_error;
 use super::schedule::Priority;
 use super::target::Target;
 use crate::app::Failure;
-use crate::domain::provisioning::{Entry, MAX_ENTRIES, ProvisioningCommand, Record, UserLink};
-use crate::domain::{AccountId, Rejection, Timestamp, UserId};
+use crate::domain::provisioning::{Entry, Evidence, MAX_ENTRIES, ProvisioningCommand, Record, UserLink};
+use crate::domain::{AccountId, Rejection, Timestamp, UserId, level};
 
 /// The node, as far as the reconciler needs it. The simulation replaces it.
 pub(super) trait Host: Clone + Send + Sync + 'static {
@@ -141,6 +142,9 @@ impl<H: Host> Run<H> {
             agenda.round_urgency
         });
         if urgency == Priority::Recent {
+            if worker.agenda.with(|agenda| agenda.orphans.is_due()) {
+                return worker.deactivate_orphans(scim).await;
+            }
             worker.advance_sync()?;
             worker.send_group(scim).await?;
         }
@@ -211,11 +215,19 @@ impl<H: Host> Worker<H> {
         Ok(self.host.commit(self.target.account, ProvisioningCommand::Record(record)).await?)
     }
 
-    /// An entry whose link has changed is skipped. The search then reports that change.
-    pub(super) async fn store_links(&self, mut entries: Vec<Entry<UserId, UserLink>>) -> Result<(), Halt> {
+    /// An entry whose link has changed is skipped. The search then reports that change. A user without `evidence` keeps the stored one.
+    pub(super) async fn store_links(
+        &self,
+        mut entries: Vec<Entry<UserId, UserLink>>,
+        mut evidence: BTreeMap<UserId, Evidence>,
+    ) -> Result<(), Halt> {
         while !entries.is_empty() {
             let rest = entries.split_off(count_fitting(&entries));
-            self.commit(Record { users: entries, ..self.target.begin_record() }).await?;
+            let shown = entries.iter().filter_map(|entry| evidence.remove_entry(&entry.id)).collect();
+            let record = Record { users: entries, ..self.target.begin_record() };
+            let command = record.into_command(level::of(&self.host.view())?, shown);
+
+            self.host.commit(self.target.account, command).await?;
             entries = rest;
         }
         Ok(())

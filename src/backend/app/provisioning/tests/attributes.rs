@@ -9,7 +9,7 @@ use crate::domain::provisioning::{AttributeMapping, Profile, ProvisioningChanges
 use crate::domain::user::NewUser;
 use crate::domain::{Action, UserName};
 
-fn map(world: &World, mappings: Vec<(&str, Source)>) {
+pub(super) fn map(world: &World, mappings: Vec<(&str, Source)>) {
     let mappings = mappings.into_iter().map(|(name, source)| AttributeMapping { name: label(name), source });
     world.change_settings(ProvisioningChanges {
         attributes: Some(mappings.collect()),
@@ -84,4 +84,24 @@ async fn two_users_swap_their_addresses() {
 
     assert_eq!(world.active_users(), emails(0..2));
     assert_eq!(world.application.user_id(&email(1)), world.find_link(0).unwrap().remote_id);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_grant_that_the_application_keeps_fails_the_user() {
+    for (name, demoted) in [("roles", constant("guest")), ("title", Source::Attribute(label("missing")))] {
+        let world = World::with_users(1).await;
+        world.application.set_quirks(&[Quirk::KeepsGrants, Quirk::NoContent]);
+        map(&world, vec![(name, constant("admin"))]);
+        pass(5).await;
+        assert_eq!(world.find_link(0).unwrap().error, None);
+
+        map(&world, vec![(name, demoted)]);
+        pass(5).await;
+        assert!(world.find_link(0).unwrap().error.unwrap().detail.as_str().contains(name));
+
+        world.application.set_quirks(&[]);
+        world.request_sync();
+        pass(5).await;
+        assert_eq!(world.find_link(0).unwrap().error, None);
+    }
 }

@@ -73,7 +73,7 @@ async fn a_rejected_user_is_retried_hourly_or_when_changed() {
     world.take_sent();
     world.take_commits();
     pass(HOUR + MINUTE).await;
-    assert_eq!((world.take_writes().len(), world.take_commits()), (1, 0));
+    assert_eq!((world.take_writes().len(), world.take_commits()), (1, 2), "it is announced, and taken back");
 
     world.must(change_email(0, &email(2)));
     pass(5).await;
@@ -225,4 +225,21 @@ async fn a_member_whose_removal_is_ignored_has_failed() {
     world.must(set_member(0, 0, false));
     pass(MINUTE).await;
     assert!(world.find_link(0).unwrap().error.is_some());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_user_whose_own_requests_always_time_out_leaves_the_groups() {
+    let world = World::with_users(2).await;
+    world.send_group(0, "Platform", 0..2);
+    pass(5).await;
+
+    world.set_fate(|request| if request.path.starts_with("/Users/") { Fate::Hangs } else { QUICK });
+    world.must(change_email(0, &email(2)));
+    world.must(set_member(0, 0, false));
+    pass(MINUTE).await;
+    assert_eq!(world.application.members("Platform"), emails([1]));
+
+    world.disable(1);
+    pass(MINUTE).await;
+    assert_eq!(world.application.members("Platform"), emails([]));
 }

@@ -6,7 +6,7 @@ use tokio::time::{Duration, Instant, sleep};
 
 use super::{MINUTE, World, email, emails, pass, set_member};
 
-fn limit(requests: usize, seconds: u64) -> RateLimit {
+pub(super) fn limit(requests: usize, seconds: u64) -> RateLimit {
     RateLimit {
         requests,
         window: Duration::from_secs(seconds),

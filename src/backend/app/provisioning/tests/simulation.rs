@@ -1,5 +1,7 @@
 //! After random changes, lost responses, outages and crashes, the application equals the intended state.
 
+mod claims;
+
 use std::collections::BTreeSet;
 
 use conclave_cluster::testing::Random;
@@ -41,8 +43,7 @@ const SHARED_GROUP: &str = "group0";
 
 #[tokio::test(start_paused = true)]
 async fn the_application_ends_in_the_intended_state() {
-    let seeds = std::env::var("CONCLAVE_SIM_SEEDS").map_or(SEEDS, |text| text.parse().unwrap());
-    for seed in 0..seeds {
+    for seed in 0..count_seeds() {
         println!("seed {seed}");
         let profile = if seed % 3 == 0 { Profile::Aws } else { Profile::Generic };
         Simulation::new(seed, profile, seed % 2 == 1).run().await;
@@ -74,17 +75,10 @@ impl Simulation {
         self.disturb_network();
         for _ in 0..STEPS {
             self.take_step().await;
-            let longest = *self.random.pick(&[2, 30, 30, 300, 300, 3_000, 40_000]);
-            sleep(self.random.millis(0, longest)).await;
+            self.pause().await;
         }
 
-        self.world.set_fate(|_| QUICK);
-        application.set_fault(None);
-        // These use up the faults that are still queued.
-        for _ in 0..2 * STEPS {
-            application.handle_http("GET", "/", b"");
-        }
-        self.world.set_state(State::Active);
+        self.end_disturbances();
         pass(75 * MINUTE).await;
         self.check_leavers();
         if self.has_drift {
@@ -101,6 +95,23 @@ impl Simulation {
         pass(MINUTE).await;
         assert_eq!(self.world.take_writes(), []);
         assert!(!self.world.status().is_sync_pending());
+    }
+
+    async fn pause(&self) {
+        let longest = *self.random.pick(&[2, 30, 30, 300, 300, 3_000, 40_000]);
+        sleep(self.random.millis(0, longest)).await;
+    }
+
+    fn end_disturbances(&self) {
+        let application = &self.world.application;
+        self.world.set_fate(|_| QUICK);
+        application.set_fault(None);
+        application.set_rate_limit(None);
+        // These use up the faults that are still queued.
+        for _ in 0..2 * STEPS {
+            application.handle_http("GET", "/", b"");
+        }
+        self.world.set_state(State::Active);
     }
 
     fn disturb_network(&self) {
@@ -254,6 +265,10 @@ impl Simulation {
             assert!(remote_groups.into_values().all(|members| ours(members).is_empty()));
         }
     }
+}
+
+fn count_seeds() -> u64 {
+    std::env::var("CONCLAVE_SIM_SEEDS").map_or(SEEDS, |text| text.parse().unwrap())
 }
 
 fn nest(group: GroupId, member: GroupId, is_nested: bool) -> Action {
