@@ -4,6 +4,7 @@
 
 mod applications;
 mod counts;
+mod filters;
 mod header;
 mod paths;
 mod users;
@@ -12,7 +13,6 @@ use askama::Template;
 
 use super::frame::{Frame, Section};
 use super::page::{Page, page};
-use super::users::Filters;
 use crate::api::call::bad_id;
 use crate::api::native::effective_access::download;
 use crate::api::{Answer, Route};
@@ -24,6 +24,7 @@ use crate::domain::openid::client::ClientId;
 use crate::http::problem::Problem;
 pub(super) use applications::AssignedApplications;
 pub(super) use counts::{Count, MemberCounts};
+use filters::AudienceFilters;
 pub(super) use header::MembersHeader;
 pub(super) use paths::{Paths, name_of, page_of};
 pub(super) use users::UserList;
@@ -87,7 +88,7 @@ async fn export_role(page: &Page<'_>, role: &str) -> Answer {
 }
 
 fn export_users(page: &Page<'_>, audience: Audience) -> Answer {
-    let filter = Filters::of_list(page)?.filter_for_access(page.now())?;
+    let filter = AudienceFilters::parse(page, &audience)?.filter;
     download(page.api, page.call, open_reader(page)?, Report::Users { audience, filter })
 }
 

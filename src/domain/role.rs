@@ -181,11 +181,7 @@ pub(crate) fn any_grants(
 }
 
 /// Whether the role has an administrative permission, or manages others.
-pub(crate) fn is_administrative(
-    rows: &dyn Read,
-    account: AccountId,
-    name: &RoleName,
-) -> Result<bool, Rejection> {
+pub fn is_administrative(rows: &dyn Read, account: AccountId, name: &RoleName) -> Result<bool, Rejection> {
     let Some(permissions) = read_permissions(rows, account, name)? else { return Ok(false) };
     Ok(permissions.into_iter().any(permission::is_administrative)
         || delegation::of_role(rows, account, name)?.is_some())

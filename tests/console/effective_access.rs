@@ -47,6 +47,27 @@ async fn an_application_lists_its_users_with_paths_and_grantors() {
     let file = ada.get(&link(&found, "users.csv")).await.says(&ben.id).says("Night > Admins > Vault");
     assert!(!file.text.contains("\"ann\""), "{}", file.text);
     ada.get("/applications/vault?tab=access&q=cy").await.says("No matching users");
+
+    let unused = ada.get(&link(&found, "unused_days=30")).await.says("Last used here").says("Not seen");
+    assert!(link(&unused, "users.csv").ends_with("q=ben&unused_days=30"));
+}
+
+#[tokio::test]
+async fn administrators_are_filtered_by_their_role() {
+    let world = World::new();
+    let account = world.account().await;
+    for (role, permission) in
+        [("desk", "iam:users:write"), ("reader", "iam:users:read"), ("seller", "orders:read")]
+    {
+        account.role(&world, role, &[permission]).await;
+        account.user(&world, role, &[role]).await;
+    }
+    let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
+
+    let all = admin.get("/administrators").await;
+    assert!(!all.text.contains("role=seller"));
+    assert_eq!(names(&admin.get(&link(&all, "role=desk")).await), ["desk"]);
+    assert_eq!(account.ask(&world, 1, "GET", "/administrators?role=desk").await.is(200).items().len(), 1);
 }
 
 #[tokio::test]

@@ -9,8 +9,8 @@ use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 use super::clients::client_id;
 use super::export::begin_long_read;
 use super::users::list::{StatusFilter, parse_filter};
-use super::{Answer, Api, Call, Operation, find_user, resolve_group, route};
-use crate::app::effective_access::{AccessReader, Report};
+use super::{Answer, Api, Call, Operation, find_user, references, resolve_group, route};
+use crate::app::effective_access::{AccessReader, Report, parse_unused_days};
 use crate::app::permit::{ReadClients, ReadGroups, ReadRoles, ReadUsers};
 use crate::app::user_list::Wanted;
 use crate::body::BodyLimit;
@@ -67,6 +67,11 @@ struct UsersQuery {
     /// Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for approval.
     #[param(inline)]
     status: Option<StatusFilter>,
+    /// Only users who have this role on `*`, directly or through a group.
+    role: Option<String>,
+    /// For an application: only users without a known sign-in to it in so many days.
+    #[param(value_type = Option<u32>)]
+    unused_days: Option<String>,
     /// `csv` streams the whole list as a file with one row for each path, and is audited as `access.export`. If that fails, the
     /// connection breaks before the end of the body.
     #[param(inline)]
@@ -158,9 +163,15 @@ async fn list_users(
     audience: Audience,
 ) -> Result<JsonOrCsv<Listed<ListedUserView>>, Problem> {
     let reader = AccessReader::new(&api.app, &signed.caller, &signed.now, &signed.rows)?;
-    let UsersQuery { search, without_mfa, status, format, limit, cursor } = query.parse()?;
-    let filter =
-        Wanted { lacks_mfa: without_mfa == Some(true), ..parse_filter(search.as_deref(), None, status)? };
+    let UsersQuery { search, without_mfa, status, role, unused_days, format, limit, cursor } =
+        query.parse()?;
+    let filter = Wanted {
+        lacks_mfa: without_mfa == Some(true),
+        role: role.map(|text| references::role(&text, "role")).transpose()?,
+        is_effective: true,
+        unused_in: unused_days.map(|days| parse_unused_days(&audience, &days)).transpose()?,
+        ..parse_filter(search.as_deref(), None, status)?
+    };
 
     if format == Some(Format::Csv) {
         if limit.is_some() || cursor.is_some() {

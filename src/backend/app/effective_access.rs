@@ -33,7 +33,8 @@ use super::scans::Scans;
 use super::user_list::Wanted;
 use super::{App, Caller, Failure, Permit};
 use crate::domain::effective::{self, Audience, Entitlement, MAX_LISTED_STEPS, PathGoal, Roster, Tracer};
-use crate::domain::openid::client;
+use crate::domain::offboarding::last_use;
+use crate::domain::openid::client::{self, ClientId};
 use crate::domain::user::{self, User};
 use crate::domain::{AccountId, Noun, Rejection, Timestamp, UserId, group, role};
 pub use export::Report;
@@ -71,12 +72,23 @@ pub struct ListedUser {
     pub paths: Vec<Path>,
     /// The user has too many paths for a page, so only one is listed.
     pub are_paths_cut: bool,
+    /// In the list of an application: the last known sign-in to it. Only the day is exact.
+    pub last_used: Option<Timestamp>,
 }
 
 /// The most users that a page with a filter examines.
 const MAX_EXAMINED: usize = 2_000;
 /// The steps of a second attempt, after the first has exceeded the read budget.
 const FEW_STEPS: usize = 1_000;
+
+/// The value of [`Wanted::unused_in`] for the parameter `unused_days` of a list.
+pub fn parse_unused_days(audience: &Audience, days: &str) -> Result<(ClientId, u64), Rejection> {
+    let Audience::Of(Entitlement::Application(client)) = audience else {
+        return Err(Rejection::invalid("unused_days", "applies only to the users of an application"));
+    };
+    let days = days.parse().map_err(|_| Rejection::invalid("unused_days", "must be a number of days"))?;
+    Ok((client.clone(), days))
+}
 
 impl AccessReader {
     /// The permissions are those in `newest`, even if `rows` are older.
@@ -241,7 +253,17 @@ impl AccessReader {
         if paths.is_empty() {
             return Ok(None);
         }
-        Ok(Some(ListedUser { profile: Profile::read(rows, account, user, self.now)?, paths, are_paths_cut }))
+
+        let profile = Profile::read(rows, account, user, self.now)?;
+        Ok(Some(ListedUser { profile, paths, are_paths_cut, last_used: self.find_last_use(id, goal)? }))
+    }
+
+    /// `None` also if the goal is no application.
+    fn find_last_use(&self, user: UserId, goal: &PathGoal) -> Result<Option<Timestamp>, Rejection> {
+        let PathGoal::Audience(Audience::Of(Entitlement::Application(client))) = goal else {
+            return Ok(None);
+        };
+        last_use::find(self.rows(), self.account(), user, client)
     }
 
     /// `None` for a user who is deleted for good.

@@ -26,6 +26,8 @@ use super::read_budget::has_room;
 use super::{App, Failure, Permit};
 use crate::domain::group::nested;
 use crate::domain::mail::approval;
+use crate::domain::offboarding::last_use;
+use crate::domain::openid::client::ClientId;
 use crate::domain::search::Search;
 use crate::domain::user::list::{Place, are_more_than, by_login};
 use crate::domain::user::{self, User, deletion};
@@ -59,6 +61,8 @@ pub struct Wanted {
     pub lacks_mfa: bool,
     /// Users who have not signed in since then. For users who never did, the time of their creation counts.
     pub unused_since: Option<Timestamp>,
+    /// Users without a known sign-in to this application in so many days.
+    pub unused_in: Option<(ClientId, u64)>,
 }
 
 /// Whether a user may sign in.
@@ -272,8 +276,17 @@ impl Listing {
 impl Wanted {
     /// Whether every user matches.
     pub const fn is_empty(&self) -> bool {
-        let Self { search, role, group, is_effective: _, state, lacks_factor, lacks_mfa, unused_since } =
-            self;
+        let Self {
+            search,
+            role,
+            group,
+            is_effective: _,
+            state,
+            lacks_factor,
+            lacks_mfa,
+            unused_since,
+            unused_in,
+        } = self;
         search.is_none()
             && role.is_none()
             && group.is_none()
@@ -281,6 +294,7 @@ impl Wanted {
             && !*lacks_factor
             && !*lacks_mfa
             && unused_since.is_none()
+            && unused_in.is_none()
     }
 
     fn part_in(
@@ -427,6 +441,12 @@ impl Wanted {
         user: &User,
         now: Timestamp,
     ) -> Result<bool, Rejection> {
+        if let Some((client, days)) = &self.unused_in
+            && last_use::find(rows, account, user.id, client)?
+                >= Some(last_use::start_of_day_before(now, *days))
+        {
+            return Ok(false);
+        }
         let principal = Principal::User(user.id);
         if !self.search.as_ref().is_none_or(|text| text.matches_user(user))
             || !self.matches_role(rows, account, &principal)?

@@ -39,6 +39,9 @@ enum Status {
 pub(crate) struct UsersArgs {
     #[command(flatten)]
     filter: Filter,
+    /// Only users who have this role, directly or through a group.
+    #[arg(long = "role", value_name = "ROLE", value_parser = NonEmptyStringValueParser::new())]
+    with_role: Option<String>,
     /// Print all users as CSV for a spreadsheet, with one row for each path.
     #[arg(long, conflicts_with = "limit")]
     csv: bool,
@@ -59,14 +62,16 @@ pub(super) const HELP: &str = "\
 Each row is one path: the groups and roles that lead from the user to the access. GRANTED BY says who granted each step of
 the path, and when. If that is the same for all steps, it says so once.";
 
-const USER_COLUMNS: Columns = &[
+const APPLICATION_USER_COLUMNS: Columns = &[
     ("USER", |row| text(row, "user")),
     ("STATUS", |row| text(row, "status")),
     ("MFA", |row| text(row, "mfa")),
     ("LAST SIGN-IN", |row| text(row, "last_sign_in")),
     ("PATH", |row| text(row, "path")),
     ("GRANTED BY", |row| text(row, "granted_by")),
+    ("LAST USED HERE", |row| text(row, "last_used")),
 ];
+const USER_COLUMNS: Columns = APPLICATION_USER_COLUMNS.split_at(APPLICATION_USER_COLUMNS.len() - 1).0;
 
 const ACCESS_COLUMNS: Columns = &[
     ("TYPE", |row| text(row, "type")),
@@ -95,12 +100,31 @@ impl Filter {
 
 /// Prints the users of the list at `path`, ordered by name.
 pub(super) async fn list_users(api: &mut Connection, path: &[&str], args: UsersArgs) -> Result<(), Failure> {
-    let request = args.filter.apply_to_audience(get(path));
+    print_users(api, get(path), args, USER_COLUMNS).await
+}
+
+pub(super) async fn list_application_users(
+    api: &mut Connection,
+    client: &str,
+    unused_days: Option<u32>,
+    args: UsersArgs,
+) -> Result<(), Failure> {
+    let request = get(&["clients", client, "users"]).query("unused_days", unused_days);
+    print_users(api, request, args, APPLICATION_USER_COLUMNS).await
+}
+
+async fn print_users(
+    api: &mut Connection,
+    request: Request,
+    args: UsersArgs,
+    columns: Columns,
+) -> Result<(), Failure> {
+    let request = args.filter.apply_to_audience(request).query("role", args.with_role);
     if args.csv {
         return print_csv(api, request).await;
     }
     if api.prints_json {
-        return api.list(request, args.limit, USER_COLUMNS).await;
+        return api.list(request, args.limit, columns).await;
     }
 
     let mut rows = Vec::new();
@@ -110,7 +134,7 @@ pub(super) async fn list_users(api: &mut Connection, path: &[&str], args: UsersA
     };
     api.each_page(request, args.limit, &mut keep).await?;
     rows.sort_by_cached_key(|row| text(row, "user").to_lowercase());
-    print_table(USER_COLUMNS, &rows)
+    print_table(columns, &rows)
 }
 
 pub(super) async fn show_user_access(api: &mut Connection, args: UserAccessArgs) -> Result<(), Failure> {
@@ -164,6 +188,7 @@ fn rows_of_user(listed: &Value) -> Vec<Value> {
             "status": text(user, "status"),
             "mfa": text(user, "mfa"),
             "last_sign_in": date(user, "last_sign_in_at").unwrap_or("never"),
+            "last_used": date(listed, "last_used_at").unwrap_or("not seen"),
             "path": describe_path(path) + more,
             "granted_by": describe_grants(path),
         })
@@ -216,7 +241,7 @@ fn print_table(columns: Columns, rows: &[Value]) -> Result<(), Failure> {
     listing.finish()
 }
 
-async fn print_csv(api: &mut Connection, request: Request) -> Result<(), Failure> {
+pub(super) async fn print_csv(api: &mut Connection, request: Request) -> Result<(), Failure> {
     // `--json` is a global flag, whose conflicts clap does not see if it comes before the subcommand.
     if api.prints_json {
         return Err(BadInput("--csv cannot be used with --json".to_owned()).into());

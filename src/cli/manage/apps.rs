@@ -33,6 +33,9 @@ pub(crate) enum AppCommand {
     Users {
         #[command(flatten)]
         app: AppArg,
+        /// Only users without a known sign-in to this application in so many days.
+        #[arg(long, value_name = "DAYS")]
+        unused_days: Option<u32>,
         #[command(flatten)]
         args: UsersArgs,
     },
@@ -196,9 +199,9 @@ pub(super) async fn run(
             let id = app.id(api).await?;
             api.send(get(&["clients", &id])).await.and_then(|app| api.show(&app))
         }
-        AppCommand::Users { app, args } => {
+        AppCommand::Users { app, unused_days, args } => {
             let id = app.id(api).await?;
-            access::list_users(api, &["clients", &id, "users"], args).await
+            access::list_application_users(api, &id, unused_days, args).await
         }
         AppCommand::Create(args) => create(api, args, recipe_client).await,
         AppCommand::Update { app, fields, preview } if preview.dry_run => {

@@ -38,6 +38,10 @@ pub struct AudienceFilter {
     pub status: Option<String>,
     /// Only users who can sign in without MFA: they have no second factor, or it is optional.
     pub without_mfa: bool,
+    /// Only users who have this role, directly or through a group.
+    pub role: Option<String>,
+    /// For an application: only users without a known sign-in to it in so many days.
+    pub unused_days: Option<u32>,
 }
 
 /// A user of an audience.
@@ -51,6 +55,9 @@ pub struct UserWithAccess {
     /// Whether only one path is listed, because the user has too many.
     #[serde(default)]
     pub truncated: bool,
+    /// In the list of an application: the last known sign-in to it. Only the day (UTC) is exact.
+    #[serde(default, deserialize_with = "wire::maybe_time")]
+    pub last_used_at: Option<SystemTime>,
 }
 
 /// Everything that a user has, as far as the caller may read it.
@@ -215,6 +222,8 @@ impl EffectiveAccess {
         target
             .query("search", filter.search.as_ref())
             .query("status", filter.status.as_ref())
+            .query("role", filter.role.as_ref())
+            .query("unused_days", filter.unused_days)
             .query("without_mfa", filter.without_mfa.then_some("true"))
     }
 

@@ -4,7 +4,9 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
+use super::filters::{AudienceFilters, list_chips};
 use super::{Count, Paths, open_reader};
+use crate::api::reply;
 use crate::app::effective_access::{ListedUser, Mfa, Status};
 use crate::domain::effective::{Audience, Entitlement};
 use crate::domain::{AccountId, UserId};
@@ -13,7 +15,7 @@ use crate::members::{called, email_or_login};
 use crate::numbers::grouped;
 use crate::page::Page;
 use crate::time::Moment;
-use crate::users::{Chip, Filters, with};
+use crate::users::{Chip, with};
 
 /// A page has one of these at most, as its part `list`.
 #[derive(Template)]
@@ -33,6 +35,8 @@ pub(crate) struct UserList {
     /// The number of users that match the filters; unknown in long lists.
     matching: Option<usize>,
     rows: Vec<Row>,
+    /// Whether the last column is about this application, and not about any sign-in.
+    is_application: bool,
     /// The position, such as `1–50 of 112`.
     range: String,
     previous: Option<String>,
@@ -54,6 +58,8 @@ struct Row {
     status: (&'static str, &'static str),
     mfa: (&'static str, &'static str),
     last_sign_in: Option<Moment>,
+    /// A day, because the time is not exact.
+    last_used: Option<String>,
 }
 
 /// Where the list of an audience is shown.
@@ -82,14 +88,13 @@ const PATHS: usize = 3;
 impl UserList {
     /// Rejects a user who may not list the audience.
     pub(crate) async fn new(page: &Page<'_>, audience: &Audience) -> Result<Self, Problem> {
-        let filters = Filters::of_list(page)?;
+        let filters = AudienceFilters::parse(page, audience)?;
         let paging: Paging = page.call.query()?;
         let after = paging.after.as_deref().and_then(|id| id.parse::<UserId>().ok());
 
         let total = Count::of(page, audience).await?;
         let batch = if total.exact().is_some_and(|count| count <= SORTED) { SORTED } else { PAGE };
-        let filter = filters.filter_for_access(page.now())?;
-        let mut found = open_reader(page)?.list_users(audience, &filter, after, batch).await?;
+        let mut found = open_reader(page)?.list_users(audience, &filters.filter, after, batch).await?;
         found.users.sort_by_cached_key(|one| called(&one.profile.user).to_lowercase());
 
         let number = paging.page.unwrap_or(1).clamp(1, found.users.len().div_ceil(PAGE).max(1));
@@ -100,7 +105,7 @@ impl UserList {
 
         let Location { path, tab, export, advice } = Location::of(page.account, audience);
         let fixed: Vec<_> = tab.map(|tab| ("tab", tab.to_owned())).into_iter().collect();
-        let query = [fixed.clone(), filters.pairs()].concat();
+        let query = [fixed.clone(), filters.pairs.clone()].concat();
         let link = |after: Option<UserId>, number: usize| {
             let mut pairs = query.clone();
             pairs.extend(after.map(|id| ("after", id.to_string())));
@@ -108,7 +113,7 @@ impl UserList {
             with(&path, &pairs)
         };
 
-        let is_filtered = !filters.pairs().is_empty();
+        let is_filtered = !filters.pairs.is_empty();
         let is_whole = after.is_none() && found.next.is_none();
         let range = if is_whole {
             let [first, last, all] = [before + 1, end, found.users.len()].map(|count| grouped(count as u64));
@@ -123,11 +128,12 @@ impl UserList {
             account: page.account,
             total,
             hidden: query.iter().filter(|(name, _)| *name != "q").cloned().collect(),
-            q: filters.q.clone().unwrap_or_default(),
-            chips: Chip::all(&path, &query, &[], &[]),
+            q: filters.search,
+            chips: list_chips(page, audience, &path, &query)?,
             unfiltered: is_filtered.then(|| with(&path, &fixed)),
             matching: is_whole.then_some(found.users.len()),
             rows,
+            is_application: matches!(audience, Audience::Of(Entitlement::Application(_))),
             range,
             previous: (number > 1).then(|| link(after, number - 1)),
             next: if end < found.users.len() {
@@ -135,7 +141,7 @@ impl UserList {
             } else {
                 found.next.map(|next| link(Some(next), 1))
             },
-            export: with(&export, &filters.pairs()),
+            export: with(&export, &filters.pairs),
             advice,
             path,
         })
@@ -170,6 +176,7 @@ impl Row {
                 Mfa::None => ("warn", "No MFA"),
             },
             last_sign_in: profile.last_sign_in.map(|at| Moment::new(at, page.now())),
+            last_used: listed.last_used.map(|at| reply::time(at).chars().take(10).collect()),
         }
     }
 }

@@ -111,7 +111,7 @@ impl Chip {
     }
 
     /// `options` has values and labels. The query may contain another value.
-    pub(super) fn new(
+    pub(crate) fn new(
         name: &'static str,
         label: &'static str,
         path: &str,
@@ -207,6 +207,7 @@ impl Filters {
             state,
             lacks_factor: self.factor.is_some(),
             lacks_mfa: false,
+            unused_in: None,
             unused_since: days.map(|days| Timestamp(now.0.saturating_sub(days.saturating_mul(86_400_000)))),
         })
     }

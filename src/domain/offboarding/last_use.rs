@@ -1,7 +1,7 @@
 //! When a user last signed in to an application. Only the first sign-in of each day (UTC) writes, so only the date is exact.
 
 use super::uses;
-use crate::openid::client::ClientId;
+use crate::openid::client::{self, ClientId};
 use crate::rows::tables;
 use crate::{AccountId, Context, Read, Rejection, Timestamp, UserId, level};
 
@@ -19,7 +19,16 @@ pub fn find(
     };
 
     let stored = tables::LAST_USE.get(rows, account, &uses::key(user, client))?.map(|row| row.value);
-    Ok(stored.or(used.untracked_at).max(Some(used.first_at)))
+    let last = stored.or(used.untracked_at).max(Some(used.first_at));
+
+    // Uses outlive their client, whose ID another one may have now.
+    let current = client::find(rows, account, client)?.map(|row| row.value);
+    Ok(last.filter(|at| uses::is_same_client(client, current.as_ref(), *at)))
+}
+
+/// The start of the day that is `days` before `now`. Only such a time can be compared with a last use.
+pub const fn start_of_day_before(now: Timestamp, days: u64) -> Timestamp {
+    Timestamp((now.0 / DAY_MS).saturating_sub(days) * DAY_MS)
 }
 
 pub(super) fn note(context: &mut Context<'_>, user: UserId, client: &ClientId) -> Result<(), Rejection> {

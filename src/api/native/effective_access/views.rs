@@ -19,6 +19,10 @@ pub(super) struct ListedUserView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     truncated: Option<bool>,
+    /// In the list of an application: the user's last sign-in to it (RFC 3339). Only the day (UTC) is exact. Missing if none is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    last_used_at: Option<Rfc3339>,
 }
 
 /// Everything that a user has.
@@ -179,6 +183,7 @@ impl From<ListedUser> for ListedUserView {
             user: listed.profile.into(),
             paths: convert(listed.paths),
             truncated: listed.are_paths_cut.then_some(true),
+            last_used_at: listed.last_used.map(Rfc3339::from),
         }
     }
 }

@@ -30,7 +30,7 @@ pub enum Report {
     User(UserId),
 }
 
-const COLUMNS: [&str; 16] = [
+const COLUMNS: [&str; 17] = [
     "user_id",
     "username",
     "email",
@@ -47,6 +47,7 @@ const COLUMNS: [&str; 16] = [
     "last_granted_by",
     "last_granted_at",
     "grants",
+    "last_used_here",
 ];
 const UNKNOWN: &str = "unknown";
 /// What an export reads at once. More paths of one user are written as they are found, and not the shortest first.
@@ -149,7 +150,8 @@ impl AccessReader {
             for user in &page.users {
                 let id = user.profile.user.id;
                 let end = self.read_end_date(id).map_err(io::Error::other)?;
-                let mut write = |path: &Path| file.push(&format_row(&user.profile, end, path, None));
+                let mut write =
+                    |path: &Path| file.push(&format_row(&user.profile, end, user.last_used, path, None));
                 if user.are_paths_cut {
                     let tracer = Tracer::new(self.rows(), self.account(), id).map_err(io::Error::other)?;
                     self.write_paths(&tracer, &PathGoal::Audience(audience.clone()), &mut write)?;
@@ -175,8 +177,10 @@ impl AccessReader {
 
         let write_holdings = |holdings: &[Holding], file: &mut TextParts| -> io::Result<()> {
             for holding in holdings {
-                let mut write =
-                    |path: &Path| file.push(&format_row(&access.profile, end, path, Some(holding)));
+                let last_used = self.find_last_use(id, &holding.goal).map_err(io::Error::other)?;
+                let mut write = |path: &Path| {
+                    file.push(&format_row(&access.profile, end, last_used, path, Some(holding)))
+                };
                 self.write_paths(&tracer, &holding.goal, &mut write)?;
             }
             Ok(())
@@ -225,6 +229,7 @@ impl AccessReader {
 fn format_row(
     profile: &Profile,
     user_end: Option<Timestamp>,
+    last_used: Option<Timestamp>,
     path: &Path,
     holding: Option<&Holding>,
 ) -> String {
@@ -251,6 +256,7 @@ fn format_row(
         format_grantor(latest.and_then(|step| step.granted_by.as_ref())),
         format_grant_time(latest.and_then(|step| step.granted_at)),
         path.steps.iter().map(format_grant).collect::<Vec<_>>().join(" | "),
+        or_empty(last_used.map(format_day)),
     ];
     spreadsheet::line(cells.iter().map(String::as_str))
 }
@@ -276,6 +282,10 @@ fn format_grantor(grantor: Option<&GrantedBy>) -> String {
 
 fn format_grant_time(at: Option<Timestamp>) -> String {
     at.map_or_else(|| UNKNOWN.to_owned(), format_time)
+}
+
+fn format_day(at: Timestamp) -> String {
+    format_time(at).chars().take(10).collect()
 }
 
 fn format_time(at: Timestamp) -> String {
