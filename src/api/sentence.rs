@@ -20,6 +20,8 @@ use names::{Kind, Name, Named, Names, capitalized};
 
 /// The detail of `access.export` if the report is that of a user's failed sign-ins.
 pub(crate) const FAILURES_REPORT: &str = "sign-in failures";
+/// The same for a user's offboarding.
+pub(crate) const OFFBOARDING_REPORT: &str = "offboarding";
 
 /// A record for people. In a template, it renders as HTML with the names in bold.
 #[derive(Template)]
@@ -205,7 +207,7 @@ impl Values<'_> {
                 count => format!("{count} emails"),
             },
             "fields" => fields(detail),
-            "failures" if detail == FAILURES_REPORT => detail.clone(),
+            "report" if detail == FAILURES_REPORT || detail == OFFBOARDING_REPORT => detail.clone(),
             "invitation" if self.changes.cause == Some(BY_INVITATION) => "an invitation".to_owned(),
             "topic" => topic(&self.record.action, self.changes)?.to_owned(),
             "order" => {

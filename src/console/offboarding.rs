@@ -11,13 +11,13 @@ use super::frame::{Frame, Section};
 use super::page::{Page, page};
 use super::time::Moment;
 use crate::api::call::bad_id;
-use crate::api::native::offboarding::Details;
+use crate::api::native::offboarding::{Details, OffboardingFormat, download};
 use crate::api::openid::redirect;
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadUsers;
 use crate::domain::authority::permission;
 use crate::domain::offboarding::OffboardingCommand;
-use crate::domain::offboarding::items::{Channel, State};
+use crate::domain::offboarding::items::{Channel, Proof, State};
 use crate::domain::openid::client::ClientId;
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{Action, Reply, UserId, level, readable};
@@ -28,6 +28,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/offboardings", permission::READ_USERS => list),
         page!(GET "/console/{account}/users/{user}/offboarding", permission::READ_USERS => show, user),
+        page!(GET "/console/{account}/users/{user}/offboarding/export", permission::READ_USERS => export, user),
         page!(POST "/console/{account}/users/{user}/confirm-offboarding", by_apply => confirm, user),
     ]
 }
@@ -36,8 +37,11 @@ pub(super) fn routes() -> Vec<Route> {
 pub(super) struct OffboardingPanel {
     pub(super) user: UserId,
     pub(super) is_active: bool,
-    /// The number of items that have not ended.
+    /// The number of items that keep the offboarding open.
     pub(super) open: usize,
+    /// What "Complete" does not prove: the items that were only told, and the unopened applications that nobody has confirmed.
+    pub(super) told: usize,
+    pub(super) unchecked: usize,
     pub(super) has_logout: bool,
     pub(super) offline_until: Option<Moment>,
     pub(super) items: Vec<ItemRow>,
@@ -80,6 +84,11 @@ struct ConfirmForm {
     client: String,
 }
 
+#[derive(Deserialize)]
+struct ExportQuery {
+    format: Option<OffboardingFormat>,
+}
+
 const PAGE: usize = 50;
 
 /// Whether the cluster tracks offboardings yet.
@@ -103,7 +112,9 @@ impl OffboardingPanel {
         Ok(Self {
             user: report.user,
             is_active: report.status == UserStatus::Active,
-            open: report.items.iter().filter(|item| !item.has_ended()).count(),
+            open: report.list_open().count(),
+            told: report.items.iter().filter(|item| item.proof == Some(Proof::Told)).count(),
+            unchecked: report.unopened.iter().filter(|item| !item.has_ended()).count(),
             has_logout: report.items.iter().any(|item| item.channel == Channel::BackchannelLogout),
             offline_until: offline_until.map(|until| Moment::new(date(until), date(page.now()))),
             items: ItemRow::list(page, report)?,
@@ -114,7 +125,7 @@ impl OffboardingPanel {
 impl Leaver {
     fn new(page: &Page<'_>, details: &Details) -> Self {
         let report = &details.report;
-        let mut open: Vec<_> = report.items.iter().filter(|item| !item.has_ended()).collect();
+        let mut open: Vec<_> = report.list_open().collect();
         let has_failed = open.iter().any(|item| matches!(item.state, State::Failed { .. }));
         open.dedup_by(|one, other| one.client == other.client);
 
@@ -156,6 +167,14 @@ async fn show(page: &Page<'_>, user: &str) -> Answer {
     let details = load_details(page, user).await?;
     let frame = Frame::new(page, Section::Users, name_of(&details))?;
     page.show(&DeletedUserPage { frame, offboarding: OffboardingPanel::new(page, &details)? })
+}
+
+async fn export(page: &Page<'_>, user: &str) -> Answer {
+    let user = user.parse().map_err(|_| bad_id())?;
+    let format = page.call.query::<ExportQuery>()?.format.unwrap_or_default();
+
+    let details = load_details(page, user).await?;
+    download(page.api, page.call, page.caller, (page.view, page.view), details, format)
 }
 
 async fn confirm(page: &Page<'_>, user: &str) -> Answer {

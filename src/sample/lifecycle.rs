@@ -37,7 +37,10 @@ impl Administrator {
             let path = format!("users/{}/offboarding", leaver.username());
             let offboarding = self.send_text("GET", &path, None).await?;
 
-            let items = offboarding.get("items").and_then(Value::as_array).into_iter().flatten();
+            let items = ["items", "unopened"]
+                .into_iter()
+                .filter_map(|list| offboarding.get(list).and_then(Value::as_array))
+                .flatten();
             let mut clients: Vec<&str> = items.filter_map(|item| item.get("client")?.as_str()).collect();
             clients.dedup();
             for client in clients.into_iter().take(most) {

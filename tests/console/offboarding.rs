@@ -1,5 +1,6 @@
 //! The console shows what is left to do after a user was disabled or deleted.
 
+use serde_json::json;
 use support::console::Visitor;
 use support::harness::World;
 use support::offboarding::{create_applications, hire};
@@ -43,4 +44,25 @@ async fn a_deleted_user_keeps_a_page_until_all_is_done() {
     let deleted = deleted.says("was deleted permanently").says("kept for 90 days");
     let done = deleted.form("/confirm-offboarding").submit(&mut admin).await;
     done.says("Marked as done by <bdi>").says(">Complete<");
+}
+
+#[tokio::test]
+async fn unopened_applications_can_be_confirmed_and_exported() {
+    let world = World::new();
+    let account = world.account().await;
+    let aws = json!({"id": "aws", "name": "AWS", "redirect_uris": ["https://stories.test/callback"]});
+    account.send(&world, 0, "POST", "/clients", aws).await.is(201);
+    account.send(&world, 0, "PATCH", "/settings", json!({"strict_offboarding": true})).await.is(200);
+    let page = format!("/users/{}", account.user(&world, "omar", &[]).await.id);
+    let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
+
+    let disabled = admin.post(&format!("{page}/disable"), &[]).await.says("1 open").says("never opened");
+    admin.get("").await.says("1 offboarding is incomplete");
+    admin.get("/offboardings").await.says("<bdi>AWS</bdi>");
+
+    disabled.form("/confirm-offboarding").submit(&mut admin).await.says(">Complete<").says(">Confirmed<");
+    for format in ["csv", "json"] {
+        let file = admin.get(&format!("{page}/offboarding/export?format={format}")).await;
+        file.says("\"confirmed\"").says(&account.email);
+    }
 }

@@ -91,3 +91,70 @@ async fn the_list_has_pages_and_loses_whoever_is_enabled() {
     let left = account.ask(&world, 1, "GET", "/offboardings").await.is(200);
     assert!(left.items().len() == 1 && left.items()[0]["login"] == "ben", "{}", left.json);
 }
+
+#[tokio::test]
+async fn an_application_that_was_never_opened_is_listed_and_counts_if_strict() {
+    let world = World::new();
+    let account = world.account().await;
+    let orders = create_applications(&world, &account).await;
+    for (id, name) in [("aws", "=Cloud console"), ("wiki-1", "Wiki"), ("wiki-2", "Wiki")] {
+        let client = json!({"id": id, "name": name, "redirect_uris": ["https://stories.test/callback"]});
+        account.send(&world, 0, "POST", "/clients", client).await.is(201);
+    }
+    hire(&world, &account, &orders, "omar").await;
+    account.ask(&world, 0, "POST", "/users/omar/disable").await.is(200);
+    let ask = |method: &str, rest: &str| {
+        world.ask(1, method, account.at(&format!("/users/omar/offboarding{rest}"))).by(&account.token)
+    };
+
+    let view = ask("POST", "/Orders/confirm").await.is(200).json;
+    assert!(view["complete"] == true && view["unopened"][0]["reason"] == "never_opened", "{view}");
+    assert_eq!(find_item(&view, "Mail")["evidence"], "verified");
+    assert_eq!(find_item(&view, "Orders")["evidence"], "confirmed");
+    assert_eq!(find_item(&view, "Orders")["confirmed_by_login"], account.email.as_str());
+    assert_eq!(ask("GET", "?strict=true").await.is(200).json["complete"], false);
+
+    let file = ask("GET", "?format=csv").await.is(200);
+    let file = String::from_utf8_lossy(&file.body);
+    assert!(file.lines().count() == 6 && file.contains(r#""aws","'=Cloud console","true""#), "{file}");
+
+    account.send(&world, 0, "PATCH", "/settings", json!({"strict_offboarding": true})).await.is(200);
+    assert_eq!(ask("GET", "?strict=false").await.is(200).json["complete"], false);
+    ask("POST", "/Wiki/confirm").await.says(400, "invalid_value");
+    for (application, is_complete) in [("=cloud%20console", false), ("wiki-1", false), ("wiki-2", true)] {
+        let view = ask("POST", &format!("/{application}/confirm")).await.is(200).json;
+        assert_eq!(view["complete"], is_complete, "{view}");
+    }
+}
+
+#[tokio::test]
+async fn only_a_sign_in_to_the_application_is_a_use_of_it() {
+    let world = World::new();
+    let account = world.account().await;
+    let orders = create_applications(&world, &account).await;
+    hire(&world, &account, &orders, "ursula").await;
+    account.user(&world, "omar", &[]).await;
+    let list = |query: String| {
+        world.get(1, account.at(&format!("/clients/{}/users?{query}", orders.id))).by(&account.token)
+    };
+
+    for (name, has_used) in [("ursula", true), ("omar", false)] {
+        let page = list(format!("search={name}")).await.is(200);
+        assert!(page.items()[0]["user"]["last_sign_in_at"].is_string());
+        assert_eq!(page.items()[0]["last_used_at"].is_string(), has_used);
+        assert_eq!(list(format!("search={name}&unused_days=30")).await.is(200).items().is_empty(), has_used);
+
+        let file = list(format!("search={name}&format=csv")).await.is(200);
+        let file = String::from_utf8_lossy(&file.body);
+        assert!(file.contains("\"grants\",\"last_used_here\"\r\n"), "{file}");
+        assert_eq!(file.ends_with(",\"\"\r\n"), !has_used, "{file}");
+    }
+    list("unused_days=-1".to_owned()).await.is(400);
+    account.ask(&world, 1, "GET", "/administrators?unused_days=30").await.is(400);
+
+    account.ask(&world, 0, "DELETE", &format!("/clients/{}", orders.id)).await.is(204);
+    let successor =
+        json!({"id": orders.id, "name": "Shop", "redirect_uris": ["https://stories.test/callback"]});
+    account.send(&world, 0, "POST", "/clients", successor).await.is(201);
+    assert!(list("search=ursula".to_owned()).await.is(200).items()[0]["last_used_at"].is_null());
+}

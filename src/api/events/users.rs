@@ -113,7 +113,7 @@ const EVENTS: &[Event] = &[
         .changes(),
     Event::new("user.offboarded", "Offboarding complete", "user")
         .target("user/ID")
-        .done("The access of {user} has ended wherever a sign-in or an account is known"),
+        .done("The offboarding of {user} has no open items left"),
     Event::new("user.prove-password", "Password confirmed", "user")
         .target("user/ID")
         .done("{user} confirmed their password"),

@@ -52,7 +52,7 @@ pub(super) struct PrincipalView {
     /// `user`, `service_account` or `subject` (a user of `/api`).
     kind: &'static str,
     /// The principal's ID.
-    id: UuidText,
+    pub(super) id: UuidText,
     /// Only in the members of a group: when the direct membership ends (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]

@@ -1,43 +1,48 @@
 //! The offboarding of a user: for each application, whether access has ended, and by what.
 
+mod views;
+
+use std::collections::BTreeSet;
+
 use conclave_cluster::state::View;
-use serde::Serialize;
-use utoipa::ToSchema;
+use serde::Deserialize;
+use utoipa::{IntoParams, ToSchema};
+use warp::Reply;
+use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 
 use super::factors::named;
-use super::memberships::PrincipalView;
-use super::{Api, Call, Operation, find_user, route};
+use super::{Answer, Api, Call, Operation, find_user, route};
 use crate::app::permit::ReadUsers;
 use crate::app::{App, Caller};
-use crate::call::bad_id;
-use crate::domain::authority::permission;
-use crate::domain::offboarding::OffboardingCommand;
-use crate::domain::offboarding::items::{Channel, Delay, Failure, Item, State};
-use crate::domain::offboarding::logouts::LogoutFailure;
+use crate::call::{REVISION, bad_id};
+use crate::domain::audit::{Observation, Trail};
 use crate::domain::offboarding::record::{self, Report};
-use crate::domain::offboarding::tokens;
-use crate::domain::openid::client::ClientId;
+use crate::domain::offboarding::{OffboardingCommand, tokens};
+use crate::domain::openid::client::{self, ClientId};
 use crate::domain::user::{self, UserStatus, deleted_logins};
-use crate::domain::{AccountId, Action, Read, Rejection, Timestamp, UserId, level};
-use crate::fields::{Rfc3339, UuidText};
-use crate::handler::{Listed, Query, Shown};
+use crate::domain::{AccountId, Action, Principal, Read, Rejection, Timestamp, UserId, level};
+use crate::handler::{JsonOrCsv, Listed, Query, Shown};
 use crate::http::problem::Problem;
 use crate::reply::{Page, PageQuery};
+use crate::sentence::OFFBOARDING_REPORT;
 use crate::signed::{Reader, WriteUsers, Writer};
+use views::OffboardingView;
+pub use views::{OffboardingVisibility, describe_coverage, describe_error};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/users/{user}/offboarding" => show, user)
             .read("getOffboarding", "Shows whether a user's access has ended in each application")
             .about(
-                "It lists each application that the user has used or was provisioned to, once for each channel. It works \
-                 by ID for 90 days after the user was deleted.",
+                "It lists each application that the user has used or was provisioned to, once for each channel, and \
+                 those that were allowed but never opened. It works by ID for 90 days after the user was deleted.",
             ),
         route!(POST "/v1/accounts/{account}/users/{user}/offboarding/{client}/confirm" => confirm, user, client)
             .write("confirmOffboarding", "Records that a user's access to an application was ended by hand")
             .about(
                 "It ends all open items of the application, and requires the right to disable the user. The user must be \
-                 disabled or deleted. Pending requests to the application are still sent.",
+                 disabled or deleted. Pending requests to the application are still sent. The application's name can stand \
+                 for its client ID.",
             ),
         route!(GET "/v1/accounts/{account}/offboardings" => list)
             .read("listOffboardings", "Lists the incomplete offboardings")
@@ -45,63 +50,24 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// The access of a user to each application.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Offboarding)]
-struct OffboardingView {
-    /// The user's ID.
-    user: UuidText,
-    /// The username, or else the email address. A deleted user has one only with `keep_deleted_logins`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    login: Option<String>,
-    /// `active`, `disabled` or `deleted`.
-    status: &'static str,
-    /// When the user was disabled or deleted (RFC 3339). `null` for an active user, and for one who never had access.
-    #[schema(required)]
-    ended_at: Option<Rfc3339>,
-    /// Whether the user is disabled or deleted, and all items have ended.
-    complete: bool,
-    /// Until when an API that verifies access tokens offline may still accept one of the user's (RFC 3339). `null` if all have
-    /// expired, or the user is active.
-    #[schema(required)]
-    offline_tokens_until: Option<Rfc3339>,
-    /// Ordered by client ID.
-    items: Vec<ItemView>,
+// Unknown parameters are ignored, as they were when this route had none.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct OffboardingQuery {
+    /// `true`: `complete` also waits for the applications that were never opened. With the setting `strict_offboarding`, it
+    /// always does.
+    strict: Option<bool>,
+    /// `csv` gives a file with one row for each item, and is audited as `access.export`.
+    #[param(inline)]
+    format: Option<OffboardingFormat>,
 }
 
-/// One application, and one channel through which access ends there.
-#[derive(Serialize, ToSchema)]
-#[schema(as = OffboardingItem)]
-struct ItemView {
-    /// The client ID.
-    client: String,
-    /// The name of the application.
-    name: String,
-    /// `scim`, `backchannel_logout` (it ends sessions, and leaves the account there), `conclave` (forward auth and LDAP), or
-    /// `manual` if nothing reaches the application.
-    by: &'static str,
-    /// `active` for an active user. Otherwise `pending`, `failed` or `ended`.
-    state: &'static str,
-    /// When it ended or failed (RFC 3339).
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    at: Option<Rfc3339>,
-    /// Why it is pending: `queued`, `paused`, `client_disabled`, `application_unavailable`, `unlinked` (the SCIM link or the
-    /// provisioning settings were deleted first) or `no_channel`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    reason: Option<&'static str>,
-    /// What went wrong. It quotes the application only for callers with `iam:clients:read`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    error: Option<String>,
-    /// Who has ended it by hand.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    confirmed_by: Option<PrincipalView>,
-    /// Whether no use is known: the application admitted the user before uses were recorded.
-    assumed: bool,
+#[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum OffboardingFormat {
+    #[default]
+    Json,
+    Csv,
 }
 
 /// A report, with what takes further reads.
@@ -157,83 +123,37 @@ impl Details {
     }
 }
 
-/// The error of an item as a sentence. A remote server's own text may show its URL or other users, so it needs `may_read_clients`.
-pub fn describe_error(state: &State, may_read_clients: bool) -> Option<String> {
-    let quote = |summary: &str, detail: &str| {
-        if may_read_clients { format!("{summary}: {detail}") } else { format!("{summary}.") }
+/// Audits the export of an offboarding, and responds with its file. `now` decides about permissions, and `rows` are shown.
+pub fn download(
+    api: &Api,
+    call: &Call,
+    caller: &Caller,
+    (now, rows): (&View, &View),
+    details: Details,
+    format: OffboardingFormat,
+) -> Answer {
+    let user = details.report.user;
+    let view = OffboardingView::new(&api.app, rows, details, OffboardingVisibility::of(caller, now)?);
+    let (file, media_type, extension) = match format {
+        OffboardingFormat::Csv => (view.to_csv(), "text/csv; charset=utf-8", "csv"),
+        OffboardingFormat::Json => (
+            serde_json::to_string_pretty(&view).map_err(|_| Problem::internal())?,
+            "application/json",
+            "json",
+        ),
     };
-    match state {
-        State::Failed { failure: Failure::Logout(LogoutFailure::NoResponse), .. } => {
-            Some("The application did not respond to the logout request.".to_owned())
-        }
-        State::Failed { failure: Failure::Logout(LogoutFailure::Status(status)), .. } => {
-            Some(format!("The application rejected the logout request with status {status}."))
-        }
-        State::Failed { failure: Failure::Scim(detail), .. } => {
-            Some(quote("The deactivation failed", detail))
-        }
-        State::Pending(Delay::Unavailable(detail)) => Some(quote("The application is unavailable", detail)),
-        State::Active | State::Pending(_) | State::Ended { .. } => None,
-    }
-}
+    let name = format!("attachment; filename=\"offboarding-{user}.{extension}\"");
 
-impl OffboardingView {
-    fn new(app: &App, view: &View, details: Details, may_read_clients: bool) -> Self {
-        let Details { report, login, offline_until } = details;
-        let status = match report.status {
-            UserStatus::Active => "active",
-            UserStatus::Disabled => "disabled",
-            UserStatus::Deleted => "deleted",
-        };
-        Self {
-            user: UuidText::new(report.user),
-            login,
-            status,
-            ended_at: report.ended_at.map(Rfc3339::from),
-            complete: report.is_complete(),
-            offline_tokens_until: offline_until.map(|until| Rfc3339::from(app.date_of(view, until))),
-            items: report.items.into_iter().map(|item| ItemView::new(item, may_read_clients)).collect(),
-        }
-    }
-}
+    let seen = call.seen(caller.actor(), "access.export", Principal::User(user).to_string(), true);
+    let record = Observation { trail: Trail::Acts, detail: OFFBOARDING_REPORT.to_owned(), ..seen };
+    api.app.observe(caller.account(), record);
 
-impl ItemView {
-    fn new(item: Item, may_read_clients: bool) -> Self {
-        let by = match item.channel {
-            Channel::Scim => "scim",
-            Channel::BackchannelLogout => "backchannel_logout",
-            Channel::Conclave => "conclave",
-            Channel::Manual => "manual",
-        };
-        let (state, at, reason, confirmed_by) = match &item.state {
-            State::Active => ("active", None, None, None),
-            State::Pending(delay) => ("pending", None, Some(reason_of(delay)), None),
-            State::Failed { at, .. } => ("failed", Some(*at), None, None),
-            State::Ended { at, confirmed_by } => ("ended", Some(*at), None, confirmed_by.as_ref()),
-        };
-        Self {
-            client: item.client.to_string(),
-            by,
-            state,
-            at: at.map(Rfc3339::from),
-            reason,
-            error: describe_error(&item.state, may_read_clients),
-            confirmed_by: confirmed_by.map(PrincipalView::new),
-            assumed: item.is_assumed,
-            name: item.name,
-        }
-    }
-}
-
-const fn reason_of(delay: &Delay) -> &'static str {
-    match delay {
-        Delay::Queued => "queued",
-        Delay::Paused => "paused",
-        Delay::ClientDisabled => "client_disabled",
-        Delay::Unavailable(_) => "application_unavailable",
-        Delay::Unlinked => "unlinked",
-        Delay::NoChannel => "no_channel",
-    }
+    let mut response = file.into_response();
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    headers.insert(CONTENT_DISPOSITION, HeaderValue::from_str(&name).map_err(|_| Problem::internal())?);
+    headers.insert(REVISION, HeaderValue::from(rows.revision()));
+    Ok(response)
 }
 
 async fn show(
@@ -241,13 +161,24 @@ async fn show(
     api: &Api,
     call: &Call,
     text: &str,
-) -> Result<Shown<OffboardingView>, Problem> {
+    query: Query<'_, OffboardingQuery>,
+) -> Result<JsonOrCsv<Shown<OffboardingView>>, Problem> {
     let Reader { signed, permit } = &by;
     // Before the upgrade, nothing is known, and every offboarding would look complete.
     api.app.needs_level(level::OFFBOARDING, call.context.deadline).await?;
 
     let user = find_user(permit.rows(), &signed.caller, text)?;
-    respond(&api.app, &signed.caller, (&signed.now, permit.rows()), user).await
+    let mut details =
+        Details::load(&api.app, permit.rows(), permit.account(), user).await?.ok_or_else(bad_id)?;
+    let OffboardingQuery { strict, format } = query.parse()?;
+    details.report.is_strict |= strict == Some(true);
+
+    let views = (&signed.now, permit.rows());
+    if format == Some(OffboardingFormat::Csv) {
+        return download(api, call, &signed.caller, views, details, OffboardingFormat::Csv)
+            .map(JsonOrCsv::Csv);
+    }
+    respond(&api.app, &signed.caller, views, details).map(JsonOrCsv::Json)
 }
 
 async fn confirm(
@@ -256,11 +187,45 @@ async fn confirm(
     client: &str,
 ) -> Result<Shown<OffboardingView>, Problem> {
     let user = named(&by, text).await?;
-    let client = ClientId::parse(client).map_err(|_| bad_id())?;
+    let client = resolve_application(&by, user, client).await?;
 
     let action = Action::Offboarding(OffboardingCommand::Confirm { user, client });
     let done = by.execute(action).await?;
-    respond(&by.app, &by.caller, (&done.view, &done.view), user).await
+
+    let details = Details::load(&by.app, &done.view, by.account(), user).await?.ok_or_else(bad_id)?;
+    respond(&by.app, &by.caller, (&done.view, &done.view), details)
+}
+
+/// A client ID, or else a name in the user's offboarding: the application may be deleted, and a help desk may not list clients.
+async fn resolve_application(by: &Writer<WriteUsers>, user: UserId, text: &str) -> Result<ClientId, Problem> {
+    let rows = by.read_rows().await?;
+    let id = ClientId::parse(text).ok();
+    if let Some(id) = &id
+        && client::find(&rows, by.account(), id)?.is_some()
+    {
+        return Ok(id.clone());
+    }
+
+    let details = Details::load(&by.app, &rows, by.account(), user).await?;
+    let name = text.to_lowercase();
+    let mut matching = BTreeSet::new();
+    for item in
+        details.into_iter().flat_map(|Details { report, .. }| report.items.into_iter().chain(report.unopened))
+    {
+        if item.client.as_str() == text {
+            return Ok(item.client);
+        }
+        if item.name.to_lowercase() == name {
+            matching.insert(item.client);
+        }
+    }
+
+    if matching.len() > 1 {
+        return Err(
+            Rejection::invalid("client", "several applications have this name: use the client ID").into()
+        );
+    }
+    matching.pop_first().or(id).ok_or_else(bad_id)
 }
 
 async fn list(
@@ -275,26 +240,24 @@ async fn list(
     let after = query.after()?;
     api.app.needs_level(level::OFFBOARDING, call.context.deadline).await?;
 
-    let may_read_clients = signed.caller.holds(&signed.now, permission::READ_CLIENTS)?;
+    let visibility = OffboardingVisibility::of(&signed.caller, &signed.now)?;
     let found = Details::list(&api.app, permit.rows(), permit.account(), after, limit + 1).await?;
     let page = Page::new(
         found,
         limit,
         |details| details.report.user.to_string(),
-        |details| OffboardingView::new(&api.app, permit.rows(), details, may_read_clients),
+        |details| OffboardingView::new(&api.app, permit.rows(), details, visibility),
     );
     Ok(Listed::new(signed.rows.revision(), &page))
 }
 
 /// `now` decides about permissions, and `rows` are shown.
-async fn respond(
+fn respond(
     app: &App,
     caller: &Caller,
     (now, rows): (&View, &View),
-    user: UserId,
+    details: Details,
 ) -> Result<Shown<OffboardingView>, Problem> {
-    let may_read_clients = caller.holds(now, permission::READ_CLIENTS)?;
-    let details = Details::load(app, rows, caller.account(), user).await?.ok_or_else(bad_id)?;
-    let body = OffboardingView::new(app, rows, details, may_read_clients);
+    let body = OffboardingView::new(app, rows, details, OffboardingVisibility::of(caller, now)?);
     Ok(Shown::new(rows.revision(), &body))
 }

@@ -8,9 +8,10 @@ use hyper::Method;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
+use super::access::print_csv;
 use super::connection::{Connection, Limit, get, items};
 use super::end_dates::local_time;
-use super::print::{self, Columns, Listing, text};
+use super::print::{self, Columns, Listing, list, text};
 use crate::Failure;
 use crate::terminal::{Progress, note, printable};
 
@@ -21,6 +22,9 @@ pub(crate) struct OffboardArgs {
     /// How long to wait for applications that Conclave notifies itself. They are also notified after that time.
     #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = humantime::parse_duration)]
     wait: Duration,
+    /// Also require a confirmation for each application that the user was allowed but never opened.
+    #[arg(long)]
+    strict: bool,
 }
 
 #[derive(Debug, Args)]
@@ -28,6 +32,12 @@ pub(crate) struct OffboardingArgs {
     /// Username, email address or ID. For a deleted user, the ID works for 90 days.
     #[arg(conflicts_with = "limit")]
     user: Option<String>,
+    /// Also require a confirmation for each application that the user was allowed but never opened.
+    #[arg(long, requires = "user", conflicts_with = "limit")]
+    strict: bool,
+    /// Print CSV for a spreadsheet, with one row for each item.
+    #[arg(long, requires = "user", conflicts_with = "limit")]
+    csv: bool,
     #[command(flatten)]
     limit: Limit,
 }
@@ -36,11 +46,11 @@ pub(crate) struct OffboardingArgs {
 pub(crate) struct ConfirmArgs {
     /// Username, email address or ID.
     user: String,
-    /// Client ID of the application.
+    /// Client ID or name of the application.
     app: String,
 }
 
-/// The user is disabled, but still has access somewhere. It has its own exit code.
+/// The user is disabled, but may still have access somewhere. It has its own exit code.
 #[derive(Debug, thiserror::Error)]
 #[error("the offboarding is incomplete")]
 pub(crate) struct IncompleteOffboarding;
@@ -48,7 +58,7 @@ pub(crate) struct IncompleteOffboarding;
 pub(super) const EXAMPLES: &str = "Examples:
   conclave user offboard maya
   conclave user confirm-offboarding maya crm
-  conclave user offboarding maya --json > maya.json
+  conclave user offboarding maya --strict --csv > maya.csv
   conclave user offboarding";
 
 const ITEM_COLUMNS: Columns = &[
@@ -81,13 +91,16 @@ pub(super) async fn disable(api: &mut Connection, user: &str) -> Result<(), Fail
 }
 
 pub(super) async fn offboard(api: &mut Connection, args: OffboardArgs) -> Result<(), Failure> {
-    let OffboardArgs { user, wait } = args;
+    let OffboardArgs { user, wait, strict } = args;
     let id = text(&send_disable(api, &user).await?, "id");
 
     let unknown = |error: Failure| {
         format!("the user {user} is disabled, but their offboarding cannot be read: {error}")
     };
-    let offboarding = wait_for_applications(api, &id, wait).await.map_err(unknown)?;
+    let offboarding = wait_for_applications(api, read_request(&id, strict), wait).await.map_err(unknown)?;
+    if strict {
+        require_evidence(&offboarding).map_err(unknown)?;
+    }
 
     if !api.prints_json {
         print::line(&format!("Disabled the user {user}"))?;
@@ -101,8 +114,13 @@ pub(super) async fn show(api: &mut Connection, args: OffboardingArgs) -> Result<
         return api.list(get(&["offboardings"]), args.limit, LIST_COLUMNS).await;
     };
 
-    let found = api.find(get(&["users", &user, "offboarding"])).await?;
-    print_offboarding(api, &found.ok_or_else(|| api.unknown("user", &user))?)
+    let request = read_request(&user, args.strict);
+    let offboarding = api.find(request.clone()).await?.ok_or_else(|| api.unknown("user", &user))?;
+    if args.strict || args.csv {
+        require_evidence(&offboarding)?;
+    }
+
+    if args.csv { print_csv(api, request).await } else { print_offboarding(api, &offboarding) }
 }
 
 pub(super) async fn confirm(api: &mut Connection, args: ConfirmArgs) -> Result<(), Failure> {
@@ -111,8 +129,21 @@ pub(super) async fn confirm(api: &mut Connection, args: ConfirmArgs) -> Result<(
         api.send(Request::new(Method::POST, &["users", &user, "offboarding", &app, "confirm"])).await?;
 
     let open = list_clients(&offboarding, is_open).join(", ");
-    let rest = if open.is_empty() { COMPLETE.to_owned() } else { format!("Still open: {open}") };
+    let rest =
+        if open.is_empty() { describe_completion(&offboarding) } else { format!("Still open: {open}") };
     api.report(&offboarding, &format!("Confirmed that {user} has no access to {app}. {rest}"))
+}
+
+fn read_request(user: &str, is_strict: bool) -> Request {
+    get(&["users", user, "offboarding"]).query("strict", is_strict.then_some(true))
+}
+
+/// An older node ignores the query, and its "complete" would pass for a strict one.
+fn require_evidence(offboarding: &Value) -> Result<(), Failure> {
+    if offboarding.get("unopened").is_none() {
+        return Err("the cluster is too old for --strict and --csv: upgrade it".into());
+    }
+    Ok(())
 }
 
 async fn send_disable(api: &mut Connection, user: &str) -> Result<Value, Failure> {
@@ -120,11 +151,15 @@ async fn send_disable(api: &mut Connection, user: &str) -> Result<Value, Failure
     api.send(Request::new(Method::POST, &["users", user, "disable"])).await
 }
 
-async fn wait_for_applications(api: &mut Connection, user: &str, wait: Duration) -> Result<Value, Failure> {
+async fn wait_for_applications(
+    api: &mut Connection,
+    request: Request,
+    wait: Duration,
+) -> Result<Value, Failure> {
     let started = Instant::now();
     let progress = Progress::new();
     loop {
-        let offboarding = api.send(get(&["users", user, "offboarding"])).await?;
+        let offboarding = api.send(request.clone()).await?;
         if !items(&offboarding).iter().any(is_queued) || started.elapsed() >= wait {
             return Ok(offboarding);
         }
@@ -139,12 +174,23 @@ fn print_offboarding(api: &Connection, offboarding: &Value) -> Result<(), Failur
         return print::json(offboarding);
     }
 
-    if !items(offboarding).is_empty() {
+    let rows = list_rows(offboarding);
+    if !rows.is_empty() {
         let mut listing = Listing::new(ITEM_COLUMNS, false);
-        listing.add(items(offboarding))?;
+        listing.add(&rows)?;
         listing.finish()?;
     }
     summarize(offboarding).iter().try_for_each(|line| print::line(line))
+}
+
+/// The items, and then the unopened applications, which are marked as such.
+fn list_rows(offboarding: &Value) -> Vec<Value> {
+    let mut rows = items(offboarding).to_vec();
+    for mut item in list(offboarding, "unopened").iter().filter_map(Value::as_object).cloned() {
+        item.insert("unopened".to_owned(), true.into());
+        rows.push(item.into());
+    }
+    rows
 }
 
 /// What is left to do, with the commands for it.
@@ -156,7 +202,7 @@ fn summarize(offboarding: &Value) -> Vec<String> {
 
     let mut lines = Vec::new();
     if is_complete(offboarding) {
-        lines.push(COMPLETE.to_owned());
+        lines.push(describe_completion(offboarding));
     }
     if items(offboarding).iter().any(is_queued) {
         lines.push(format!(
@@ -182,27 +228,67 @@ fn summarize(offboarding: &Value) -> Vec<String> {
     lines
 }
 
+/// "Complete" never stands without what it does not prove.
+fn describe_completion(offboarding: &Value) -> String {
+    let told = list_clients(offboarding, |item| text(item, "evidence") == "told");
+    let unopened = list(offboarding, "unopened").iter().filter(|item| is_open(item));
+    let unchecked: Vec<String> = unopened.map(|item| text(item, "client")).collect();
+
+    let mut sentences = vec!["The offboarding is complete.".to_owned()];
+    for (label, clients) in [("Told, but not verified", told), ("Never opened, and not checked", unchecked)] {
+        if !clients.is_empty() {
+            sentences.push(format!("{label}: {}.", clients.join(", ")));
+        }
+    }
+    sentences.join(" ")
+}
+
 fn describe_item(item: &Value) -> String {
+    let parts = [
+        item.get("unopened").map(|_| "Allowed, but never opened".to_owned()),
+        item.get("covers").map(|covers| format!("For {}", print::plain(covers))),
+        Some(describe_evidence(item).unwrap_or_else(|| describe_reason(item))),
+    ];
+    parts.into_iter().flatten().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(". ")
+}
+
+fn describe_evidence(item: &Value) -> Option<String> {
+    if let Some(by) = item.get("confirmed_by") {
+        let name = item.get("confirmed_by_login").map_or_else(|| text(by, "id"), print::plain);
+        return Some(format!("Confirmed by {name}"));
+    }
+
+    Some(match (text(item, "evidence").as_str(), text(item, "by").as_str()) {
+        _ if is_open(item) => return None,
+        (_, "conclave") => "Verified: Conclave rejects the user".to_owned(),
+        (_, "backchannel_logout") => {
+            "Told to sign out, but not verified; this leaves the account there".to_owned()
+        }
+        ("verified", _) => format!("Verified there at {}", local_time(item, "verified_at")),
+        _ => "Told, but not verified".to_owned(),
+    })
+}
+
+fn describe_reason(item: &Value) -> String {
     let error = text(item, "error");
     if !error.is_empty() {
         return error;
     }
 
     let reason = text(item, "reason");
-    let details = match (text(item, "state").as_str(), reason.as_str()) {
-        _ if item.get("confirmed_by").is_some() => "Confirmed by hand",
-        ("ended", _) if text(item, "by") == "backchannel_logout" => {
-            "Signed out; this leaves the account there"
-        }
-        (_, "queued") => "Waiting for the application",
-        (_, "paused") => "Provisioning is paused",
-        (_, "client_disabled") => "The application is disabled, so nothing is sent",
-        (_, "unlinked") => "The SCIM link was deleted before the deactivation",
-        (_, "no_channel") if text(item, "assumed") == "true" => {
-            "Had access, but no use is known; check there"
-        }
-        (_, "no_channel") => "Nothing reaches its sessions; end them there",
-        (_, other) => other,
+    let details = match reason.as_str() {
+        "queued" => "Waiting for the application",
+        "paused" => "Provisioning is paused",
+        "client_disabled" => "The application is disabled, so nothing is sent",
+        "unlinked" => "The SCIM link was deleted before the deactivation",
+        "no_channel" if text(item, "assumed") == "true" => "Had access, but no use is known; check there",
+        "no_channel" => "Nothing reaches its sessions; end them there",
+        "held" => "A matching account is unchanged until its link is confirmed",
+        "no_match" => "No account was linked or found; look for one there",
+        "active_not_shown" => "It does not show whether the account is active; check there",
+        "own_account" => "Signed in while no account was linked; look for one there",
+        "never_opened" => "Check there",
+        other => other,
     };
     details.to_owned()
 }
@@ -214,9 +300,11 @@ fn name_for_commands(offboarding: &Value) -> String {
     if is_usable { login } else { text(offboarding, "user") }
 }
 
-/// The client IDs of the matching items, each once.
+/// The client IDs of the matching items, each once. Unopened applications count only if it is strict.
 fn list_clients(offboarding: &Value, matches: fn(&Value) -> bool) -> Vec<String> {
-    let matching = items(offboarding).iter().filter(|item| matches(item));
+    let is_strict = text(offboarding, "strict") == "true";
+    let unopened = list(offboarding, "unopened").iter().filter(|_| is_strict);
+    let matching = items(offboarding).iter().chain(unopened).filter(|item| matches(item));
     let mut clients: Vec<String> = matching.map(|item| text(item, "client")).collect();
     clients.dedup();
     clients
@@ -243,13 +331,31 @@ fn quote(word: &str) -> String {
     }
 }
 
-const COMPLETE: &str = "The offboarding is complete.";
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_summary_names_what_was_not_seen() {
+        let summary = |is_strict: bool| {
+            summarize(&json!({
+                "user": "42", "status": "disabled", "strict": is_strict, "complete": !is_strict,
+                "items": [{"client": "chat", "state": "ended", "evidence": "told"}],
+                "unopened": [{"client": "aws", "state": "pending"}, {"client": "crm", "state": "ended"}],
+            }))
+        };
+
+        assert_eq!(
+            summary(false),
+            [
+                "The offboarding is complete. Told, but not verified: chat. Never opened, and not checked: aws."
+            ]
+        );
+        assert_eq!(summary(true).last().unwrap(), "  conclave user confirm-offboarding 42 aws");
+        assert!(require_evidence(&json!({"complete": true, "items": []})).is_err());
+    }
 
     #[test]
     fn only_what_will_not_end_by_itself_is_left_to_do_by_hand() {

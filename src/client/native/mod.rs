@@ -40,6 +40,7 @@ mod page;
 mod password_source;
 mod passwords;
 mod provisioning;
+mod provisioning_orphans;
 mod provisioning_preview;
 mod recovery;
 mod reports;
@@ -137,8 +138,9 @@ pub use password_source::{NewPasswordSource, PasswordSource, PasswordSourceState
 pub use passwords::{Breach, PasswordStrength};
 pub use provisioning::{
     ProvisionedGroup, ProvisionedUser, Provisioning, ProvisioningAttribute, ProvisioningChanges,
-    ProvisioningSettings, ProvisioningState,
+    ProvisioningHold, ProvisioningSettings, ProvisioningState,
 };
+pub use provisioning_orphans::{OrphanDeactivation, OrphanPage, OrphanQueue, OrphanedAccount};
 pub use provisioning_preview::{
     MissingProvisioningValue, PreviewedUser, ProvisioningPreview, ProvisioningTally,
 };
@@ -153,9 +155,9 @@ pub use service_accounts::{
 };
 pub use sessions::{SessionRefresh, SessionView, Sessions, SignInMethod};
 pub use settings::{
-    CharacterClass, FailureCount, Lockout, LockoutRule, MfaRoleSettings, PasskeySettings, PasswordPolicy,
-    PasswordsRule, RegistrationRule, RetentionRule, SecondFactorRule, SelfService, SessionSettings, Settings,
-    SettingsChanges,
+    CharacterClass, FailureCount, Lockout, LockoutRule, MfaRoleSettings, OffboardingSettings,
+    PasskeySettings, PasswordPolicy, PasswordsRule, RegistrationRule, RetentionRule, SecondFactorRule,
+    SelfService, SessionSettings, Settings, SettingsChanges,
 };
 pub use setup::{AccountChanges, AccountSummary, CompletedSetup, Organization, SignUp};
 pub use sign_in::{AssuranceLevel, MailCodeFlow, RefreshStyle, SignInOptions, Tokens};

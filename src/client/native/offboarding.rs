@@ -7,8 +7,8 @@ use reqwest::Method;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{Answer, Call, Pages, PrincipalView, Read, UserStatus, Users, Write};
-use crate::wire;
+use super::{Answer, Call, Export, Pages, PrincipalView, Read, UserStatus, Users, Write};
+use crate::{Error, wire};
 
 /// The access of a user to each application.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -30,6 +30,12 @@ pub struct Offboarding {
     pub offline_tokens_until: Option<SystemTime>,
     /// Ordered by client ID.
     pub items: Vec<OffboardingItem>,
+    /// The applications that allowed the user, but where no sign-in or account is known.
+    #[serde(default)]
+    pub unopened: Vec<OffboardingItem>,
+    /// Whether `complete` also waits for `unopened`.
+    #[serde(default)]
+    pub strict: bool,
 }
 
 /// One application, and one channel through which access ends there.
@@ -47,12 +53,22 @@ pub struct OffboardingItem {
     /// When it ended or failed.
     #[serde(default, deserialize_with = "wire::maybe_time")]
     pub at: Option<SystemTime>,
-    /// Why it is pending: `queued`, `paused`, `client_disabled`, `application_unavailable`, `unlinked` or `no_channel`.
+    /// Why it is pending: `queued`, `paused`, `client_disabled`, `application_unavailable`, `unlinked`, `no_channel`, `held`,
+    /// `no_match`, `active_not_shown`, `own_account` or `never_opened`.
     pub reason: Option<String>,
     /// What went wrong. It may quote the application.
     pub error: Option<String>,
     /// Who has ended it by hand.
     pub confirmed_by: Option<PrincipalView>,
+    /// Their login at that time, if it is kept and the caller may read it.
+    pub confirmed_by_login: Option<String>,
+    /// For an ended item: `verified`, `told` (the application has only accepted the request) or `confirmed`.
+    pub evidence: Option<String>,
+    /// When it was verified.
+    #[serde(default, deserialize_with = "wire::maybe_time")]
+    pub verified_at: Option<SystemTime>,
+    /// Only if the application has several items: what this one is about, for people.
+    pub covers: Option<String>,
     /// Whether no use is known: the application admitted the user before uses were recorded.
     #[serde(default)]
     pub assumed: bool,
@@ -62,6 +78,20 @@ impl Users {
     /// Shows whether a user's access has ended in each application. It works by ID for 90 days after a deletion.
     pub fn offboarding(&self, user: impl Display) -> Call<Answer<Offboarding>, Read> {
         self.0.get(self.0.below("users").name(user).word("offboarding"))
+    }
+
+    /// The same, but `complete` also waits for unopened applications. Check `strict`: nodes of 0.5.0 ignore this.
+    pub fn strict_offboarding(&self, user: impl Display) -> Call<Answer<Offboarding>, Read> {
+        self.0.get(self.0.below("users").name(user).word("offboarding").query("strict", Some("true")))
+    }
+
+    /// Starts to download an offboarding as CSV, with one row for each item.
+    ///
+    /// # Errors
+    /// If no node responds, or the export is rejected.
+    pub async fn export_offboarding(&self, user: &str) -> Result<Export, Error> {
+        let target = self.0.below("users").name(user).word("offboarding");
+        self.0.start_export(target.query("format", Some("csv"))).await
     }
 
     /// Lists the incomplete offboardings.

@@ -116,6 +116,15 @@ pub struct MfaRoleSettings {
     pub mfa_for_resource_roles: bool,
 }
 
+/// When an offboarding is complete.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct OffboardingSettings {
+    /// Whether each application must be confirmed that the user was allowed but never opened.
+    pub strict_offboarding: bool,
+}
+
 /// The settings of an account for passkeys.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -288,6 +297,19 @@ impl Account {
         mfa_for_resource_roles: bool,
     ) -> Call<Answer<MfaRoleSettings>, Write> {
         self.write(Method::PATCH, self.below("settings")).json(&MfaRoleSettings { mfa_for_resource_roles })
+    }
+
+    /// Shows whether applications that were never opened keep an offboarding open.
+    pub fn offboarding_settings(&self) -> Call<Answer<OffboardingSettings>, Read> {
+        self.get(self.below("settings"))
+    }
+
+    /// Sets whether applications that were never opened keep an offboarding open.
+    pub fn set_strict_offboarding(
+        &self,
+        strict_offboarding: bool,
+    ) -> Call<Answer<OffboardingSettings>, Write> {
+        self.write(Method::PATCH, self.below("settings")).json(&OffboardingSettings { strict_offboarding })
     }
 
     /// Shows whether a passkey turns MFA on for its user.

@@ -1,12 +1,10 @@
 //! One application of an offboarding in words: how access ends there, and what is left to do by hand.
 
-use crate::api::native::offboarding::describe_error;
-use crate::domain::Action;
-use crate::domain::authority::permission;
+use crate::api::native::offboarding::{OffboardingVisibility, describe_coverage, describe_error};
 use crate::domain::offboarding::OffboardingCommand;
-use crate::domain::offboarding::items::{Channel, Delay, Failure, State};
+use crate::domain::offboarding::items::{Channel, Delay, Failure, Item, Proof, State};
 use crate::domain::offboarding::record::Report;
-use crate::domain::openid::client::ClientId;
+use crate::domain::{Action, readable};
 use crate::http::problem::Problem;
 use crate::members::Names;
 use crate::page::Page;
@@ -16,11 +14,15 @@ pub(crate) struct ItemRow {
     pub(crate) client: String,
     pub(crate) name: String,
     pub(crate) how: &'static str,
+    /// Only if the application has several rows.
+    pub(crate) covers: Option<&'static str>,
     /// The class and the text of the badge.
     pub(crate) tone: &'static str,
     pub(crate) label: &'static str,
     pub(crate) at: Option<Moment>,
     pub(crate) confirmed_by: Option<String>,
+    /// Their login at that time, unless it is also their name.
+    pub(crate) login: Option<String>,
     pub(crate) error: Option<String>,
     pub(crate) advice: Option<&'static str>,
     pub(crate) is_assumed: bool,
@@ -31,32 +33,39 @@ impl ItemRow {
     /// Open items come first.
     pub(super) fn list(page: &Page<'_>, report: &Report) -> Result<Vec<Self>, Problem> {
         let names = Names::new(page)?;
-        let may_read_clients = page.holds(permission::READ_CLIENTS)?;
+        let visibility = OffboardingVisibility::of(page.caller, page.view)?;
         let may_confirm = may_confirm(page, report)?;
 
-        let mut items: Vec<_> = report.items.iter().collect();
-        items.sort_by_cached_key(|item| (item.has_ended(), item.name.to_lowercase()));
+        let known = report.items.iter().map(|item| (item, false));
+        let mut items: Vec<_> = known.chain(report.unopened.iter().map(|item| (item, true))).collect();
+        items.sort_by_cached_key(|(item, is_unopened)| {
+            (item.has_ended(), *is_unopened, item.name.to_lowercase())
+        });
 
         let mut rows = Vec::new();
-        for item in items {
-            let (tone, label) = badge_of(&item.state);
-            let (at, confirmed_by) = match &item.state {
-                State::Active | State::Pending(_) => (None, None),
-                State::Failed { at, .. } => (Some(*at), None),
-                State::Ended { at, confirmed_by } => (Some(*at), confirmed_by.as_ref()),
+        for (item, is_unopened) in items {
+            let (tone, label) = badge_of(item, report.is_strict);
+            let (at, confirmed_by) = match (&item.state, &item.proof) {
+                (State::Active | State::Pending(_), _) => (None, None),
+                (State::Failed { at, .. }, _) | (_, Some(Proof::Verified { at })) => (Some(*at), None),
+                (State::Ended { at, confirmed_by }, _) => (Some(*at), confirmed_by.as_ref()),
             };
+            let confirmed_by = confirmed_by.map(|by| names.of(by)).transpose()?.map(|named| named.name);
             let advice = advice_for(&item.state);
-            let is_second_row =
-                item.state == State::Pending(Delay::NoChannel) && has_logout(report, &item.client);
             rows.push(Self {
                 client: item.client.to_string(),
                 name: item.name.clone(),
-                how: if is_second_row { UNTRACKED } else { describe_channel(item.channel) },
+                how: if is_unopened { "Allowed, but never opened" } else { describe_channel(item.channel) },
+                covers: describe_coverage(report, item),
                 tone,
                 label,
                 at: at.map(|at| Moment::new(at, page.now())),
-                confirmed_by: confirmed_by.map(|by| names.of(by)).transpose()?.map(|named| named.name),
-                error: describe_error(&item.state, may_read_clients),
+                login: visibility
+                    .find_login(item)
+                    .map(readable)
+                    .filter(|login| Some(login) != confirmed_by.as_ref()),
+                confirmed_by,
+                error: describe_error(&item.state, visibility.may_read_clients),
                 advice,
                 is_assumed: item.is_assumed,
                 may_confirm: may_confirm && advice.is_some(),
@@ -66,16 +75,9 @@ impl ItemRow {
     }
 }
 
-/// Why an application with back-channel logout has a second row.
-const UNTRACKED: &str = "A session that the logout does not reach, such as one from before it was set up";
-
-fn has_logout(report: &Report, client: &ClientId) -> bool {
-    report.items.iter().any(|item| item.client == *client && item.channel == Channel::BackchannelLogout)
-}
-
 /// The answer is the same for every application.
 fn may_confirm(page: &Page<'_>, report: &Report) -> Result<bool, Problem> {
-    let Some(item) = report.items.first() else { return Ok(false) };
+    let Some(item) = report.items.iter().chain(&report.unopened).next() else { return Ok(false) };
     let confirm = OffboardingCommand::Confirm { user: report.user, client: item.client.clone() };
     Ok(page.may(page.view, &Action::Offboarding(confirm))?)
 }
@@ -85,18 +87,31 @@ const fn describe_channel(channel: Channel) -> &'static str {
         Channel::Scim => "SCIM deactivation",
         Channel::BackchannelLogout => "Back-channel logout",
         Channel::Conclave => "Checked by Conclave (forward auth or LDAP)",
-        Channel::Manual => "Not notified",
+        Channel::Manual => "By hand",
     }
 }
 
-const fn badge_of(state: &State) -> (&'static str, &'static str) {
-    match state {
+const fn badge_of(item: &Item, is_strict: bool) -> (&'static str, &'static str) {
+    match &item.state {
         State::Active => ("info", "Active"),
         State::Pending(Delay::Queued) => ("info", "Pending"),
         State::Pending(Delay::Paused | Delay::ClientDisabled | Delay::Unavailable(_)) => ("warn", "Pending"),
-        State::Pending(Delay::Unlinked | Delay::NoChannel) => ("warn", "To do"),
+        State::Pending(Delay::NeverOpened) if !is_strict => ("off", "Not checked"),
+        State::Pending(
+            Delay::Unlinked
+            | Delay::NoChannel
+            | Delay::Held
+            | Delay::NoMatch
+            | Delay::ActiveNotShown
+            | Delay::OwnAccount
+            | Delay::NeverOpened,
+        ) => ("warn", "To do"),
         State::Failed { .. } => ("bad", "Failed"),
-        State::Ended { .. } => ("good", "Ended"),
+        State::Ended { .. } => match &item.proof {
+            Some(Proof::Verified { .. }) => ("good", "Verified"),
+            Some(Proof::Confirmed { .. }) => ("good", "Confirmed"),
+            Some(Proof::Told) | None => ("info", "Told, not verified"),
+        },
     }
 }
 
@@ -121,6 +136,21 @@ const fn advice_for(state: &State) -> Option<&'static str> {
         }
         State::Pending(Delay::NoChannel) => {
             "A session there may continue. Sign the user out in the application, and deactivate the account."
+        }
+        State::Pending(Delay::Held) => {
+            "A matching account was not deactivated, because its link waits for confirmation. Confirm it under Provisioning, or deactivate the account there."
+        }
+        State::Pending(Delay::NoMatch) => {
+            "No account was linked, and a search found none. Look for one under another name, and deactivate it."
+        }
+        State::Pending(Delay::ActiveNotShown) => {
+            "The application does not show whether the account is active, and may have ignored the deactivation. Check it there."
+        }
+        State::Pending(Delay::OwnAccount) => {
+            "The user signed in while no account was linked, and may have one that SCIM does not reach. Look for it, and deactivate it."
+        }
+        State::Pending(Delay::NeverOpened) => {
+            "The user may have an account from before Conclave. Check it in the application."
         }
         State::Failed { failure: Failure::Logout(_), .. } => {
             "Conclave has stopped retrying. Sign the user out in the application."

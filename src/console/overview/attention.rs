@@ -67,6 +67,7 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
         issues.extend(invitations(view, account, now)?);
         issues.extend(emails(view, account, now)?);
         issues.extend(lifecycle::issues(page)?);
+        issues.extend(lifecycle::holds(page).await?);
 
         let rows = view.clone();
         issues.extend(page.app.scans.run(account, move || offboardings(&rows, account, now)).await??);
@@ -169,9 +170,9 @@ fn emails(view: &View, account: AccountId, now: Timestamp) -> Result<Option<Issu
 
 /// Leavers who may still have access. A request that is on its way needs nobody.
 fn offboardings(view: &View, account: AccountId, now: Timestamp) -> Result<Option<Issue>, Rejection> {
-    let needs_help = |item: &Item| !item.has_ended() && item.state != ItemState::Pending(Delay::Queued);
+    let needs_help = |item: &Item| item.state != ItemState::Pending(Delay::Queued);
     let all = record::list_incomplete(view, account, None, OTHERS, now)?;
-    let count = all.iter().filter(|report| report.items.iter().any(needs_help)).count();
+    let count = all.iter().filter(|report| report.list_open().any(needs_help)).count();
 
     let title = format!("{} incomplete", at_least(count, all.len(), "offboarding is", "offboardings are"));
     let hint = "Leavers may still have access to an application";

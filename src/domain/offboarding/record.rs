@@ -74,9 +74,13 @@ pub const KEPT_AFTER_DELETION: Lifetime = Lifetime::from_secs(90 * 86_400);
 impl Report {
     /// Whether the user is inactive, and all items that count have ended.
     pub fn is_complete(&self) -> bool {
-        self.status != UserStatus::Active
-            && self.items.iter().all(Item::has_ended)
-            && (!self.is_strict || self.unopened.iter().all(Item::has_ended))
+        self.status != UserStatus::Active && self.list_open().next().is_none()
+    }
+
+    /// The items that keep the offboarding open.
+    pub fn list_open(&self) -> impl Iterator<Item = &Item> {
+        let unopened = self.unopened.iter().filter(|_| self.is_strict);
+        self.items.iter().chain(unopened).filter(|item| !item.has_ended())
     }
 }
 

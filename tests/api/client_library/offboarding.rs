@@ -28,6 +28,14 @@ pub(super) async fn call_all(account: &Account) {
     assert_eq!((&item.client, item.by.as_str(), item.state.as_str()), (&app, "conclave", "ended"));
     assert!(users.incomplete_offboardings().all().await.unwrap().iter().all(|open| open.user != user));
 
+    assert_eq!(item.evidence.as_deref(), Some("verified"));
+    assert!(users.strict_offboarding(user).await.unwrap().strict);
+    assert!(users.export_offboarding("leaver").await.unwrap().next_part().await.unwrap().is_some());
+    for is_on in [true, false] {
+        account.set_strict_offboarding(is_on).await.unwrap();
+        assert_eq!(account.offboarding_settings().await.unwrap().value.strict_offboarding, is_on);
+    }
+
     users.delete(user).await.unwrap();
     account.applications().delete(&app).await.unwrap();
 }

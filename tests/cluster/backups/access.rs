@@ -101,4 +101,30 @@ async fn a_new_cluster_says_what_is_left_to_do_and_takes_another_default_whole()
     node.client.get(0, "/v1/cluster/operators").by(operator.operator_token().expose()).await.is(200);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_cluster_assumes_the_sign_ins_that_its_backup_lacks() {
+    let cluster = Processes::start("rate_limit_login = 'off'\n").await;
+    let client = cluster.client();
+    let mut account = Account::open(&client).await;
+    let crm = json!({"id": "crm", "name": "CRM", "redirect_uris": ["https://crm.stories.test/callback"]});
+    account.send(&client, 0, "POST", "/clients", crm).await.is(201);
+    account.send(&client, 0, "POST", "/users", json!({"name": "sam", "password": PASSWORD})).await.is(201);
+
+    let folder = tempfile::tempdir().unwrap();
+    let file = text(&folder.path().join("all.backup"));
+    told(&["backup", "save", &file, "--config", &text(cluster.settings(0))]);
+    let copy = settings_beside(cluster.settings(0), folder.path(), "copy");
+    printed(&["backup", "restore", &file, "--config", &text(&copy)]);
+    let node = Single::start(&copy).await;
+    let login = json!({"login": account.email, "password": PASSWORD});
+    account.token =
+        node.client.post(0, account.at("/sign-in")).json(&login).await.is(200).text("access_token");
+
+    account.ask(&node.client, 0, "POST", "/users/sam/disable").await.is(200);
+    let view = account.ask(&node.client, 0, "GET", "/users/sam/offboarding").await.is(200).json;
+    assert!(view["complete"] == false && view["items"][0]["assumed"] == true, "{view}");
+    let events = account.ask(&node.client, 0, "GET", "/audit?action=user.offboarded").await.is(200);
+    assert!(events.items().is_empty(), "{}", events.json);
+}
+
 const JWKS: &str = "/v1/accounts/default/jwks.json";

@@ -6,7 +6,7 @@ use conclave::app::backups::RestoreLimits;
 use conclave::auth::kek::Kek;
 use conclave::clock::{Clock, LogTime, SystemClock, rfc3339};
 use conclave::domain::restore::RestoreOptions;
-use conclave_scim::outbound::mock::{self, Fault, TOKEN};
+use conclave_scim::outbound::mock::{self, Fault, Quirk, TOKEN};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -195,6 +195,15 @@ async fn await_offboarding(wiki: &Wiki<'_>, user: &str) -> Value {
     .await
 }
 
+/// Waits until Mara's link has this state.
+async fn await_link(wiki: &Wiki<'_>, state: &str) {
+    let path = format!("{SETTINGS}/users?state={state}");
+    eventually("the link", async || {
+        wiki.ask("GET", &path).await.json.to_string().contains("mara").then_some(())
+    })
+    .await;
+}
+
 fn has(list: &Value, field: &str, value: &str) -> bool {
     list.as_array().is_some_and(|items| items.iter().any(|item| item[field] == value))
 }
@@ -324,4 +333,52 @@ async fn a_restore_keeps_the_expiry_of_a_leavers_tokens() {
     let expiry = support::tokens::claims(&tokens.text("access_token"))["exp"].as_u64().unwrap();
     // A token has whole seconds.
     assert!(view.text("offline_tokens_until") >= rfc3339(LogTime((expiry - 1) * 1_000)), "{}", view.json);
+}
+
+#[tokio::test]
+async fn an_account_that_was_never_linked_keeps_the_offboarding_open() {
+    let (cluster, _) = start().await;
+    for (rejection, state) in [(Some(409), "failed"), (None, "active")] {
+        let account = Account::open(&cluster).await;
+        let front = Application::of(&cluster, &account, json!({"id": "wiki"})).await;
+        account.user(&cluster, "mara", &[]).await;
+        front.redeem(0, &front.sign_in(&mut Browser::new(&cluster), "mara").await).await.is(200);
+
+        let wiki = Wiki { client: &cluster, account: &account, application: mock::Application::default() };
+        wiki.application.insert_user("m.keller");
+        wiki.application.reject_user("mara", rejection);
+        wiki.send("PATCH", "/clients/wiki", json!({"access": {"users": ["mara"]}})).await;
+        let url = listener::serve(&wiki.application).await;
+        let attributes = json!([{"name": "userName", "from": "login"}]);
+        let settings = json!({"url": url, "token": TOKEN, "state": "active", "attributes": attributes});
+        wiki.send("PUT", SETTINGS, settings).await;
+        await_link(&wiki, state).await;
+
+        wiki.ask("POST", "/users/mara/disable").await;
+        let view = await_offboarding(&wiki, "mara").await;
+        assert_eq!(wiki.application.is_active("m.keller"), Some(true));
+        assert!(view["complete"] == false && has(&view["items"], "by", "manual"), "{view}");
+        if rejection.is_none() {
+            assert!(has(&view["items"], "covers", "any other session or account"), "{view}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn only_an_application_that_shows_active_verifies_a_deactivation() {
+    let (cluster, _) = start().await;
+    for (quirk, field, value) in
+        [(Quirk::NoContent, "evidence", "verified"), (Quirk::DropsActive, "reason", "active_not_shown")]
+    {
+        let account = Account::open(&cluster).await;
+        let wiki = Wiki::provision(&cluster, &account).await;
+        wiki.application.set_quirks(&[quirk]);
+        wiki.create_user("mara").await;
+        await_link(&wiki, "active").await;
+
+        wiki.ask("POST", "/users/mara/disable").await;
+        let view = await_offboarding(&wiki, "mara").await;
+        assert!(has(&view["items"], field, value), "{view}");
+        assert_eq!(view["complete"], value == "verified", "{view}");
+    }
 }

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 varies '[+-]\d\d:\d\d'
+skip_in sample 'its applications that allow everyone would be listed too'
 
 prepare() {
   create_scim_application
@@ -10,6 +11,7 @@ prepare() {
 
   provision_chat
   sign_in_to_crm
+  conclave app create bank --name Bank --redirect-uri https://bank.example.com/callback --set 'access.groups=["Treasury"]'
   leaver_token=$(sign_in tove.ek)
 }
 
@@ -32,6 +34,7 @@ sign_in_to_crm() {
 
 check_leaver() {
   grep 'Treasury > Chat' tove.ek.csv
+  grep '"Bank","true".*"confirmed"' tove.ek-offboarding.csv
   TOKEN=$leaver_token api GET users/me > "$SCRATCH/rejection" || true
   jq -e '.status == 401' "$SCRATCH/rejection"
   api GET 'audit?action=user.offboarded' | jq -e '.items | length == 1'

@@ -166,6 +166,8 @@ class Commands(unittest.TestCase):
 
         self.assertRegex(shell.run("app users Vault"),
                          r"\Amaya\tactive\tnone\tnever\tPlatform > Staff > Vault\t\S+, \d{4}-\d\d-\d\d.*\n\Z")
+        self.says("app users vault --unused-days 30", "\tnot seen\n")
+        self.assertEqual(len(shell.json("user administrators --role support")), 1)
         self.says("group users Staff --no-mfa", "\tPlatform > Staff\t")
         self.says("role users support", "\tPlatform > Staff > role support\t")
         self.says("user administrators --without-mfa", "\troot user\t")
@@ -330,6 +332,18 @@ class Commands(unittest.TestCase):
         proxy.canned = [(200, {"results": results, "page": {"next_token": token}}) for results, token in pages]
         found = shell.run("access actions --user maya file/1", CONCLAVE_URL=proxy.url, CONCLAVE_TOKEN="token")
         self.assertEqual((found, json.loads(proxy.requests[-1][1])["page"]["token"]), ("read\nwrite\n", "2"))
+
+    def test_strict_offboarding(self):
+        self.shell.run("app create aws --name 'Cloud console' --redirect-uri https://aws.example.com/callback")
+        self.shell.run("user create omar --passwordless")
+        self.says("user offboard omar", "is complete. Never opened, and not checked: aws.")
+        Terminal(self.shell, "user offboard omar --strict").ends("conclave user confirm-offboarding omar aws", 3)
+
+        self.shell.run("user confirm-offboarding omar 'Cloud console'")
+        self.says("user offboard omar --strict", "Allowed, but never opened. Confirmed by ")
+        (row,) = csv.DictReader(self.shell.run("user offboarding omar --strict --csv").splitlines())
+        self.assertEqual((row["client_id"], row["evidence"], row["strict"]), ("aws", "confirmed", "true"))
+        self.says("user offboarding --csv", "<USER>", code=2)
 
     def test_provisioning_and_offboarding(self):
         shell, wiki = self.shell, ScimApplication(self)
