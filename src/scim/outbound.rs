@@ -37,7 +37,7 @@ pub use error::{Error, MAX_DETAIL_BYTES};
 pub use exchange::MAX_ID_BYTES;
 pub use field::{Field, UnknownAttribute, attribute_name};
 pub use groups::RemoteGroup;
-pub use listing::{EmailSearch, UserCursor};
+pub use listing::{Bookmark, EmailSearch, UserCursor};
 pub use member_set::MemberSet;
 pub use members::MAX_MEMBER_CHANGES;
 pub use user::{MissingValue, RemoteUser, User};

@@ -1,7 +1,9 @@
 //! Finds accounts whose `userName` is not known: by email address, or by listing all. Each result says how much it proves.
 
 use std::collections::BTreeSet;
-use std::hash::{BuildHasher, RandomState};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+
+use serde::{Deserialize, Serialize};
 
 use super::exchange::{encode, get};
 use super::search::{Page, filter_query};
@@ -22,7 +24,10 @@ pub enum EmailSearch {
 /// A position in the list of all users. The default is its start.
 #[derive(Debug, Default)]
 pub struct UserCursor {
-    key: RandomState,
+    /// The users before a bookmark who are not in `seen`.
+    forgotten: usize,
+    /// The hashes of the last IDs of the last page.
+    tail: Vec<u64>,
     /// A hash of each ID.
     seen: BTreeSet<u64>,
     offset: usize,
@@ -32,6 +37,18 @@ pub struct UserCursor {
     may_have_gaps: bool,
 }
 
+/// A small form of an unfinished [`UserCursor`], with which any node can go on. It remembers only the last few users.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Bookmark {
+    count: usize,
+    tail: Vec<u64>,
+    offset: usize,
+    next_cursor: Option<String>,
+    highest_total: usize,
+    may_have_gaps: bool,
+}
+
+const TAIL_USERS: usize = 16;
 /// An application that ignores `count` sends all its users at once.
 const MAX_PAGE_BYTES: usize = 16 << 20;
 /// Ends a list that never ends.
@@ -88,23 +105,58 @@ impl<T: Transport> Client<T> {
 }
 
 impl UserCursor {
+    /// The bookmark may come from a client, so its numbers are limited.
+    pub fn resume(bookmark: Bookmark) -> Self {
+        let seen: BTreeSet<u64> = bookmark.tail.iter().copied().collect();
+        Self {
+            forgotten: bookmark.count.min(MAX_LISTED_USERS).saturating_sub(seen.len()),
+            seen,
+            tail: bookmark.tail,
+            offset: bookmark.offset.min(usize::MAX / 2),
+            next_cursor: bookmark.next_cursor,
+            highest_total: bookmark.highest_total,
+            is_finished: false,
+            may_have_gaps: bookmark.may_have_gaps,
+        }
+    }
+
+    pub fn bookmark(&self) -> Bookmark {
+        Bookmark {
+            count: self.count(),
+            tail: self.tail.clone(),
+            offset: self.offset,
+            next_cursor: self.next_cursor.clone(),
+            highest_total: self.highest_total,
+            may_have_gaps: self.may_have_gaps,
+        }
+    }
+
+    /// The number of users so far.
+    pub fn count(&self) -> usize {
+        self.forgotten + self.seen.len()
+    }
+
     pub const fn is_finished(&self) -> bool {
         self.is_finished
     }
 
     /// Whether the list has ended, no user came twice, and no total has promised more.
     pub fn is_whole(&self) -> bool {
-        self.is_finished && !self.may_have_gaps && self.highest_total <= self.seen.len()
+        self.is_finished && !self.may_have_gaps && self.highest_total <= self.count()
     }
 
     /// Neither a total nor a short page ends the list: applications cap pages, and report their length as the total.
     fn advance(&mut self, page: Page, has_cursors: bool) -> Result<Vec<RemoteUser>, Error> {
         let listed = page.resources.len();
         let mut users = page.resources.into_iter().map(RemoteUser::parse).collect::<Result<Vec<_>, _>>()?;
-        users.retain(|user| self.seen.insert(self.key.hash_one(&user.id)));
+        let hash = |user: &RemoteUser| BuildHasherDefault::<DefaultHasher>::default().hash_one(&user.id);
+        let tail: Vec<u64> = users.iter().rev().take(TAIL_USERS).map(hash).collect();
+        let is_repeated = tail == self.tail;
+        users.retain(|user| !is_repeated && self.seen.insert(hash(user)));
+        self.tail = tail;
 
         let is_last = page.next_cursor.is_none() && (has_cursors || listed == 0);
-        let is_cut = !is_last && (users.is_empty() || self.seen.len() >= MAX_LISTED_USERS);
+        let is_cut = !is_last && (users.is_empty() || self.count() >= MAX_LISTED_USERS);
         self.is_finished = is_last || is_cut;
         self.may_have_gaps |= is_cut || users.len() < listed;
         self.highest_total = self.highest_total.max(page.total.unwrap_or(0));

@@ -40,3 +40,25 @@ fn an_unsupported_email_filter_is_no_absence() {
         assert_eq!(run(client.find_users_by_email("bo@example.com")), Ok(EmailSearch::Unsupported));
     }
 }
+
+#[test]
+fn a_listing_goes_on_from_a_bookmark() {
+    for (dialect, quirks, expected) in [
+        (Dialect::Generic, &[][..], (50, true)),
+        (Dialect::Aws, &[][..], (50, true)),
+        (Dialect::Generic, &[Quirk::OverstatesTotal][..], (50, false)),
+        (Dialect::Generic, &[Quirk::IgnoresStartIndex][..], (20, false)),
+    ] {
+        let (application, mut client) = connect(dialect, quirks);
+        for number in 0..50 {
+            application.insert_user(&format!("user{number}"));
+        }
+
+        let mut cursor = UserCursor::default();
+        while !cursor.is_finished() {
+            cursor = UserCursor::resume(cursor.bookmark());
+            run(client.list_users(&mut cursor, 20)).unwrap();
+        }
+        assert_eq!((cursor.count(), cursor.is_whole()), expected, "{quirks:?}");
+    }
+}
