@@ -75,7 +75,9 @@ impl Api {
         let as_openid = |surface: Surface| surface.render(openid::render).shared(openid::is_shared);
 
         let mut all = vec![
-            create_surface("/v1", native::routes())?.also_shared(native::status_lists::is_list),
+            create_surface("/v1", native::routes())?
+                .also_shared(native::status_lists::is_list)
+                .slow(native::reads_application),
             create_surface("/iam", iam::routes())?.render(problem::detail),
             create_surface("/api/v1", keystone::routes())?
                 .render(keystone::render)

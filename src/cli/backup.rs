@@ -128,7 +128,7 @@ const LEFT_TO_DO: &str = "The backup knows nothing of later changes. Left to do:
   - Resume the webhooks.
   - Send open invitations again.
   - Disable and delete again whoever has left since the backup, and recover users who were taken over.
-  - Then preview and start the provisioning of applications.
+  - Then preview and start the provisioning of applications. Review its held users and orphaned accounts.
   - Repeat later changes of identity providers, their certificates, identities and SAML keys.
 ";
 

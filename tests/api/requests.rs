@@ -348,6 +348,8 @@ impl Things {
             ("POST", "users/{user}/identities") => json!({"provider": self.provider.0, "subject": email}),
             ("POST", "users/{user}/app-passwords") => json!({"client": "mail", "label": "Phone"}),
             ("PUT", "clients/{client}/provisioning") => provisioning_settings(),
+            ("POST", "clients/{client}/provisioning/deactivations") => json!({"remote_ids": ["7"]}),
+            ("POST", "clients/{client}/provisioning/users/{user}/confirm") => json!({"remote_id": "7"}),
             ("PATCH", "clients/{client}/provisioning") => json!({"state": "removals_only"}),
             ("POST", "clients/{client}/federated-credentials") => federated_credential(),
             ("POST", "clients/{client}/federated-credentials/test") => json!({"token": "no-jwt"}),

@@ -84,3 +84,23 @@ async fn provisioning_is_only_for_those_who_may_read_users() {
     dan.get(&at("edit")).await.answers(403, "iam:users:read");
     dan.get("/applications/vault/delete").await.says("Provisioned users stay active");
 }
+
+#[tokio::test]
+async fn orphans_are_queued_only_after_a_preview() {
+    let world = World::new();
+    let Company { account, .. } = Company::new(&world).await;
+    account.send(&world, 0, "PUT", SETTINGS, json!({"url": receiver("scim"), "token": TOKEN})).await.is(200);
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+
+    let list = ada.get(&at("orphans")).await.says("This list is incomplete.").says("Nothing is sent now.");
+    assert!(!list.text.contains("No orphaned accounts"));
+    ada.get(&at("orphans.csv")).await.says("Incomplete.");
+    let mut form = list.form("/deactivate");
+    form.submit(&mut ada).await.answers(400, "Select at least one account.");
+
+    form.values.push(("account".to_owned(), json!(["7", "<lea>", "No matching user"]).to_string()));
+    let preview = form.submit(&mut ada).await.says("Deactivate these accounts");
+    assert!(!preview.text.contains("<lea>"));
+    ada.get(&at("deactivations")).await.says("No deactivations were requested");
+    preview.form("/deactivate").submit(&mut ada).await.says("Not sent yet");
+}

@@ -4,6 +4,7 @@ mod access_views;
 mod large_groups;
 mod listener;
 mod quirks;
+mod reconciliation;
 
 use std::collections::BTreeSet;
 
@@ -43,6 +44,18 @@ impl<'w> Wiki<'w> {
     pub(crate) async fn await_user(&self, name: &str, is_active: bool) {
         let what = format!("{name} has active = {is_active}");
         eventually(&what, async || (self.application.is_active(name) == Some(is_active)).then_some(())).await;
+    }
+
+    async fn await_hold(&self, login: &str) -> Value {
+        eventually("the hold", async || {
+            let held = self.ask("GET", &format!("{SETTINGS}/users?state=held")).await.json;
+            held["items"]
+                .as_array()?
+                .iter()
+                .find(|user| user["login"] == login)
+                .map(|user| user["hold"].clone())
+        })
+        .await
     }
 
     async fn await_members(&self, group: &str, names: &[&str]) {
@@ -175,8 +188,17 @@ async fn a_restore_reactivates_no_leaver_and_spares_newer_users() {
         assert_eq!(wiki.application.is_active("leaver"), Some(false));
         assert_eq!(wiki.application.is_active("newer"), Some(true));
 
+        let preview = wiki.ask("POST", &format!("{SETTINGS}/preview")).await.json;
+        assert_eq!(preview["held_reactivations"]["first"][0]["name"], "leaver", "{preview}");
+
         wiki.send("PATCH", SETTINGS, json!({"state": "active"})).await;
-        wiki.await_user("leaver", true).await;
         wiki.await_user("newer", false).await;
+        let hold = wiki.await_hold("leaver").await;
+        assert_eq!(hold["reason"], "reactivation");
+        assert_eq!(wiki.application.is_active("leaver"), Some(false));
+
+        let confirm = format!("{SETTINGS}/users/leaver/confirm");
+        wiki.send("POST", &confirm, json!({"remote_id": hold["remote_id"]})).await;
+        wiki.await_user("leaver", true).await;
     }
 }

@@ -93,6 +93,7 @@ use conclave_cluster::state::View;
 pub use config::config_schema;
 pub(super) use groups::resolve_group;
 pub use openid::{openid_changes, openid_json, passkey_domain};
+pub use provisioning::orphans::{export_orphans, reads_application};
 pub use sign_in_failures::export_failures;
 
 use super::body::BodyLimit;

@@ -2,6 +2,7 @@
 
 pub(crate) mod body;
 mod links;
+pub(super) mod orphans;
 mod preview;
 
 use conclave_cluster::state::View;
@@ -56,7 +57,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("syncProvisioning", "Retries failures, and compares all links with the application")
             .about("It has finished when `sync_pending` is `false`. A sync also runs daily, but never while paused."),
     ];
-    [settings, preview::operations(), links::operations()].concat()
+    [settings, preview::operations(), links::operations(), orphans::operations()].concat()
 }
 
 /// The provisioning settings of an application, and their status. The token is never shown.

@@ -27,6 +27,7 @@ mod ownership;
 mod pace;
 mod plan;
 pub mod preview;
+pub mod reconciliation;
 mod resource;
 mod restore;
 mod schedule;

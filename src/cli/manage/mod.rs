@@ -21,6 +21,8 @@ mod offboarding;
 mod preview;
 mod print;
 mod provisioning;
+mod provisioning_holds;
+mod provisioning_orphans;
 mod provisioning_preview;
 mod resources;
 mod roles;

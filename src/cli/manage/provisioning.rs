@@ -13,7 +13,7 @@ use super::connection::{Confirmation, Connection, Limit, get};
 use super::end_dates::with_local_times;
 use super::fields::{Body, SetArgs};
 use super::print::{self, Columns, text};
-use super::provisioning_preview;
+use super::{access, provisioning_holds, provisioning_orphans, provisioning_preview};
 use crate::config;
 use crate::secret::Secret;
 use crate::terminal::{Prompt, note, printable};
@@ -43,13 +43,51 @@ pub(crate) enum ProvisioningCommand {
         #[command(flatten)]
         app: AppArg,
         /// Only users in this state.
-        #[arg(long, value_parser = ["active", "deactivated", "pending", "failed"])]
+        #[arg(long, value_parser = ["active", "deactivated", "pending", "failed", "held", "unverified"])]
         state: Option<String>,
         #[command(flatten)]
         limit: Limit,
     },
     /// List the groups that are sent to the application.
     Groups {
+        #[command(flatten)]
+        app: AppArg,
+        #[command(flatten)]
+        limit: Limit,
+    },
+    /// List the users whose accounts wait for confirmation, and why.
+    Held(AppArg),
+    /// Confirm held accounts. Each is then activated or deactivated, as its user's access requires.
+    Confirm {
+        #[command(flatten)]
+        app: AppArg,
+        /// Usernames, email addresses or IDs.
+        #[arg(required = true, value_name = "USER")]
+        users: Vec<String>,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// List the application's active accounts that belong to no allowed user. Fails if the list is incomplete.
+    #[command(alias = "reconcile")]
+    Orphans {
+        #[command(flatten)]
+        app: AppArg,
+        /// Print CSV for a spreadsheet. Its last row, not the exit code, says whether the list is complete.
+        #[arg(long)]
+        csv: bool,
+    },
+    /// Deactivate orphaned accounts, after showing them.
+    Deactivate {
+        #[command(flatten)]
+        app: AppArg,
+        /// Their IDs in the application, from `orphans`.
+        #[arg(required = true, value_name = "REMOTE_ID")]
+        remote_ids: Vec<String>,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// List the requested deactivations of orphaned accounts, with their results.
+    Deactivations {
         #[command(flatten)]
         app: AppArg,
         #[command(flatten)]
@@ -157,13 +195,30 @@ pub(super) async fn run(api: &mut Connection, command: ProvisioningCommand) -> R
         ProvisioningCommand::Sync(_) => {
             let settings = api.send(request(Method::POST, &["sync"])).await?;
             let remark = if is_paused(&settings) { ". It waits, because provisioning is paused" } else { "" };
-            api.report(&settings, &format!("Requested a sync of {id}{remark}"))
+            api.report(&settings, &format!("Requested a sync of {id}{remark}"))?;
+            provisioning_preview::note_unknown_users(api, request(Method::POST, &["preview"])).await;
+            Ok(())
         }
         ProvisioningCommand::Users { state, limit, .. } => {
             api.list(request(Method::GET, &["users"]).query("state", state), limit, USER_COLUMNS).await
         }
         ProvisioningCommand::Groups { limit, .. } => {
             api.list(request(Method::GET, &["groups"]), limit, GROUP_COLUMNS).await
+        }
+        ProvisioningCommand::Held(_) => provisioning_holds::list(api, &id).await,
+        ProvisioningCommand::Confirm { users, confirmation, .. } => {
+            provisioning_holds::confirm(api, &id, &users, confirmation).await
+        }
+        ProvisioningCommand::Orphans { csv: true, .. } => {
+            access::print_csv(api, request(Method::GET, &["orphans"])).await
+        }
+        ProvisioningCommand::Orphans { csv: false, .. } => provisioning_orphans::list(api, &id).await,
+        ProvisioningCommand::Deactivate { remote_ids, confirmation, .. } => {
+            provisioning_orphans::deactivate(api, &id, &remote_ids, confirmation).await
+        }
+        ProvisioningCommand::Deactivations { limit, .. } => {
+            api.list(request(Method::GET, &["deactivations"]), limit, provisioning_orphans::RESULT_COLUMNS)
+                .await
         }
         ProvisioningCommand::Forget { user, confirmation, .. } => {
             api.confirm(confirmation, &format!("Forget the link of {user} to {id}")).await?;
@@ -192,6 +247,11 @@ impl ProvisioningCommand {
             | Self::Start(app)
             | Self::Pause(app)
             | Self::Sync(app)
+            | Self::Held(app)
+            | Self::Confirm { app, .. }
+            | Self::Orphans { app, .. }
+            | Self::Deactivate { app, .. }
+            | Self::Deactivations { app, .. }
             | Self::Users { app, .. }
             | Self::Groups { app, .. }
             | Self::Forget { app, .. }

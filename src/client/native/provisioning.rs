@@ -5,13 +5,16 @@ use std::time::{Duration, SystemTime};
 
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{Account, Answer, Applications, Call, Pages, ProvisioningPreview, Read, Write};
+use super::{
+    Account, Answer, Applications, Call, Export, OrphanDeactivation, OrphanPage, OrphanQueue, Pages,
+    ProvisioningPreview, Read, Write,
+};
 use crate::path::Target;
 use crate::secret::Secret;
-use crate::wire;
+use crate::{Error, wire};
 
 /// The provisioning of one application.
 #[derive(Clone, Debug)]
@@ -124,8 +127,10 @@ pub struct ProvisionedUser {
     pub user_name: Option<String>,
     /// The user's ID in the application.
     pub remote_id: Option<String>,
-    /// `active`, `deactivated`, `pending` or `failed`.
+    /// `active`, `deactivated`, `pending`, `failed`, `held` or `unverified`.
     pub state: String,
+    /// The account that waits for [`Provisioning::confirm_user`].
+    pub hold: Option<ProvisioningHold>,
     /// Whether the user should be active in the application.
     pub has_access: bool,
     /// Since when the user's deactivation has been waiting.
@@ -136,6 +141,19 @@ pub struct ProvisionedUser {
     /// When it failed.
     #[serde(default, deserialize_with = "wire::maybe_time")]
     pub error_at: Option<SystemTime>,
+}
+
+/// An account that is left alone until an administrator confirms it.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct ProvisioningHold {
+    /// `match` (it may be somebody else's), or `reactivation` (a restore may have brought a leaver back).
+    pub reason: String,
+    /// The account's ID in the application.
+    pub remote_id: String,
+    /// Since when it has been waiting.
+    #[serde(deserialize_with = "wire::time")]
+    pub since: SystemTime,
 }
 
 /// A group in a provisioned application.
@@ -227,6 +245,40 @@ impl Provisioning {
     /// Forgets the link of a user. The account in the application stays as it is.
     pub fn forget_user(&self, user: impl Display) -> Call<Answer<()>, Write> {
         self.account.command(Method::DELETE, self.below("users").name(user))
+    }
+
+    /// Confirms the held account of a user. It is then activated or deactivated, as the user's access requires.
+    pub fn confirm_user(&self, user: impl Display, remote_id: &str) -> Call<Answer<()>, Write> {
+        let target = self.below("users").name(user).word("confirm");
+        self.account.command(Method::POST, target).json(&json!({"remote_id": remote_id}))
+    }
+
+    /// Reads one part of the active accounts that belong to no allowed user. `cursor` is [`OrphanPage::next`].
+    pub fn orphans(&self, cursor: Option<&str>) -> Call<Answer<OrphanPage>, Read> {
+        self.account.get(self.below("orphans").query("cursor", cursor)).slow(Duration::from_mins(1))
+    }
+
+    /// Starts to download all parts as a CSV file.
+    ///
+    /// # Errors
+    /// If no node responds, or the request is rejected.
+    pub async fn export_orphans(&self) -> Result<Export, Error> {
+        self.account.start_export(self.below("orphans").query("format", Some("csv"))).await
+    }
+
+    /// Queues the deactivation of 1 to 100 accounts from the list with this [`OrphanPage::connection_id`].
+    pub fn deactivate_orphans(
+        &self,
+        connection_id: Uuid,
+        remote_ids: &[&str],
+    ) -> Call<Answer<OrphanQueue>, Write> {
+        let body = json!({"connection_id": connection_id, "remote_ids": remote_ids});
+        self.account.write(Method::POST, self.below("deactivations")).json(&body)
+    }
+
+    /// Lists these deactivations, with their results.
+    pub fn deactivations(&self) -> Pages<OrphanDeactivation> {
+        Pages::new(&self.account, self.below("deactivations"))
     }
 
     fn below(&self, word: &'static str) -> Target {

@@ -22,6 +22,18 @@ pub struct ProvisioningPreview {
     pub deactivated: ProvisioningTally,
     /// The number of linked users for whom nothing would be sent.
     pub unchanged: u64,
+    /// Users whose link to an existing account would wait for confirmation.
+    pub held_matches: ProvisioningTally,
+    /// Users whom a restore may have brought back. Their accounts stay inactive until you confirm them.
+    pub held_reactivations: ProvisioningTally,
+    /// Users without access whose accounts are not linked, and so stay active.
+    pub unlinked_leavers: ProvisioningTally,
+    /// Accounts that stay active, and whose `externalId` is the ID of no user.
+    pub unknown_users: ProvisioningTally,
+    /// The number of active accounts that belong to no allowed user.
+    pub orphans: u64,
+    /// Whether all accounts of the application were read.
+    pub complete: bool,
     /// Users who cannot be sent, by the attribute for which they have no value.
     pub missing_values: Vec<MissingProvisioningValue>,
     /// Sentences for people.

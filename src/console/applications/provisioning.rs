@@ -1,8 +1,10 @@
 //! The tab Provisioning: what an application is sent by SCIM, how that is going, and the buttons that start and stop it.
 
 mod form;
+mod holds;
 mod links;
 mod mappings;
+mod orphans;
 mod preview;
 
 use askama::Template;
@@ -23,6 +25,7 @@ use crate::domain::{Action, ProvisioningId, Resource, Stored, level};
 use crate::forms::{ask_first, by_api};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
+use crate::http::query;
 use crate::members::quoted;
 use crate::numbers::grouped;
 use crate::page::{Page, page};
@@ -43,6 +46,11 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/applications/{client}/provisioning/remove", permission::WRITE_CLIENTS => remove),
         page!(GET "/console/{account}/applications/{client}/provisioning/users/{user}/forget", permission::WRITE_CLIENTS => links::ask_to_forget),
         page!(POST "/console/{account}/applications/{client}/provisioning/users/{user}/forget", permission::WRITE_CLIENTS => links::forget),
+        page!(POST "/console/{account}/applications/{client}/provisioning/confirm", permission::WRITE_CLIENTS => holds::confirm),
+        page!(GET "/console/{account}/applications/{client}/provisioning/orphans", permission::WRITE_CLIENTS => orphans::show),
+        page!(GET "/console/{account}/applications/{client}/provisioning/orphans.csv", permission::WRITE_CLIENTS => orphans::download),
+        page!(POST "/console/{account}/applications/{client}/provisioning/deactivate", permission::WRITE_CLIENTS => orphans::deactivate),
+        page!(GET "/console/{account}/applications/{client}/provisioning/deactivations", permission::READ_CLIENTS => orphans::show_results),
     ]
 }
 
@@ -197,6 +205,11 @@ impl Target {
         quoted(self.client.name.as_str())
     }
 
+    /// What the URLs of the forms begin with.
+    fn forms(&self, page: &Page<'_>) -> String {
+        format!("{}/provisioning", page_of(page.account, &self.client.id))
+    }
+
     fn resource(&self) -> Resource {
         Resource::Provisioning(self.client.id.clone())
     }
@@ -228,7 +241,10 @@ async fn set_active(page: &Page<'_>, is_active: bool) -> Answer {
 async fn sync(page: &Page<'_>) -> Answer {
     let target = Target::new(page)?;
     page.execute(syncing(&target.client.id)).await?;
-    page.done(&target.tab, "The sync was requested. It retries failures, and compares all links.", None)
+
+    let remark = preview::describe_unknown_users(page, &target).await.unwrap_or_default();
+    let message = format!("The sync was requested. It retries failures, and compares all links.{remark}");
+    page.done(&target.tab, &message, None)
 }
 
 async fn ask_to_remove(page: &Page<'_>) -> Answer {
@@ -252,6 +268,16 @@ async fn remove(page: &Page<'_>) -> Answer {
         "Provisioning was removed. The accounts in the application stay as they are.",
         None,
     )
+}
+
+/// The values of the checkboxes with this name that are selected. There is at least one.
+fn read_selection(page: &Page<'_>, name: &str) -> Result<Vec<String>, Problem> {
+    let pairs = query::all_pairs(page.call.form_text()?).into_iter();
+    let values: Vec<String> = pairs.filter(|(field, _)| field == name).map(|(_, value)| value).collect();
+    if values.is_empty() {
+        return Err(Problem::bad_request("invalid_value", "Select at least one account."));
+    }
+    Ok(values)
 }
 
 /// All changes require the same rights as this one.

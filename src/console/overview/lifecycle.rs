@@ -1,11 +1,15 @@
 //! What needs attention where access ends: end dates that come soon, and applications that do not learn of leavers.
 
+use conclave_cluster::state::View;
+
 use super::attention::Issue;
 use super::counted;
+use crate::app::provisioning::listing::count_holds;
+use crate::app::read_budget::run_optional;
 use crate::domain::authority::permission;
 use crate::domain::openid::client;
 use crate::domain::provisioning::{self, OVERDUE_AFTER, State};
-use crate::domain::{Lifetime, end_date};
+use crate::domain::{AccountId, Lifetime, Rejection, end_date};
 use crate::end_field;
 use crate::groups::GroupLink;
 use crate::http::problem::Problem;
@@ -21,6 +25,37 @@ const COUNTED: usize = 200;
 pub(super) fn issues(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
     let mut issues = if page.holds(permission::READ_CLIENTS)? { applications(page)? } else { Vec::new() };
     issues.extend(end_dates(page)?);
+    Ok(issues)
+}
+
+/// One line for each application with held links. Holds have no index, so the page does without them if that takes too long.
+pub(super) async fn holds(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
+    let account = page.account;
+    if !page.holds(permission::READ_CLIENTS)? || !provisioning::is_used(page.view, account) {
+        return Ok(Vec::new());
+    }
+
+    let rows = page.view.clone();
+    let found = page.app.scans.run(account, move || run_optional(|| list_holds(&rows, account))).await?;
+    Ok(found.transpose()?.unwrap_or_default())
+}
+
+fn list_holds(rows: &View, account: AccountId) -> Result<Vec<Issue>, Rejection> {
+    let mut issues = Vec::new();
+    for (id, row) in provisioning::list(rows, account)? {
+        let count = count_holds(rows, account, row.value.id)?;
+        let Some(client) = client::find(rows, account, &id)?.filter(|_| count > 0) else { continue };
+
+        let name = quoted(client.value.name.as_str());
+        issues.push(Issue {
+            tone: "warn",
+            icon: "link",
+            title: format!("{} for confirmation in {name}", counted(count, "account waits", "accounts wait")),
+            hint: "A held account is neither activated nor deactivated".to_owned(),
+            path: format!("applications/{id}?tab=provisioning&state=held"),
+            button: "Review",
+        });
+    }
     Ok(issues)
 }
 

@@ -33,6 +33,13 @@ pub(super) async fn call_all(account: &Account) {
     assert_eq!(provisioning.groups().all().await.unwrap()[0].id, group);
     assert_eq!(provisioning.forget_user("me").await.unwrap_err().code(), Some("not_found"));
 
+    assert_eq!(provisioning.confirm_user("me", "7").await.unwrap_err().code(), Some("not_found"));
+    let orphans = provisioning.orphans(None).await.unwrap().value;
+    assert!(!orphans.complete && orphans.error.is_some() && orphans.next.is_none(), "{orphans:?}");
+    assert!(provisioning.export_orphans().await.unwrap().next_part().await.unwrap().is_some());
+    assert!(provisioning.deactivate_orphans(orphans.connection_id, &["7"]).await.unwrap().paused);
+    assert_eq!(provisioning.deactivations().all().await.unwrap()[0].state, "queued");
+
     provisioning.delete().await.unwrap();
     account.groups().delete(group).await.unwrap();
     account.applications().delete(&app).await.unwrap();

@@ -45,7 +45,7 @@ const OTHERS: &[(&str, &[&str])] = &[
         ],
     ),
     ("stores nothing", &["check", "explain", "workflows", "password-strength", "preview", "test", "replay"]),
-    ("starts work", &["sync"]),
+    ("starts work", &["sync", "deactivations"]),
     ("another way to the same objects", &["bindings", "federated-credentials", "transactions", "config"]),
     ("the data of applications, which register it as it changes", &["resources"]),
     ("the address must be confirmed by a link", &["support"]),

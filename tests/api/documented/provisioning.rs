@@ -31,7 +31,12 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     let groups = asker.ask(&at("GET ../groups"), names, None, 200).await;
     assert_eq!(groups["items"][0]["name"], "Sellers");
 
+    asker.ask(&at("POST ../users/{user}/confirm"), names, Some(json!({"remote_id": "7"})), 404).await;
+    asker.ask(&at("POST ../deactivations"), names, Some(json!({"remote_ids": ["7"]})), 202).await;
+
     for (route, status) in [
+        ("GET ../orphans", 200),
+        ("GET ../deactivations", 200),
         ("GET ..", 200),
         ("POST ../sync", 202),
         ("DELETE ../users/{user}", 404),

@@ -1,6 +1,7 @@
 //! The users and groups of a provisioned application.
 
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::readable_rows;
@@ -8,10 +9,10 @@ use crate::app::permit::ReadClients;
 use crate::app::provisioning::listing::{
     LinkState, ProvisionedGroup, ProvisionedUser, list_provisioned_groups,
 };
-use crate::domain::provisioning::ProvisioningCommand;
+use crate::domain::provisioning::{Hold, HoldReason, ProvisioningCommand};
 use crate::domain::{Action, GroupId, UserId};
 use crate::fields::{PageSizeText, Rfc3339, UuidText};
-use crate::handler::{Listed, NoContent, Query};
+use crate::handler::{Json, Listed, NoContent, Query};
 use crate::http::problem::Problem;
 use crate::native::clients::client_id;
 use crate::native::{Api, Operation, find_user, route};
@@ -29,6 +30,10 @@ pub(super) fn operations() -> Vec<Operation> {
                 "Nothing is sent, and the account there is no longer changed or deactivated. A user who has access is \
                  searched and linked again. Name a deleted user by ID.",
             ),
+        route!(POST "/v1/accounts/{account}/clients/{client}/provisioning/users/{user}/confirm" => confirm_link, client, user)
+            .write("confirmProvisionedUser", "Confirms the held account of a user")
+            .about("The account is then linked, and activated or deactivated as the user's access requires.")
+            .example(json!({"remote_id": "U024BE7LH"})),
         route!(GET "/v1/accounts/{account}/clients/{client}/provisioning/groups" => list_groups, client)
             .read("listProvisionedGroups", "Lists the groups of a provisioned application")
             .about("The caller also needs `iam:users:read`."),
@@ -39,8 +44,8 @@ pub(super) fn operations() -> Vec<Operation> {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct UserQuery {
-    /// Only users in this state: `active`, `deactivated`, `pending` or `failed`.
-    #[param(pattern = "^(active|deactivated|pending|failed)$")]
+    /// Only users in this state: `active`, `deactivated`, `pending`, `failed`, `held` or `unverified`.
+    #[param(pattern = "^(active|deactivated|pending|failed|held|unverified)$")]
     state: Option<String>,
     /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<PageSizeText>)]
@@ -67,8 +72,13 @@ struct UserView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     remote_id: Option<String>,
-    /// `active`, `deactivated`, `pending` (something must still be sent), or `failed` (it is retried hourly).
+    /// `active`, `deactivated`, `pending` (something must still be sent), `failed` (it is retried hourly), `held`, or
+    /// `unverified` (nothing shows that an account was deactivated).
     state: &'static str,
+    /// The account that waits for confirmation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    hold: Option<HoldView>,
     /// Whether the user should be active in the application.
     has_access: bool,
     /// Since when the user's deactivation has been waiting (RFC 3339).
@@ -83,6 +93,26 @@ struct UserView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     error_at: Option<Rfc3339>,
+}
+
+/// An account that is left alone until an administrator confirms it.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ProvisioningHold)]
+struct HoldView {
+    /// `match` (it may be somebody else's), or `reactivation` (a restore may have brought a leaver back).
+    reason: &'static str,
+    /// The account's ID in the application.
+    remote_id: String,
+    /// Since when it has been waiting (RFC 3339).
+    since: Rfc3339,
+}
+
+/// The account to confirm.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct LinkConfirmation {
+    /// `remote_id` of the user's `hold`.
+    remote_id: String,
 }
 
 /// A group in a provisioned application.
@@ -119,11 +149,22 @@ impl From<ProvisionedUser> for UserView {
             user_name: user.user_name,
             remote_id: user.remote_id,
             state: user.state.name(),
+            hold: user.hold.map(HoldView::from),
             has_access: user.is_wanted,
             deactivation_waiting_since: user.waiting_since.map(Rfc3339::from),
             error_at: user.error.as_ref().map(|error| Rfc3339::from(error.at)),
             error: user.error.map(|error| error.detail.into()),
         }
+    }
+}
+
+impl From<Hold> for HoldView {
+    fn from(hold: Hold) -> Self {
+        let reason = match hold.reason {
+            HoldReason::Match => "match",
+            HoldReason::Reactivation => "reactivation",
+        };
+        Self { reason, remote_id: hold.remote_id, since: Rfc3339::from(hold.since) }
     }
 }
 
@@ -182,6 +223,22 @@ async fn forget_user(by: Writer<WriteClients>, client: &str, user: &str) -> Resu
     let user = user.parse::<UserId>().or_else(|_| find_user(&rows, &by.caller, user))?;
 
     let action = Action::Provisioning(ProvisioningCommand::ForgetUser { client, user });
+    let done = by.execute(action).await?;
+    Ok(NoContent(done.revision))
+}
+
+async fn confirm_link(
+    by: Writer<WriteClients>,
+    client: &str,
+    user: &str,
+    body: Json<'_, LinkConfirmation>,
+) -> Result<NoContent, Problem> {
+    let LinkConfirmation { remote_id } = body.parse()?;
+    let client = client_id(client)?;
+    let rows = by.read_rows().await?;
+    let user = user.parse::<UserId>().or_else(|_| find_user(&rows, &by.caller, user))?;
+
+    let action = Action::Provisioning(ProvisioningCommand::ConfirmLink { client, user, remote_id });
     let done = by.execute(action).await?;
     Ok(NoContent(done.revision))
 }

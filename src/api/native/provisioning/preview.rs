@@ -39,6 +39,18 @@ struct PreviewView {
     deactivated: TallyView,
     /// The number of linked users for whom nothing would be sent.
     unchanged: usize,
+    /// Users whose link to an existing account would wait for confirmation.
+    held_matches: TallyView,
+    /// Users whom a restore may have brought back. Their accounts stay inactive until you confirm them.
+    held_reactivations: TallyView,
+    /// Users without access whose accounts are not linked, and so stay active.
+    unlinked_leavers: TallyView,
+    /// Accounts that stay active, and whose `externalId` is the ID of no user.
+    unknown_users: TallyView,
+    /// The number of active accounts that belong to no allowed user.
+    orphans: usize,
+    /// Whether all accounts of the application were read.
+    complete: bool,
     /// Users who cannot be sent, by the attribute for which they have no value.
     missing_values: Vec<MissingValueView>,
     /// Sentences for people, such as that `userName` is not the SAML `NameID`.
@@ -86,6 +98,12 @@ impl From<ProvisioningPreview> for PreviewView {
             reactivated: preview.reactivated.into(),
             deactivated: preview.deactivated.into(),
             unchanged: preview.unchanged,
+            held_matches: preview.held_matches.into(),
+            held_reactivations: preview.held_reactivations.into(),
+            unlinked_leavers: preview.unlinked_leavers.into(),
+            unknown_users: preview.unknown_users.into(),
+            orphans: preview.orphans,
+            complete: preview.is_whole,
             missing_values: missing
                 .map(|(attribute, users)| MissingValueView { attribute, users: users.into() })
                 .collect(),
@@ -106,6 +124,7 @@ async fn preview(by: Writer<WriteClients>, client: &str) -> Result<Shown<Preview
     let client = client_id(client)?;
     let rows = by.read_rows().await?;
 
-    let found = by.app.preview_provisioning(&by.caller, &rows, &client).await?;
+    let found =
+        Box::pin(by.app.preview_provisioning(&by.caller, &rows, &client, by.request.deadline)).await?;
     Ok(Shown::new(rows.revision(), &PreviewView::from(found)))
 }

@@ -9,9 +9,11 @@ use conclave_cluster::state::View;
 use super::resource::{Template, digest};
 use crate::app::{App, Failure};
 use crate::domain::openid::client::ClientId;
-use crate::domain::provisioning::{self, Fault, GroupLink, Profile, Progress, Provisioning, UserLink};
+use crate::domain::provisioning::{
+    self, Evidence, Fault, GroupLink, Hold, Profile, Progress, Provisioning, UserLink,
+};
 use crate::domain::user::{self, UserStatus};
-use crate::domain::{AccountId, GroupId, Label, Noun, Rejection, Timestamp, UserId, group};
+use crate::domain::{AccountId, GroupId, Label, Noun, ProvisioningId, Rejection, Timestamp, UserId, group};
 
 /// How a user or group stands in an application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,6 +24,10 @@ pub enum LinkState {
     Pending,
     /// The last attempt has failed, and will be repeated.
     Failed,
+    /// The account waits for confirmation.
+    Held,
+    /// The user has lost access, but nothing shows that an account was deactivated.
+    Unverified,
 }
 
 /// A user who is wanted in an application, or was sent there.
@@ -38,6 +44,7 @@ pub struct ProvisionedUser {
     pub is_wanted: bool,
     /// Since when a deactivation has been waiting.
     pub waiting_since: Option<Timestamp>,
+    pub hold: Option<Hold>,
     pub error: Option<Fault>,
 }
 
@@ -59,6 +66,8 @@ pub struct UserCounts {
     pub deactivated: usize,
     pub pending: usize,
     pub failed: usize,
+    pub held: usize,
+    pub unverified: usize,
     /// Those, in any state, who may have an active account there. They keep it if provisioning ends.
     pub may_be_active: usize,
 }
@@ -76,7 +85,8 @@ struct Listing {
 const PAGE: usize = 500;
 
 impl LinkState {
-    pub const ALL: [Self; 4] = [Self::Active, Self::Deactivated, Self::Pending, Self::Failed];
+    pub const ALL: [Self; 6] =
+        [Self::Active, Self::Deactivated, Self::Pending, Self::Failed, Self::Held, Self::Unverified];
 
     /// The name in the API.
     pub const fn name(self) -> &'static str {
@@ -85,12 +95,16 @@ impl LinkState {
             Self::Deactivated => "deactivated",
             Self::Pending => "pending",
             Self::Failed => "failed",
+            Self::Held => "held",
+            Self::Unverified => "unverified",
         }
     }
 
     pub fn parse(text: &str) -> Result<Self, Rejection> {
         let found = Self::ALL.into_iter().find(|state| state.name() == text);
-        found.ok_or_else(|| Rejection::invalid("state", "must be active, deactivated, pending or failed"))
+        found.ok_or_else(|| {
+            Rejection::invalid("state", "must be active, deactivated, pending, failed, held or unverified")
+        })
     }
 }
 
@@ -134,6 +148,21 @@ pub fn list_provisioned_groups(
     ids.into_iter().map(|id| listing.describe_group(id)).collect()
 }
 
+/// Reads all links of a client, so run it in a scan.
+pub fn count_holds(rows: &View, account: AccountId, id: ProvisioningId) -> Result<usize, Rejection> {
+    let mut count = 0;
+    let mut after = None;
+    loop {
+        let page = provisioning::list_user_links(rows, account, id, after, PAGE)?;
+        let Some((last, _)) = page.last() else { return Ok(count) };
+        after = Some(*last);
+
+        for (user, _) in page.iter().filter(|(_, row)| !row.value.may_be_active()) {
+            count += usize::from(provisioning::evidence_of(rows, account, id, *user)?.hold.is_some());
+        }
+    }
+}
+
 impl Listing {
     fn new(rows: &View, account: AccountId, client: &ClientId) -> Result<Self, Rejection> {
         let found = provisioning::find(rows, account, client)?;
@@ -172,12 +201,16 @@ impl Listing {
         while let Some(last) = ids.last().copied() {
             for id in ids {
                 let link = self.find_link(id)?;
-                counts.may_be_active += usize::from(link.as_ref().is_some_and(UserLink::may_be_active));
+                if let Some(link) = &link {
+                    counts.may_be_active += usize::from(self.evidence_of(id)?.may_be_active(link));
+                }
                 match self.describe_user(id, link)?.map(|user| user.state) {
                     Some(LinkState::Active) => counts.active += 1,
                     Some(LinkState::Deactivated) => counts.deactivated += 1,
                     Some(LinkState::Pending) => counts.pending += 1,
                     Some(LinkState::Failed) => counts.failed += 1,
+                    Some(LinkState::Held) => counts.held += 1,
+                    Some(LinkState::Unverified) => counts.unverified += 1,
                     None => {}
                 }
             }
@@ -201,11 +234,16 @@ impl Listing {
         Ok(found.map(|row| row.value))
     }
 
+    fn evidence_of(&self, user: UserId) -> Result<Evidence, Rejection> {
+        provisioning::evidence_of(&self.rows, self.account, self.settings.id, user)
+    }
+
     /// `None` for a user who is not wanted, and about whom nothing was sent.
     fn describe_user(&self, id: UserId, link: Option<UserLink>) -> Result<Option<ProvisionedUser>, Failure> {
         let is_wanted = provisioning::is_wanted(&self.rows, self.account, &self.client, id)?;
         let link = link.unwrap_or_else(|| UserLink::new(String::new()));
-        if !is_wanted && link.progress == Progress::Unsent {
+        let evidence = self.evidence_of(id)?;
+        if !is_wanted && link.progress == Progress::Unsent && evidence.hold.is_none() {
             return Ok(None);
         }
 
@@ -213,7 +251,8 @@ impl Listing {
         Ok(Some(ProvisionedUser {
             id,
             login: user.filter(|user| user.status != UserStatus::Deleted).map(|user| user.login()),
-            state: self.state_of_user(id, &link, is_wanted)?,
+            state: self.state_of_user(id, &link, &evidence, is_wanted)?,
+            hold: evidence.hold,
             is_wanted,
             waiting_since: link.waiting_since(),
             user_name: Some(link.user_name).filter(|name| !name.is_empty()),
@@ -222,7 +261,16 @@ impl Listing {
         }))
     }
 
-    fn state_of_user(&self, id: UserId, link: &UserLink, is_wanted: bool) -> Result<LinkState, Failure> {
+    fn state_of_user(
+        &self,
+        id: UserId,
+        link: &UserLink,
+        evidence: &Evidence,
+        is_wanted: bool,
+    ) -> Result<LinkState, Failure> {
+        if evidence.hold.is_some() {
+            return Ok(LinkState::Held);
+        }
         if link.error.is_some() {
             return Ok(LinkState::Failed);
         }
@@ -233,6 +281,9 @@ impl Listing {
             }
             Progress::Active { digest: sent, .. } if is_wanted && self.is_current(id, link, sent)? => {
                 LinkState::Active
+            }
+            Progress::Deactivated { .. } if !is_wanted && evidence.may_be_active(link) => {
+                LinkState::Unverified
             }
             Progress::Deactivated { .. } if !is_wanted => LinkState::Deactivated,
             Progress::Unsent

@@ -3,18 +3,22 @@
 use std::collections::BTreeMap;
 
 use conclave_cluster::state::View;
-use conclave_scim::outbound::{Field, MissingValue};
+use conclave_scim::outbound::{Bookmark, Field, MissingValue};
+use tokio::time::Instant;
 use uuid::Uuid;
 
+use super::reconciliation::owners::Verdict;
+use super::reconciliation::reader::{AccountReader, respond_by};
+use super::reconciliation::{OrphanReason, OrphanedAccount};
 use super::resource::{Template, dialect_of, digest};
 use crate::app::{App, Caller, Failure};
 use crate::domain::openid::client::ClientId;
-use crate::domain::provisioning::{self, Profile, Progress, Provisioning, ProvisioningCommand};
+use crate::domain::provisioning::{self, HoldReason, Profile, Progress, Provisioning};
 use crate::domain::saml::application::{self, NameIdFormat};
 use crate::domain::saml::session::NameId;
-use crate::domain::{AccountId, Action, Noun, Principal, Rejection, SessionId, UserId, authority, user};
+use crate::domain::{AccountId, Principal, Rejection, SessionId, UserId, user};
 
-/// The users are counted from the links. The application is not asked about them.
+/// The users are counted from the links, and from as many accounts as the application lists in time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProvisioningPreview {
     /// Why a search in the application has failed.
@@ -29,6 +33,18 @@ pub struct ProvisioningPreview {
     /// Users who cannot be sent, by the SCIM attribute for which they have no value.
     pub missing_values: BTreeMap<String, Tally>,
     pub unchanged: usize,
+    /// Users whose link to an existing account would wait for confirmation.
+    pub held_matches: Tally,
+    /// Users whom a restore may have brought back. Their accounts stay inactive until that is confirmed.
+    pub held_reactivations: Tally,
+    /// Users without access whose accounts are not linked, and so stay active.
+    pub unlinked_leavers: Tally,
+    /// Accounts that stay active, and whose `externalId` names no user.
+    pub unknown_users: Tally,
+    /// All active accounts that belong to no allowed user.
+    pub orphans: usize,
+    /// Whether all accounts of the application were read.
+    pub is_whole: bool,
     /// Sentences for the administrator.
     pub warnings: Vec<String>,
 }
@@ -53,6 +69,24 @@ struct Census {
     account: AccountId,
     client: ClientId,
     settings: Provisioning,
+    sightings: BTreeMap<UserId, Sighting>,
+}
+
+/// What the application has listed for an allowed user.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Sighting {
+    Active,
+    Inactive,
+    UntrustedMatch,
+}
+
+/// What a start would do about an allowed user.
+enum Forecast {
+    Unchanged,
+    Sent,
+    Updated,
+    Reactivated,
+    Held(HoldReason),
 }
 
 impl App {
@@ -65,22 +99,30 @@ impl App {
         caller: &Caller,
         rows: &View,
         client: &ClientId,
+        deadline: Instant,
     ) -> Result<ProvisioningPreview, Failure> {
         let account = caller.account();
-        // A sync requires the same rights: it uses the token too, and changes no settings.
-        let sync = Action::Provisioning(ProvisioningCommand::Sync { client: client.clone() });
-        let by = authority::caller(rows, account, &caller.actor(), self.now(rows))?;
-        authority::may(rows, account, &by, &sync)?;
+        let target = self.authorize_remote_read(caller, rows, client)?;
+        let settings = target.settings.clone();
+        let now = Instant::now();
+        let test_deadline = now + deadline.saturating_duration_since(now) * 2 / 3;
 
-        let found = provisioning::find(rows, account, client)?;
-        let settings = found.ok_or(Rejection::NotFound(Noun::Provisioning))?.value;
         let mut application = self.provisioning_client(account, client, &settings)?;
-        let connection = application.check_connection().await;
+        let connection = respond_by(test_deadline, application.check_connection()).await;
         let needs_groups = connection.is_ok() && !settings.groups.is_empty();
-        let groups = if needs_groups { application.check_groups().await } else { Ok(()) };
+        let groups =
+            if needs_groups { respond_by(test_deadline, application.check_groups()).await } else { Ok(()) };
+        drop(application);
 
-        let census = Census { rows: rows.clone(), account, client: client.clone(), settings };
-        let mut preview = self.scans.run(account, move || census.count()).await??;
+        let mut preview = ProvisioningPreview::default();
+        let mut sightings = BTreeMap::new();
+        if connection.is_ok() {
+            let reader = AccountReader::open(self, rows, target, Bookmark::default(), deadline).await?;
+            sightings = Box::pin(preview.read_accounts(reader)).await?;
+        }
+
+        let census = Census { rows: rows.clone(), account, client: client.clone(), settings, sightings };
+        let mut preview = self.scans.run(account, move || census.count(preview)).await??;
 
         preview.connection_error = connection.err().map(|error| error.to_string());
         preview.warnings.extend(groups.err().map(|error| format!("Groups cannot be sent. {error}")));
@@ -88,9 +130,52 @@ impl App {
     }
 }
 
+impl ProvisioningPreview {
+    async fn read_accounts(
+        &mut self,
+        mut reader: AccountReader,
+    ) -> Result<BTreeMap<UserId, Sighting>, Failure> {
+        let mut sightings = BTreeMap::new();
+        while let Some(verdicts) = reader.read_page().await? {
+            for verdict in verdicts {
+                sightings.extend(match &verdict {
+                    Verdict::Owned { user, is_inactive: true } => Some((*user, Sighting::Inactive)),
+                    Verdict::Owned { user, is_inactive: false } => Some((*user, Sighting::Active)),
+                    Verdict::Held { user, .. } => Some((*user, Sighting::UntrustedMatch)),
+                    Verdict::Orphaned(_) | Verdict::Inactive => None,
+                });
+                if let Some(orphan) = verdict.into_orphan() {
+                    self.count_orphan(&orphan);
+                }
+            }
+        }
+
+        self.is_whole = reader.cursor.is_whole();
+        if !self.is_whole {
+            let count = reader.cursor.count();
+            let cause = reader.interruption.map(|cause| format!(" {}", cause.detail)).unwrap_or_default();
+            self.warnings.push(format!(
+                "The list of the application's accounts is incomplete ({count} read), so more may be orphaned or held.{cause}"
+            ));
+        }
+        Ok(sightings)
+    }
+
+    fn count_orphan(&mut self, orphan: &OrphanedAccount) {
+        self.orphans += 1;
+
+        let Some(id) = orphan.user.filter(|_| !orphan.is_linked) else { return };
+        let example = || Example { id, name: orphan.name().to_owned() };
+        match orphan.reason {
+            OrphanReason::Leaver | OrphanReason::NoAccess => self.unlinked_leavers.add(example),
+            OrphanReason::UnknownUser => self.unknown_users.add(example),
+            OrphanReason::NotLinked | OrphanReason::NoMatch => {}
+        }
+    }
+}
+
 impl Census {
-    fn count(&self) -> Result<ProvisioningPreview, Failure> {
-        let mut preview = ProvisioningPreview::default();
+    fn count(&self, mut preview: ProvisioningPreview) -> Result<ProvisioningPreview, Failure> {
         self.count_wanted(&mut preview)?;
         self.count_unwanted(&mut preview)?;
         Ok(preview)
@@ -124,20 +209,13 @@ impl Census {
                     }
                 };
 
-                let link = provisioning::find_user_link(&self.rows, self.account, self.settings.id, user.id)?;
-                match link.map(|link| (link.value.progress, link.value.remote_id.is_some())) {
-                    Some((Progress::Active { digest: sent, .. }, _)) if sent == digest(&intended) => {
-                        preview.unchanged += 1;
-                    }
-                    Some((Progress::Active { .. }, _) | (Progress::Sending { .. }, true)) => {
-                        preview.updated.add(example);
-                    }
-                    Some((Progress::Deactivating { .. } | Progress::Deactivated { .. }, _)) => {
-                        preview.reactivated.add(example);
-                    }
-                    Some((Progress::Unsent | Progress::Sending { .. }, _)) | None => {
-                        preview.sent.add(example);
-                    }
+                match self.forecast(user.id, digest(&intended), preview.is_whole)? {
+                    Forecast::Unchanged => preview.unchanged += 1,
+                    Forecast::Sent => preview.sent.add(example),
+                    Forecast::Updated => preview.updated.add(example),
+                    Forecast::Reactivated => preview.reactivated.add(example),
+                    Forecast::Held(HoldReason::Match) => preview.held_matches.add(example),
+                    Forecast::Held(HoldReason::Reactivation) => preview.held_reactivations.add(example),
                 }
 
                 let has_names = intended.value(&Field::GIVEN_NAME).is_some()
@@ -156,6 +234,43 @@ impl Census {
         preview.warnings.extend(describe_misnamed(&misnamed));
         preview.warnings.extend(describe_nameless(&nameless));
         Ok(())
+    }
+
+    fn forecast(&self, user: UserId, intended: [u8; 16], is_whole: bool) -> Result<Forecast, Rejection> {
+        let Self { rows, account, settings, .. } = self;
+        let evidence = provisioning::evidence_of(rows, *account, settings.id, user)?;
+        if let Some(hold) = &evidence.hold {
+            return Ok(Forecast::Held(hold.reason));
+        }
+        let sighting = self.sightings.get(&user).copied();
+        if sighting == Some(Sighting::UntrustedMatch) {
+            return Ok(Forecast::Held(HoldReason::Match));
+        }
+
+        let link = provisioning::find_user_link(rows, *account, settings.id, user)?.map(|row| row.value);
+        let is_linked = link.as_ref().is_some_and(|link| link.remote_id.is_some());
+        let progress = link.map_or(Progress::Unsent, |link| link.progress);
+        let was_deactivated =
+            matches!(progress, Progress::Deactivating { .. } | Progress::Deactivated { .. });
+
+        // Some applications delete or hide inactive accounts.
+        let is_missing = sighting.is_none() && is_linked && (is_whole || was_deactivated);
+        let is_inactive = is_missing || sighting == Some(Sighting::Inactive);
+        if is_inactive
+            && provisioning::find_unchecked_restore(rows, *account, settings, user, &evidence)?.is_some()
+        {
+            return Ok(Forecast::Held(HoldReason::Reactivation));
+        }
+
+        Ok(if is_inactive || was_deactivated {
+            Forecast::Reactivated
+        } else if matches!(progress, Progress::Active { digest: sent, .. } if sent == intended) {
+            Forecast::Unchanged
+        } else if is_linked {
+            Forecast::Updated
+        } else {
+            Forecast::Sent
+        })
     }
 
     fn count_unwanted(&self, preview: &mut ProvisioningPreview) -> Result<(), Rejection> {

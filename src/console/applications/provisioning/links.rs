@@ -5,6 +5,7 @@ use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
 use super::Target;
+use super::holds::HeldAccount;
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::app::provisioning::listing::{
@@ -35,6 +36,7 @@ pub(super) struct Links {
     next: Option<String>,
     groups: Vec<(GroupLink, Link)>,
     may_forget: bool,
+    once: String,
     pub(super) has_pending: bool,
 }
 
@@ -54,6 +56,7 @@ struct Link {
     error: Option<(String, Moment)>,
     /// Since when a deactivation has been waiting.
     waiting: Option<Moment>,
+    hold: Option<HeldAccount>,
     /// Whether a link is stored. A user who was never sent has none.
     is_stored: bool,
 }
@@ -85,6 +88,7 @@ impl Links {
         Ok(Self {
             states: Filter::all(&here, counts, state),
             is_filtered: state.is_some(),
+            once: context.once()?,
             users: user_rows(page, found)?,
             next: last.map(|id| format!("{list}&after={id}")),
             first: after.is_some().then_some(list),
@@ -93,6 +97,11 @@ impl Links {
             has_pending: counts.pending > 0,
             here,
         })
+    }
+
+    /// It requires the same rights as forgetting.
+    fn may_confirm(&self) -> bool {
+        self.may_forget && self.users.iter().any(|(_, link)| link.hold.is_some())
     }
 }
 
@@ -103,13 +112,27 @@ impl Filter {
             to: url_of(here, state),
             is_current: state == current,
         };
-        vec![
-            filter(None, counts.active + counts.pending + counts.failed + counts.deactivated),
+        let mut filters = vec![
+            filter(
+                None,
+                counts.active
+                    + counts.pending
+                    + counts.failed
+                    + counts.deactivated
+                    + counts.held
+                    + counts.unverified,
+            ),
             filter(Some(LinkState::Active), counts.active),
             filter(Some(LinkState::Pending), counts.pending),
             filter(Some(LinkState::Failed), counts.failed),
             filter(Some(LinkState::Deactivated), counts.deactivated),
-        ]
+        ];
+        for (state, count) in [(LinkState::Held, counts.held), (LinkState::Unverified, counts.unverified)] {
+            if count > 0 || current == Some(state) {
+                filters.push(filter(Some(state), count));
+            }
+        }
+        filters
     }
 }
 
@@ -123,6 +146,7 @@ impl Link {
             remote_id,
             error: error.map(|fault| (fault.detail.to_string(), Moment::new(fault.at, page.now()))),
             waiting: None,
+            hold: None,
         }
     }
 }
@@ -133,7 +157,10 @@ fn user_rows(page: &Page<'_>, found: Vec<ProvisionedUser>) -> Result<Vec<(Somebo
     let mut rows = Vec::new();
     for user in found {
         let mut who = names.of(&Principal::User(user.id))?;
-        let mut link = Link::new(page, user.state, user.remote_id, user.error);
+        let hold = HeldAccount::find(&user);
+        let remote_id = user.remote_id.or_else(|| user.hold.map(|hold| hold.remote_id));
+        let mut link = Link::new(page, user.state, remote_id, user.error);
+        link.hold = hold;
         link.waiting = user.waiting_since.map(|since| Moment::new(since, page.now()));
         link.is_stored |= user.user_name.is_some();
 
@@ -169,6 +196,8 @@ const fn texts_of(state: LinkState) -> (&'static str, &'static str) {
         LinkState::Pending => ("info", "Pending"),
         LinkState::Failed => ("bad", "Failed"),
         LinkState::Deactivated => ("off", "Deactivated"),
+        LinkState::Held => ("warn", "Held"),
+        LinkState::Unverified => ("warn", "Unverified"),
     }
 }
 

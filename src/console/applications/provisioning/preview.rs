@@ -1,11 +1,11 @@
 //! "Test and preview": whether the application accepts the token, and what it would be sent.
 
 use askama::Template;
+use tokio::time::{Instant, timeout_at};
 
 use super::{Target, users};
 use crate::api::Answer;
 use crate::app::provisioning::preview::{ProvisioningPreview, Tally};
-use crate::applications::page_of;
 use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::State;
 use crate::frame::{Frame, Section};
@@ -26,6 +26,7 @@ struct PreviewPage {
     connection_error: Option<String>,
     warnings: Vec<String>,
     lines: Vec<Line>,
+    orphans: usize,
     /// Empty if there are none.
     unchanged: String,
 }
@@ -44,7 +45,9 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
     let target = Target::new(page)?;
     let settings = target.settings(page)?;
     let _reading = page.begin_long_read()?;
-    let preview = page.app.preview_provisioning(page.caller, &target.rows, &target.client.id).await;
+    let preview =
+        Box::pin(page.app.preview_provisioning(page.caller, &target.rows, &target.client.id, page.deadline))
+            .await;
     let preview = preview.map_err(|failure| page.problem(failure))?;
 
     page.show(&PreviewPage {
@@ -53,17 +56,37 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
             Section::Applications,
             format!("Provisioning preview for {}", target.name()),
         )?,
-        forms: format!("{}/provisioning", page_of(page.account, &target.client.id)),
+        forms: target.forms(page),
         client: target.client.id,
         back: target.tab,
         revision: settings.revision,
         is_active: settings.value.state == State::Active,
         host: settings.value.url.host().to_owned(),
         lines: list_lines(&preview),
+        orphans: preview.orphans,
         unchanged: if preview.unchanged == 0 { String::new() } else { users(preview.unchanged) },
         connection_error: preview.connection_error,
         warnings: preview.warnings,
     })
+}
+
+/// What follows the message about a requested sync, which has succeeded whatever happens here.
+pub(super) async fn describe_unknown_users(page: &Page<'_>, target: &Target) -> Option<String> {
+    let _reading = page.begin_long_read().ok()?;
+    let now = Instant::now();
+    let deadline = now + page.deadline.saturating_duration_since(now) * 3 / 4;
+    let reading =
+        Box::pin(page.app.preview_provisioning(page.caller, &target.rows, &target.client.id, deadline));
+    let preview = timeout_at(deadline, reading).await.ok().and_then(Result::ok).unwrap_or_default();
+
+    match preview.unknown_users.count {
+        0 if preview.is_whole => None,
+        0 => Some(" To check for accounts with unknown user IDs, open Reconciliation.".to_owned()),
+        count => Some(format!(
+            " The application has {} with an unknown user ID: open Reconciliation.",
+            users(count)
+        )),
+    }
 }
 
 /// What takes access away, or gives it back, comes first.
@@ -71,6 +94,20 @@ fn list_lines(preview: &ProvisioningPreview) -> Vec<Line> {
     let changes = [
         Line::new("bad", "ban", &preview.deactivated, "would be deactivated"),
         Line::new("warn", "signin", &preview.reactivated, "would be reactivated"),
+        Line::new(
+            "warn",
+            "clock",
+            &preview.held_reactivations,
+            "would be reactivated after the restore, but only if you confirm",
+        ),
+        Line::new(
+            "warn",
+            "link",
+            &preview.held_matches,
+            "would be linked to an existing account only if you confirm",
+        ),
+        Line::new("bad", "alert", &preview.unlinked_leavers, "without access would stay active there"),
+        Line::new("bad", "alert", &preview.unknown_users, "would stay active there with an unknown user ID"),
         Line::new("good", "plus", &preview.sent, "would be created, or linked to an existing account"),
         Line::new("info", "edit", &preview.updated, "would be updated"),
     ];
