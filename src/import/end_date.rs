@@ -134,8 +134,21 @@ impl Output<'_> {
 }
 
 /// Folded.
-const NEVER: [&str; 9] =
-    ["never", "none", "permanent", "indefinite", "infinity", "unbefristet", "nie", "jamais", "nunca"];
+const NEVER: [&str; 13] = [
+    "never",
+    "none",
+    "permanent",
+    "indefinite",
+    "infinity",
+    "ongoing",
+    "present",
+    "unlimited",
+    "openended",
+    "unbefristet",
+    "nie",
+    "jamais",
+    "nunca",
+];
 /// 31 December 9999.
 const LAST_SPREADSHEET_DAY: &str = "2958465";
 const YEAR_9999_MS: u64 = 253_370_764_800_000;

@@ -3,8 +3,8 @@
 use super::marks::{self, Key, UserMark};
 use super::step::Step;
 use super::{EmailState, ImportedUser, Mode, Plan, Source};
-use crate::openid::legacy_id;
-use crate::user::User;
+use crate::openid::{email, legacy_id};
+use crate::user::{self, User};
 use crate::{AccountId, Email, Read, Rejection, UserName, level};
 
 /// Why a record with a known ID may be about somebody else.
@@ -36,14 +36,36 @@ pub fn is_known_only_without_id(
     mode: Mode,
     user: &ImportedUser,
 ) -> Result<bool, Rejection> {
-    if find_mark_in(rows, account, source, mode, user)?.is_some() {
-        return Ok(false);
-    }
+    Ok(find_mark_in(rows, account, source, mode, user)?.is_none()
+        && find_mark_by_login(rows, account, source, mode, user)?.is_some())
+}
 
+/// Whether an earlier import had this person under another ID, or another person under this one.
+pub fn is_renumbered(
+    rows: &dyn Read,
+    account: AccountId,
+    source: &Source,
+    mode: Mode,
+    user: &ImportedUser,
+) -> Result<bool, Rejection> {
+    let Some(by_login) = find_mark_by_login(rows, account, source, mode, user)? else { return Ok(false) };
+    if let Some((_, by_id)) = find_mark_in(rows, account, source, mode, user)? {
+        return Ok(by_id.user != by_login.user);
+    }
+    Ok(!by_login.is_matched && legacy_id::of(rows, account, by_login.user)?.is_some())
+}
+
+fn find_mark_by_login(
+    rows: &dyn Read,
+    account: AccountId,
+    source: &Source,
+    mode: Mode,
+    user: &ImportedUser,
+) -> Result<Option<UserMark>, Rejection> {
     let without_id = ImportedUser { source_id: None, ..user.clone() };
     let found = find_mark_in(rows, account, source, mode, &without_id)?;
     // A login that its user has given up may be another person's by now.
-    Ok(found.is_some_and(|(_, mark)| {
+    Ok(found.map(|(_, mark)| mark).filter(|mark| {
         is_kept(mark.digests.name, user.digests.name)
             || is_kept(mark.digests.email, user.digests.email)
             || (user.name.is_none() && user.source_login.is_some())
@@ -71,6 +93,9 @@ fn find_mark_in(
     if let Some(found) = marks::resolve_user(rows, account, own_key)? {
         return Ok(Some(found));
     }
+    if let Some(found) = find_numbered_mark(rows, account, source, new)? {
+        return Ok(Some(found));
+    }
     if mode.matches_email || level::of(rows)? < level::IMPORT_DETAILS {
         return Ok(None);
     }
@@ -89,6 +114,36 @@ fn find_mark_in(
         }
     }
     Ok(None)
+}
+
+/// For a record without an ID: the mark of its login's user, whom the same named source has brought with an ID.
+fn find_numbered_mark(
+    rows: &dyn Read,
+    account: AccountId,
+    source: &Source,
+    new: &ImportedUser,
+) -> Result<Option<(Key, UserMark)>, Rejection> {
+    let is_from_list =
+        source.name.is_some() && new.source_id.is_none() && new.email_state != EmailState::Claimed;
+    if !is_from_list || level::of(rows)? < level::LIST_IDS {
+        return Ok(None);
+    }
+
+    let login = new.name.as_ref().map_or_else(|| new.login(), UserName::as_str);
+    let Some(holder) = user::find_as_written(rows, account, login)? else { return Ok(None) };
+    let Some(id) = legacy_id::of(rows, account, holder)? else { return Ok(None) };
+    let Some(row) = user::find(rows, account, holder)? else { return Ok(None) };
+    // A stranger may have registered the address at the source.
+    if email::is_claimed(rows, account, &row.value)? {
+        return Ok(None);
+    }
+
+    let found = marks::resolve_user(rows, account, marks::id_key(source, &id))?;
+    Ok(found.filter(|(_, mark)| {
+        mark.user == holder
+            && (is_kept(mark.digests.name, new.digests.name)
+                || is_kept(mark.digests.email, new.digests.email))
+    }))
 }
 
 /// What still names the user when the source changes or removes the email address: the ID, or else the login there, such as a

@@ -78,8 +78,8 @@ pub(super) struct Header {
     pub(super) width: usize,
     /// Whether this product has exported the table. Its cells are then taken as they are.
     pub(super) is_own: bool,
-    /// See [`Options::is_source_named`].
-    pub(super) is_source_named: bool,
+    /// With [`Options::is_source_named`], unless the IDs count the rows.
+    pub(super) reads_any_id: bool,
     /// The indexes of the other columns, except those that are ignored on purpose.
     pub(super) unread: Vec<usize>,
 }
@@ -109,7 +109,7 @@ impl Header {
             columns: Vec::new(),
             width: keys.len(),
             is_own,
-            is_source_named: false,
+            reads_any_id: false,
             unread: Vec::new(),
         };
 
@@ -148,7 +148,7 @@ impl Header {
             columns: vec![column],
             width: 1,
             is_own: false,
-            is_source_named: false,
+            reads_any_id: false,
             unread: Vec::new(),
         }
     }

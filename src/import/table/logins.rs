@@ -1,8 +1,9 @@
 //! Reads who a row is about. Later imports recognize the user by these values, so a row must always give the same ones.
 
+use super::Row;
 use super::cells::Cells;
 use super::fields::Field;
-use super::header::{Column, Origin, is_address};
+use super::header::{Column, Header, Origin, is_address};
 use crate::{Format, User, text};
 
 /// A user with only the ID and the logins.
@@ -12,7 +13,7 @@ pub(super) fn identify(cells: Cells<'_>) -> User {
     let mut user = User {
         position: cells.row.position,
         id: read_id(cells),
-        has_list_id: header.is_source_named && may_be_row_number(cells),
+        has_list_id: header.reads_any_id && may_be_row_number(cells),
         name: text::some(&cells.name(Field::Username)),
         email: text::some(if header.is_own { email } else { address(email) }),
         ..User::default()
@@ -53,7 +54,7 @@ pub(super) fn is_guest_name(login: &str) -> bool {
 
 pub(super) fn read_id(cells: Cells<'_>) -> Option<String> {
     let id = text::some(text::whole_number(cells.text(Field::Id)));
-    id.filter(|_| cells.header.is_source_named || !may_be_row_number(cells))
+    id.filter(|_| cells.header.reads_any_id || !may_be_row_number(cells))
 }
 
 /// In a list of staff, "ID" often numbers the rows. The next list would then seem to hold the same people.
@@ -64,6 +65,16 @@ pub(super) fn may_be_row_number(cells: Cells<'_>) -> bool {
     let id = text::whole_number(cells.text(Field::Id));
 
     is_list && !id.is_empty() && !has(Field::Id, Origin::Assigned) && !text::is_uuid(id)
+}
+
+/// Whether the IDs of these rows count up from 0 or 1, in any order.
+pub(super) fn counts_rows(header: &Header, rows: &[Row<'_>]) -> bool {
+    let ids = rows.iter().map(|row| text::whole_number(Cells::new(header, row).text(Field::Id)));
+    let mut numbers: Vec<usize> = ids.filter_map(|id| id.trim_end_matches('.').parse().ok()).collect();
+    numbers.sort_unstable();
+    numbers.dedup();
+
+    numbers.last().is_some_and(|last| *last <= numbers.len())
 }
 
 /// The address in `Mara <mara@example.com>` or `mailto:mara@example.com`.

@@ -217,7 +217,7 @@ impl Tables<'_> {
         }
 
         let mut header = Header::new(row, &self.assigned, out.options.format, plain);
-        header.is_source_named = out.options.is_source_named;
+        header.reads_any_id = out.options.is_source_named && !logins::counts_rows(&header, below);
         if header.columns.len() > MAX_READ_COLUMNS {
             return Err(error(
                 "more than 200 columns would be read; list a user's groups in one cell, separated by semicolons",

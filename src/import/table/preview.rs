@@ -102,7 +102,7 @@ impl Table<'_> {
         let (headings, below) = first.get(index..)?.split_first()?;
 
         let mut header = Header::new(headings, self.assigned, self.options.format, plain);
-        header.is_source_named = self.options.is_source_named;
+        header.reads_any_id = self.options.is_source_named && !logins::counts_rows(&header, below);
         if header.columns.len() > MAX_READ_COLUMNS || header.width > MAX_SHOWN_COLUMNS {
             return None;
         }
@@ -139,7 +139,7 @@ impl Table<'_> {
     ) -> Vec<ColumnPreview> {
         let header = &layout.header;
         let mut by_heading = Header::new(headings, &Assigned::default(), Some(header.format), header.format);
-        by_heading.is_source_named = header.is_source_named;
+        by_heading.reads_any_id = header.reads_any_id;
         let aligned: Vec<_> =
             rows.iter().filter(|row| !layout.is_malformed(row) && !header.is_repeated_by(row)).collect();
         let (mut columns, mut keys) = (Vec::new(), BTreeSet::from([String::new()]));

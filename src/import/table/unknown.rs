@@ -127,7 +127,7 @@ pub(super) fn report(
 
 pub(super) fn report_unread_ids(header: &Header, rows: &[Row<'_>], out: &mut Output<'_>) {
     if let Some(column) = header.column(Field::Id)
-        && !header.is_source_named
+        && !header.reads_any_id
         && rows
             .iter()
             .any(|row| !header.is_repeated_by(row) && logins::may_be_row_number(Cells::new(header, row)))

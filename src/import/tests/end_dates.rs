@@ -23,7 +23,7 @@ fn a_day_is_the_last_one_with_access() {
             assert_eq!(end_in(&[&file]), date::parse("2036-03-31 23:59:59"), "{file}");
         }
     }
-    for cell in ["", "never", "0", "9999-12-31", "9223372036854775807", "9.22337E+18"] {
+    for cell in ["", "never", "Ongoing", "0", "9999-12-31", "9223372036854775807", "9.22337E+18"] {
         assert_eq!(end_in(&[&format!("email,End date\na@x.io,{cell}\n")]), None, "{cell}");
     }
     assert_eq!(lines("email,End date\na@x.io,2025-01-15\n"), ["a@x.io disabled"]);

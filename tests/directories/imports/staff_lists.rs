@@ -34,3 +34,38 @@ async fn the_id_decides_in_a_named_source_and_earlier_users_are_recognized() {
         assert_eq!(counts(&import), expected, "{file}");
     }
 }
+
+#[tokio::test]
+async fn row_numbers_give_nobody_the_user_of_another() {
+    let world = World::new();
+
+    for (first, second, expected) in [
+        ("1,ada\n2,olu", "1,new", [1, 0, 0, 0]),
+        ("1,ada\n2,olu", "1,new\n2,ada\n3,olu", [1, 0, 2, 0]),
+        // A part of a longer list.
+        ("11,ada\n12,olu", "11,new\n12,ada\n13,olu", [1, 0, 2, 0]),
+        ("11,ada", "11,new\n12,ada", [1, 0, 1, 0]),
+    ] {
+        let account = world.account().await;
+        let upload = |rows: &str| {
+            account.import(&world, "source=hr&update=true").file("hr.csv", format!("ID,username\n{rows}\n"))
+        };
+        upload(first).run().await;
+        let ada = account.ask(&world, 1, "GET", "/users/ada").await.is(200).text("id");
+
+        let import = upload(second).run().await;
+        assert_eq!(counts(&import), expected, "{second}");
+        assert!(import.to_string().contains("may only number the rows"), "{import}");
+        assert_eq!(account.ask(&world, 1, "GET", "/users/ada").await.is(200).text("id"), ada);
+    }
+}
+
+#[tokio::test]
+async fn a_second_row_with_another_number_disables_the_leaver() {
+    let world = World::new();
+    let account = world.account().await;
+    let file = "ID,username,status\n11,ada,active\n12,ada,disabled\n";
+
+    account.import(&world, "source=hr").file("hr.csv", file).run().await;
+    assert_eq!(account.ask(&world, 1, "GET", "/users/ada").await.is(200).text("status"), "disabled");
+}

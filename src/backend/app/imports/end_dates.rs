@@ -1,6 +1,6 @@
 //! Puts the end dates of a user into the user's record.
 
-use conclave_import::User;
+use conclave_import::{EndDates, User};
 
 use super::Failure;
 use super::screen::Screen;
@@ -10,16 +10,15 @@ use crate::domain::{Timestamp, group, level};
 impl Screen<'_> {
     /// Whether the cluster is too old to import a date that the user needs.
     pub(super) fn would_drop_end_date(&self, user: &User) -> Result<bool, Failure> {
-        Ok(self.has_end_date(user) && self.app.level()? < level::IMPORTED_END_DATES)
+        Ok(needs_upgrade(&user.end_dates, self.new.options.now, self.app.level()?))
     }
 
-    /// A date that has disabled the user does not count.
     pub(super) fn has_end_date(&self, user: &User) -> bool {
-        self.expires_later(user) || !user.end_dates.groups.is_empty()
+        is_temporary(&user.end_dates, self.new.options.now)
     }
 
     pub(super) fn count_end_dates(&mut self, user: &User) {
-        self.counts.expiring += u64::from(self.expires_later(user));
+        self.counts.expiring += u64::from(expires_later(&user.end_dates, self.new.options.now));
         self.counts.expiring_memberships += user.end_dates.groups.len();
     }
 
@@ -45,8 +44,39 @@ impl Screen<'_> {
         };
         Ok(Entry::DatedUser(Box::new(new), dates))
     }
+}
 
-    fn expires_later(&self, user: &User) -> bool {
-        user.end_dates.user.is_some() && !user.end_dates.has_passed(self.new.options.now)
+fn needs_upgrade(dates: &EndDates, now: u64, cluster_level: u32) -> bool {
+    cluster_level < level::IMPORTED_END_DATES && is_temporary(dates, now)
+}
+
+/// A date that has disabled the user does not count.
+fn is_temporary(dates: &EndDates, now: u64) -> bool {
+    expires_later(dates, now) || !dates.groups.is_empty()
+}
+
+fn expires_later(dates: &EndDates, now: u64) -> bool {
+    dates.user.is_some() && !dates.has_passed(now)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{EndDates, level, needs_upgrade};
+
+    #[test]
+    fn an_older_cluster_skips_only_whom_it_would_make_permanent() {
+        let until = |user| EndDates { user, ..EndDates::default() };
+        let member = |end| EndDates { groups: [("ops".to_owned(), end)].into(), ..EndDates::default() };
+
+        for (dates, is_skipped) in [
+            (until(None), false),
+            (until(Some(4_000)), false),
+            (until(Some(6_000)), true),
+            (member(4_000), true),
+            (member(6_000), true),
+        ] {
+            assert_eq!(needs_upgrade(&dates, 5, level::IMPORTED_END_DATES - 1), is_skipped, "{dates:?}");
+            assert!(!needs_upgrade(&dates, 5, level::IMPORTED_END_DATES));
+        }
     }
 }

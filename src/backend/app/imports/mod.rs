@@ -81,7 +81,13 @@ impl App {
             let _turn = turn;
             let files: Vec<File<'_>> = new.files.iter().map(|(name, bytes)| File { name, bytes }).collect();
             let mut screen = Screen::new(&app, account, &new)?;
-            let summary = conclave_import::read(&files, &new.options, &mut |item| screen.take(item))?;
+            let mut summary = conclave_import::read(&files, &new.options, &mut |item| screen.take(item))?;
+            // Such IDs would give one person's user to another, also in rows that show no sign of it.
+            if screen.is_renumbered {
+                let options = Options { is_source_named: false, ..new.options.clone() };
+                screen = Screen::new(&app, account, &new)?;
+                summary = conclave_import::read(&files, &options, &mut |item| screen.take(item))?;
+            }
 
             let screened = screen.finish(summary)?;
             if !slot.hold_records(screened.bytes()) {

@@ -26,6 +26,8 @@ pub(super) struct Screen<'s> {
     pub(super) supplements: Supplements,
     pub(super) counts: Counts,
     pub(super) repetitions: Repetitions,
+    /// Whether the IDs of a list have moved between people since an earlier import.
+    pub(super) is_renumbered: bool,
     keys: Batches,
     clients: Vec<ScreenedClient>,
 }
@@ -84,6 +86,7 @@ impl<'s> Screen<'s> {
             keys: Batches::default(),
             clients: Vec::new(),
             repetitions: Repetitions::default(),
+            is_renumbered: false,
         })
     }
 

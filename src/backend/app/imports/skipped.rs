@@ -25,7 +25,11 @@ impl Screen<'_> {
         let (name, email) = parse_logins(user);
         let (name, email) = (name.ok().flatten(), email.ok().flatten());
         let login = name.as_ref().map(UserName::folded).or_else(|| email.as_ref().map(Email::folded));
-        let key = user.id.clone().map(|id| (Kind::Id, id)).or_else(|| Some((Kind::Login, login?)));
+        // A list may have one person in two rows, each with its own number.
+        let is_second_row = user.has_list_id
+            && login.as_ref().is_some_and(|login| self.repetitions.first_seen(Kind::Login, login).is_some());
+        let id = user.id.clone().filter(|_| !is_second_row);
+        let key = id.map(|id| (Kind::Id, id)).or_else(|| Some((Kind::Login, login?)));
         let Some((kind, key)) = key else { return Ok(()) };
         if is_leaver {
             self.repetitions.note_leaver(kind, &key);
@@ -97,7 +101,7 @@ impl Screen<'_> {
             digests: Digests::default(),
         };
         skipped.digests = self.digests(&skipped, user.password.as_ref())?;
-        self.keep_earlier_key(user, &mut skipped)?;
+        self.review_list_id(user, &mut skipped)?;
 
         let mut unstated = unstated_parts(user);
         let detail =

@@ -75,7 +75,7 @@ impl Screen<'_> {
             legacy_id: user.legacy_id.clone(),
         };
         new.digests = self.digests(&new, user.password.as_ref())?;
-        self.keep_earlier_key(user, &mut new)?;
+        self.review_list_id(user, &mut new)?;
         let (form, is_claimed) =
             (user.password.as_ref().map(hash::form_name), new.email_state == EmailState::Claimed);
         self.repetitions.note_user(position, &new, user.password.as_ref());
@@ -110,20 +110,18 @@ impl Screen<'_> {
     }
 
     /// Removes an ID that earlier releases did not read, if only the login still finds the user whom they imported.
-    pub(super) fn keep_earlier_key(&self, user: &User, new: &mut ImportedUser) -> Result<(), Failure> {
+    /// Notes an ID that contradicts an earlier import.
+    pub(super) fn review_list_id(&mut self, user: &User, new: &mut ImportedUser) -> Result<(), Failure> {
         if !user.has_list_id {
             return Ok(());
         }
 
         let source =
             Source { format: Label::parse(file::Format::Csv.name())?, name: self.new.source_name.clone() };
-        if import::is_known_only_without_id(
-            &self.app.cluster.view(),
-            self.account,
-            &source,
-            self.new.mode,
-            new,
-        )? {
+        let view = self.app.cluster.view();
+
+        self.is_renumbered |= import::is_renumbered(&view, self.account, &source, self.new.mode, new)?;
+        if import::is_known_only_without_id(&view, self.account, &source, self.new.mode, new)? {
             new.source_id = None;
         }
         Ok(())
