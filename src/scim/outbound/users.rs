@@ -136,6 +136,7 @@ impl<T: Transport> Client<T> {
         };
 
         let mut resource = self.read(USERS, id).await?;
+        let may_be_active = read_active(&resource.object) != Some(false);
         change.merge_into(&mut resource.object);
 
         let replaced = self.put(USERS, id, resource).await?;
@@ -145,6 +146,8 @@ impl<T: Transport> Client<T> {
             Ok(seen) => Ok(seen),
             // The application has no PUT, and the first error says more.
             Err(rejection) if rejection.is_about_method() => Err(match patch_rejection {
+                // The account was just read, so a 404 does not say that it is gone.
+                Some(first) if may_be_active => first.into_error(),
                 Some(first) => self.explain(USERS, first).await,
                 None => Error::rejected("The application has accepted the change, but has not made it."),
             }),
@@ -152,7 +155,7 @@ impl<T: Transport> Client<T> {
         }
     }
 
-    /// Reads the user if a change that may end access got 204, because an application may ignore it.
+    /// Reads the user if a change that may end access got 204 or a partial response, because an application may ignore it.
     async fn show_change(
         &mut self,
         id: &str,
@@ -161,9 +164,9 @@ impl<T: Transport> Client<T> {
     ) -> Result<Result<Seen, Rejection>, Error> {
         let seen = match (written, change) {
             (Written::Rejected(rejection), _) => return Ok(Err(rejection)),
-            (Written::Shown(user), _) => Seen::Account(user.object),
+            (Written::Shown(user), _) if change.can_be_judged_by(&user.object) => Seen::Account(user.object),
             (Written::NotShown, Change::Update(user)) if !user.has_verified_fields() => Seen::Nothing,
-            (Written::NotShown, _) => match self.read(USERS, id).await {
+            (Written::Shown(_) | Written::NotShown, _) => match self.read(USERS, id).await {
                 Ok(user) => Seen::Account(user.object),
                 // Some applications hide deactivated users.
                 Err(Error::NotFound) => Seen::Gone,
@@ -194,6 +197,10 @@ impl Change<'_> {
             Self::Update(user) => user.merge_into(resource),
             Self::Deactivation => assign(resource, &["active"], Some(false.into())),
         }
+    }
+
+    fn can_be_judged_by(self, response: &Object) -> bool {
+        matches!(self, Self::Update(_)) || read_active(response).is_some()
     }
 
     fn is_missing_in(self, resource: &Object) -> bool {

@@ -260,3 +260,22 @@ fn a_deactivation_says_what_was_seen() {
         assert_eq!(run(client.deactivate_user(&application.insert_user(AMARA))), Ok(seen));
     }
 }
+
+#[test]
+fn an_account_that_can_be_read_is_not_gone() {
+    let (application, mut client) = connect(Dialect::Generic, &[Quirk::PatchNotFound]);
+    let id = application.insert_user(AMARA);
+    application.queue_faults([None, None, Some(Fault::status(404))]);
+
+    assert!(is_rejected(&run(client.deactivate_user(&id))));
+}
+
+#[test]
+fn a_partial_response_to_a_deactivation_is_read_back() {
+    let (application, mut client) = connect(Dialect::Generic, &[]);
+    let id = application.insert_user(AMARA);
+    application.queue_faults([Some(respond(200, &json!({"id": id})))]);
+
+    assert_eq!(run(client.deactivate_user(&id)), Ok(Deactivation::Inactive));
+    assert_eq!(application.is_active(AMARA), Some(false));
+}
