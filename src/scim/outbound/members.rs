@@ -7,11 +7,12 @@
 
 use serde_json::{Value, json};
 
-use super::exchange::{Rejection, Written, encode, read_id};
+use super::exchange::{Boxed, Rejection, Written, encode, read_id};
+use super::field::to_text;
 use super::groups::GROUPS;
 use super::search::filter_query;
 use super::{Client, Dialect, Error, MemberSet, Transport};
-use crate::ResourceType;
+use crate::{Object, ResourceType, value};
 
 /// The most members that one request adds or removes. Longer lists are split.
 pub const MAX_MEMBER_CHANGES: usize = 100;
@@ -140,7 +141,8 @@ impl<T: Transport> Client<T> {
     ) -> Result<(), Error> {
         if !matches!(first, Effect::Rejected(rejection) if is_about_absence(rejection)) {
             let effect = self.remove_by_list_or_put(group, users).await?;
-            let is_no_member = matches!(&effect, Effect::Rejected(rejection) if rejection.status == 400);
+            let is_no_member = matches!(&effect, Effect::Rejected(rejection) if rejection.status == 400)
+                && self.is_shown_without(group, users).await?;
             return if is_no_member { Ok(()) } else { effect.into_result() };
         }
 
@@ -192,7 +194,35 @@ impl<T: Transport> Client<T> {
                 other => other?,
             },
         };
-        Ok(if users.iter().any(|user| members.contains(user)) { Effect::Ignored } else { Effect::Removed })
+        let is_ignored = users.iter().any(|user| members.contains(user))
+            || (members.is_empty() && self.has_hidden_member(group, users).await?);
+        Ok(if is_ignored { Effect::Ignored } else { Effect::Removed })
+    }
+
+    /// Whether a group that lists nobody really lacks these users.
+    fn is_shown_without<'c>(&'c mut self, group: &'c str, users: &'c [String]) -> Boxed<'c, bool> {
+        Box::pin(async move {
+            let shown = self.read(GROUPS, group).await?;
+            Ok(self.shows_members(group, &shown).await? && !self.has_hidden_member(group, users).await?)
+        })
+    }
+
+    /// An application that hides members may still show the `groups` of a user (RFC 7643, section 4.1.2).
+    fn has_hidden_member<'c>(&'c mut self, group: &'c str, users: &'c [String]) -> Boxed<'c, bool> {
+        Box::pin(async move {
+            if self.dialect == Dialect::Aws {
+                return Ok(false);
+            }
+
+            for user in users.iter().take(MAX_SAMPLED_USERS) {
+                match self.read(ResourceType::User, user).await {
+                    Ok(shown) if lists_group(&shown.object, group) => return Ok(true),
+                    Ok(_) | Err(Error::NotFound | Error::Rejected { .. }) => {}
+                    Err(error) => return Err(error),
+                }
+            }
+            Ok(false)
+        })
     }
 }
 
@@ -235,9 +265,17 @@ fn listing(op: &str, users: &[String]) -> Value {
     json!({"op": op, "path": "members", "value": members})
 }
 
+fn lists_group(user: &Object, group: &str) -> bool {
+    let groups = value::member(user, "groups").map(value::items).unwrap_or_default();
+    let mut direct = groups.iter().filter(|item| item.get("type").is_none_or(|kind| kind != "indirect"));
+    direct.any(|item| item.get("value").and_then(to_text).as_deref() == Some(group))
+}
+
 fn is_about_absence(rejection: &Rejection) -> bool {
     rejection.status == 404 || rejection.scim_type.as_deref() == Some("noTarget")
 }
 
 /// A page of AWS has up to 100 users.
 const MAX_MEMBER_PAGES: usize = 5_000;
+/// A form that is ignored is ignored for all users of a request.
+const MAX_SAMPLED_USERS: usize = 3;

@@ -53,7 +53,7 @@ impl<T: Transport> Client<T> {
     }
 
     /// A PUT would remove hidden members. A group without the attribute may also be empty, which a search shows.
-    async fn shows_members(&mut self, id: &str, group: &Document) -> Result<bool, Error> {
+    pub(super) async fn shows_members(&mut self, id: &str, group: &Document) -> Result<bool, Error> {
         if find_list(group).is_some() {
             return Ok(true);
         }

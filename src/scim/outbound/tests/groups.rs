@@ -186,3 +186,19 @@ fn without_patch_members_are_merged_unless_they_are_hidden() {
         assert_eq!(application.members("New"), names(&["a", "b"]));
     }
 }
+
+#[test]
+fn hidden_members_do_not_hide_a_failed_removal() {
+    let (application, mut client) = connect(Dialect::Generic, &[]);
+    let (group, users) = insert_ops(&application);
+    let hidden = || Some(respond(200, &json!({"id": group, "displayName": "Ops"})));
+
+    let rejected = || Some(Fault::status(400));
+    application.queue_faults([rejected(), hidden(), rejected(), hidden()]);
+    assert!(is_rejected(&run(client.remove_members(&group, &users[..1]))));
+
+    let member = respond(200, &json!({"id": users[0], "groups": [{"value": group}]}));
+    application.queue_faults([hidden(), hidden(), Some(member), hidden()]);
+    run(client.remove_members(&group, &users[..1])).unwrap();
+    assert_eq!(application.members("Ops"), names(&["own"]));
+}
