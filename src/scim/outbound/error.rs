@@ -11,7 +11,7 @@ pub enum Error {
     /// The whole application should be left alone for a while: it is down, limits the rate, rejects the token, or does not
     /// respond in SCIM.
     #[error("{detail}")]
-    Unavailable { detail: String, retry_after: Option<Duration> },
+    Unavailable { detail: String, retry_after: Option<Duration>, is_rate_limit: bool },
     /// This operation has failed. Others may succeed.
     #[error("{detail}")]
     Rejected { detail: String },
@@ -37,8 +37,8 @@ impl Error {
         if self.is_definite() { Self::Uncertain { detail: self.to_string() } } else { self }
     }
 
-    pub(super) fn unavailable(detail: &str) -> Self {
-        Self::Unavailable { detail: to_line(detail), retry_after: None }
+    pub fn unavailable(detail: &str) -> Self {
+        Self::Unavailable { detail: to_line(detail), retry_after: None, is_rate_limit: false }
     }
 
     pub(super) fn rejected(detail: &str) -> Self {

@@ -212,7 +212,7 @@ impl<T: Transport> Client<T> {
 
         if response.is_outage() {
             let retry_after = response.retry_after.map(|delay| delay.min(MAX_RETRY_AFTER));
-            return Err(Error::Unavailable { detail, retry_after });
+            return Err(Error::Unavailable { detail, retry_after, is_rate_limit: response.is_rate_limit() });
         }
         Ok(Rejection { status, scim_type, detail })
     }

@@ -139,8 +139,7 @@ impl Transport for HttpTransport {
         }
 
         // Their reservations limit these threads.
-        let detail = "The response could not be parsed.".to_owned();
-        start_unqueued(parse).await.map_err(|_| Error::Unavailable { detail, retry_after: None })?
+        start_unqueued(parse).await.map_err(|_| Error::unavailable("The response could not be parsed."))?
     }
 
     fn redact(&self, text: &str) -> String {
@@ -149,7 +148,7 @@ impl Transport for HttpTransport {
 }
 
 fn lack_of_memory(why: NoMemory) -> Error {
-    Error::Unavailable { detail: format!("The response was not parsed: {why}."), retry_after: None }
+    Error::unavailable(&format!("The response was not parsed: {why}."))
 }
 
 /// The client quotes only errors, but stores IDs from any response. A short token may stand in data by chance.

@@ -192,7 +192,7 @@ impl<H: Host> Worker<H> {
             return Err(Halt::Interrupted);
         }
 
-        let Err(Error::Unavailable { detail, retry_after }) = &result else {
+        let Err(Error::Unavailable { detail, retry_after, .. }) = &result else {
             self.agenda.with(|agenda| {
                 agenda.backoff(self.lane).note_response();
                 if agenda.error.take().is_some() {

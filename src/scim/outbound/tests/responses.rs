@@ -23,6 +23,7 @@ fn a_status_concerns_the_application_or_one_resource() {
         assert!(matches!(error_after(Fault::status(status)), Error::Rejected { .. }), "{status}");
     }
     assert!(matches!(error_after(Fault::status(500)), Error::Uncertain { .. }));
+    assert!(matches!(error_after(Fault::status(429)), Error::Unavailable { is_rate_limit: true, .. }));
     assert!(matches!(error_after(Fault::Down), Error::Unavailable { retry_after: None, .. }));
     assert!(matches!(error_after(respond(400, &json!({"scimType": "uniqueness"}))), Error::Conflict { .. }));
 }
@@ -32,7 +33,7 @@ fn retry_after_delays_the_application_for_an_hour_at_most() {
     for (asked, granted) in [(7, 7), (u64::MAX, 3_600)] {
         let response = Response { retry_after: Some(Duration::from_secs(asked)), ..Response::new(403, "") };
         let retry_after = Some(Duration::from_secs(granted));
-        let expected = Error::Unavailable { detail: "HTTP 403".to_owned(), retry_after };
+        let expected = Error::Unavailable { detail: "HTTP 403".to_owned(), retry_after, is_rate_limit: true };
         assert_eq!(error_after(Fault::Respond(response)), expected);
     }
 }

@@ -6,10 +6,11 @@
 use std::collections::BTreeMap;
 
 use conclave_cluster::state::View;
-use conclave_scim::outbound::{Field, RemoteUser};
+use conclave_scim::outbound::RemoteUser;
 
 use super::{OrphanDeactivation, OrphanReason, OrphanedAccount};
 use crate::app::Failure;
+use crate::app::provisioning::ownership::Ownership;
 use crate::app::provisioning::resource::dialect_of;
 use crate::app::provisioning::target::Target;
 use crate::domain::provisioning::{Outcome, orphans};
@@ -148,19 +149,19 @@ impl Owners {
     }
 
     fn predict_claim(&self, user: UserId, remote: &RemoteUser) -> Result<Claim, Failure> {
-        let template = &self.target.template;
-        if self.find_searcher(remote) != Some(user) {
-            return Ok(Claim::Ignores);
-        }
-        let Ok(intended) = template.intended_user(&self.rows, user)? else { return Ok(Claim::Ignores) };
-        if !template.may_link(&self.rows, user, &intended, remote)? {
+        let Self { rows, target, .. } = self;
+        if self.find_searcher(remote) != Some(user)
+            || target.template.intended_user(rows, user)?.is_err()
+            || target.is_taken(rows, user, remote)?
+        {
             return Ok(Claim::Ignores);
         }
 
-        let searched_by = if intended.match_email().is_some() { Field::EMAIL } else { Field::USER_NAME };
-        let is_trusted = parse_external_id(remote) == Some(user)
-            || template.trusts_field(&self.rows, user, &searched_by)?;
-        Ok(if is_trusted { Claim::Links } else { Claim::Holds })
+        Ok(match target.judge_account(rows, user, remote)? {
+            Ownership::Created | Ownership::Trusted => Claim::Links,
+            Ownership::Doubtful => Claim::Holds,
+            Ownership::Unproven => Claim::Ignores,
+        })
     }
 
     fn describe(

@@ -109,16 +109,13 @@ pub(in crate::app::provisioning) async fn respond_by<T>(
     deadline: Instant,
     operation: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {
-    timeout_at(deadline, operation).await.unwrap_or_else(|_| {
-        Err(Error::Unavailable {
-            detail: "The application has not responded in time.".to_owned(),
-            retry_after: None,
-        })
-    })
+    timeout_at(deadline, operation)
+        .await
+        .unwrap_or_else(|_| Err(Error::unavailable("The application has not responded in time.")))
 }
 
 fn find_delay(error: &Error) -> Option<Duration> {
-    let Error::Unavailable { detail, retry_after } = error else { return None };
-    let delay = retry_after.or_else(|| detail.starts_with("HTTP 429").then_some(DEFAULT_DELAY))?;
+    let Error::Unavailable { retry_after, is_rate_limit, .. } = error else { return None };
+    let delay = retry_after.or_else(|| is_rate_limit.then_some(DEFAULT_DELAY))?;
     Some(delay.saturating_add(HEAD_START))
 }
