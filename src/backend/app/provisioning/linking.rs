@@ -166,9 +166,15 @@ impl<H: Host> Worker<H> {
 
     /// Whether a sign-in, a rejection or an earlier match points to an account with another name. A search by email address for
     /// everybody would add half to the requests of a first sync.
+    ///
+    /// An untrusted address is always searched, because a creation may overwrite the account that has it.
     fn may_have_own_account(&self, draft: &Draft) -> Result<bool, Halt> {
-        let signed_in_at =
-            last_use::find(&self.host.view(), self.target.account, draft.user, &self.target.client)?;
+        let rows = self.host.view();
+        if !self.target.template.trusts_field(&rows, draft.user, &Field::EMAIL)? {
+            return Ok(true);
+        }
+
+        let signed_in_at = last_use::find(&rows, self.target.account, draft.user, &self.target.client)?;
         Ok(signed_in_at.is_some() || draft.link.error.is_some() || draft.evidence.is_match_held())
     }
 
@@ -184,7 +190,8 @@ impl<H: Host> Worker<H> {
         let error = draft.link.error.take();
         self.announce(draft);
         draft.link.error = error;
-        draft.release();
+        // A restore stays unchecked: the creation may still lead to an inactive account.
+        draft.evidence.hold = None;
     }
 
     async fn create_user(&self, scim: &mut Scim<H>, draft: &mut Draft, intended: &User) -> Result<(), Halt> {
@@ -198,9 +205,10 @@ impl<H: Host> Worker<H> {
         let account = result?;
 
         // Some applications respond with an account that they had before. Others only drop `externalId`.
-        let has_other_name = intended.match_email().is_none()
-            && account.user_name().is_some()
-            && !account.has_user_name(intended.user_name());
+        let has_other_name = match intended.match_email() {
+            Some(email) => !account.emails().is_empty() && !account.has_email(email),
+            None => account.user_name().is_some() && !account.has_user_name(intended.user_name()),
+        };
         let may_be_older = has_other_name || account.has_other_external_id(&draft.user.to_string());
         let remote_id = account.id.clone();
         let Some(mut found) = self.judge_match(draft.user, account)? else {
@@ -211,7 +219,12 @@ impl<H: Host> Worker<H> {
         if !may_be_older {
             found.ownership = Ownership::Created;
         }
-        if self.adopt(draft, &found) && found.ownership == Ownership::Created {
+        if !self.adopt(draft, &found) || found.ownership != Ownership::Created {
+            return Ok(());
+        }
+
+        let outcome = draft.note_account(&found.account);
+        if draft.pass_restore(&remote_id, outcome, self.host.now()) {
             self.confirm(draft, intended, Some(&found.account))?;
         }
         Ok(())

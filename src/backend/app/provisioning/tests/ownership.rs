@@ -24,7 +24,7 @@ async fn a_help_desk_does_not_reach_the_owner_without_a_confirmation() {
         world.create_help_desk();
         world.try_as(HELP_DESK, Action::CreateUser(new_user(0, OWNER))).unwrap();
         pass(10).await;
-        world.take_sent();
+        assert!(world.take_writes().iter().all(|request| !super::mentions(request, OWNER)));
         pass(MINUTE).await;
         assert!(world.take_sent().is_empty());
 
@@ -132,4 +132,18 @@ async fn selected_orphans_are_deactivated_unless_they_are_linked_first() {
         ),
         "{results:?}"
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_a_restore_a_rejected_creation_leads_to_no_reactivation() {
+    let world = World::with_users(0).await;
+    world.application.set_quirks(&[Quirk::UniqueEmails]);
+    world.application.set_attribute(&world.insert_own_account(0), "active", json!(false));
+    world.set_state(State::Paused);
+    world.create_user(0);
+
+    world.restore(&world.back_up());
+    world.set_state(State::Active);
+    pass(2 * MINUTE).await;
+    assert!(world.active_users().is_empty() && world.evidence_of(0).hold.is_some());
 }
