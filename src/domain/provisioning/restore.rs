@@ -75,7 +75,9 @@ pub(crate) fn renew(
 }
 
 fn note_restore(rows: &mut dyn Rows, account: AccountId, at: Timestamp) -> Result<(), Rejection> {
-    if !is_used(rows, account) || level::of(rows)? < level::EVIDENCE {
+    // Provisioning may have been set up after the backup, and be set up again.
+    let has_clients = is_used(rows, account) || tables::OPENID_CLIENT.count(rows, account, &[], 1) > 0;
+    if !has_clients || level::of(rows)? < level::EVIDENCE {
         return Ok(());
     }
 

@@ -470,7 +470,7 @@ tables! {
     ORPHAN: provisioning::orphans::Orphan = 0x5c, since EVIDENCE, restore OnlyCurrent, times dropped;
     /// By user id: the values that link no existing account without a confirmation.
     UNTRUSTED_VALUES: provisioning::UserValues = 0x5d, since EVIDENCE, restore FromBackup, times none;
-    /// The last restore at which the account had a provisioned client.
+    /// The last restore at which the account had a client.
     RESTORED_AT: Timestamp = 0x5e, since EVIDENCE, restore KeepCurrent, times shift;
     /// By user id. It outlives the user, like `USER_OFFBOARDING`.
     OFFBOARDING_NOTES: OffboardingNotes = 0x5f, since EVIDENCE, restore KeepCurrent, times shift;

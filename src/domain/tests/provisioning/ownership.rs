@@ -232,3 +232,15 @@ fn provisioned_accounts_follow_the_table_of_revocations() {
     stage.advance(Progress::Deactivated { at: stage.at, is_read_back: true });
     assert_eq!(stage.write_as(&by, crate::account::close), Ok(()));
 }
+
+#[test]
+fn provisioning_that_is_set_up_or_moved_after_a_restore_needs_a_check() {
+    let mut stage = set_stage();
+    stage.run(create_crm()).unwrap();
+    stage.restore(stage.back_up());
+
+    for url in [URL, "https://other.example/scim"] {
+        stage.set(endpoint(url)).unwrap();
+        assert!(stage.find_unchecked_restore().is_some());
+    }
+}
