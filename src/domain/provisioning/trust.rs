@@ -20,6 +20,7 @@ use uuid::Uuid;
 use super::may_change;
 use crate::authority::{Caller, Me, is_allowed};
 use crate::credential::origin::{self, Authors};
+use crate::effective::{self, Grantor};
 use crate::guard::{Change, Diff};
 use crate::mail::{self, ItemId, author};
 use crate::openid::api_access::{self, Limit};
@@ -32,6 +33,8 @@ use crate::{AccountId, Context, Principal, Read, Rejection, UserId, directory, i
 /// Some values of one user.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserValues {
+    /// An import can choose it, and so copy the `externalId` that another identity provider gave an account.
+    pub has_id: bool,
     pub has_email: bool,
     /// The confirmation of that address, which an import can claim too.
     pub has_confirmation: bool,
@@ -48,15 +51,19 @@ pub fn is_match_trusted(
     user: UserId,
     source: &Source,
 ) -> Result<bool, Rejection> {
-    if level::of(rows)? < level::EVIDENCE || *source == Source::Id {
+    if level::of(rows)? < level::EVIDENCE {
         return Ok(true);
     }
-    let Some(user) = find_existing(rows, account, user)? else { return Ok(false) };
+    let Some(user) = find_existing(rows, account, user)? else { return Ok(*source == Source::Id) };
     if user.is_root {
         return Ok(true);
     }
 
     let untrusted = find_untrusted(rows, account, &user)?;
+    // A login can be the ID.
+    if *source == Source::Id || (*source == Source::Login && untrusted.has_id) {
+        return Ok(!untrusted.has_id);
+    }
     if let Source::Attribute(key) = source {
         let escaped = key.as_str().replace('\\', "\\\\").replace('"', "\\\"");
         return Ok(!untrusted.attributes.contains(&escaped));
@@ -68,15 +75,25 @@ pub fn is_match_trusted(
 }
 
 /// The values that a command has set.
-pub(crate) fn find_changes(diff: &Diff<'_>, level: u32) -> Result<BTreeMap<UserId, UserValues>, Rejection> {
+pub(crate) fn find_changes(
+    diff: &Diff<'_>,
+    by: &Grantor,
+    level: u32,
+) -> Result<BTreeMap<UserId, UserValues>, Rejection> {
     let mut changes = BTreeMap::<UserId, UserValues>::new();
     if level < level::EVIDENCE {
         return Ok(changes);
     }
 
     for Change { before, after, .. } in diff.of(&tables::USER)? {
-        let Some(after) = after.filter(|after| after.email.is_some()) else { continue };
-        if before.is_none_or(|before| !is_same_address(level, before.email.as_ref(), after.email.as_ref())) {
+        let Some(after) = after else { continue };
+        if before.is_none() && by.source == effective::Source::Import {
+            changes.entry(after.id).or_default().has_id = true;
+        }
+        if after.email.is_some()
+            && before
+                .is_none_or(|before| !is_same_address(level, before.email.as_ref(), after.email.as_ref()))
+        {
             changes.entry(after.id).or_default().has_email = true;
         }
     }
@@ -129,7 +146,8 @@ pub(crate) fn record_caller(
 
         // What the authors of credentials say may be forgotten.
         let has_new_value = (changed.has_email && !is_own_email) || !changed.attributes.is_empty();
-        let after = UserValues { has_email, has_confirmation, attributes };
+        let has_id = before.has_id || (changed.has_id && !is_trusted);
+        let after = UserValues { has_id, has_email, has_confirmation, attributes };
         if after != before || (!is_trusted && has_new_value) {
             save(context, *id, &after)?;
         }
@@ -180,6 +198,7 @@ pub(crate) fn merge_rows(current: Option<&[u8]>, saved: Option<&[u8]>) -> Result
 
     let mut merged: UserValues = from_bytes(one)?;
     let other: UserValues = from_bytes(other)?;
+    merged.has_id |= other.has_id;
     merged.has_email |= other.has_email;
     merged.has_confirmation |= other.has_confirmation;
     merged.attributes.extend(other.attributes);
@@ -235,6 +254,7 @@ fn find_existing(rows: &dyn Read, account: AccountId, id: UserId) -> Result<Opti
 
 fn list_all(rows: &dyn Read, account: AccountId, user: UserId) -> Result<UserValues, Rejection> {
     Ok(UserValues {
+        has_id: false,
         has_email: true,
         has_confirmation: false,
         attributes: list_attributes(rows, account, user)?,

@@ -10,8 +10,9 @@ use conclave_scim::outbound::{Field, RemoteUser, User};
 use super::resource::dialect_of;
 use super::target::Target;
 use crate::app::Failure;
-use crate::domain::UserId;
+use crate::domain::openid::mapping::Source;
 use crate::domain::user::{self, UserStatus};
+use crate::domain::{UserId, provisioning};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ownership {
@@ -33,7 +34,8 @@ impl Target {
     ) -> Result<Ownership, Failure> {
         let id = user.to_string();
         if found.external_id().is_some_and(|shown| shown.eq_ignore_ascii_case(&id)) {
-            return Ok(Ownership::Created);
+            let is_own_id = provisioning::is_match_trusted(rows, self.account, user, &Source::Id)?;
+            return Ok(if is_own_id { Ownership::Created } else { Ownership::Doubtful });
         }
         let Some(present) = self.find_present_values(rows, user)? else { return Ok(Ownership::Doubtful) };
 

@@ -114,7 +114,12 @@ pub(super) fn orphan() -> Orphan {
 }
 
 pub(super) fn user_values() -> UserValues {
-    UserValues { has_email: true, has_confirmation: false, attributes: ["upn".to_owned()].into() }
+    UserValues {
+        has_id: false,
+        has_email: true,
+        has_confirmation: false,
+        attributes: ["upn".to_owned()].into(),
+    }
 }
 
 pub(super) fn lines(text: &mut String) {

@@ -96,6 +96,27 @@ fn the_confirmation_of_the_owner_counts_but_not_that_of_an_import() {
 }
 
 #[test]
+fn an_imported_id_is_trusted_only_if_its_author_is() {
+    for (by, is_trusted) in [(set_stage().administrator, true), (set_stage().desk, false)] {
+        let mut stage = set_stage();
+        let id = UserId::new(Uuid::from_u128(0x1d_1d1d));
+        let employee = user::existing(&stage.rows, stage.account, stage.employee).unwrap();
+        let new = user::User { id, name: None, email: Email::parse("owner@crm.example").ok(), ..employee };
+
+        let import = Grantor::of(effective::Source::Import);
+        stage
+            .write_as(&by, |context| {
+                guard::run(context, &import, |context| user::store_new(context, &new, None))
+            })
+            .unwrap();
+        assert_eq!(
+            provisioning::is_match_trusted(&stage.rows, stage.account, id, &Source::Id),
+            Ok(is_trusted)
+        );
+    }
+}
+
+#[test]
 fn each_attribute_has_its_own_author() {
     let mut stage = set_stage();
     for (by, json, expected) in [
