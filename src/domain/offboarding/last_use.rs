@@ -1,9 +1,11 @@
-//! When a user last signed in to an application. Only the first sign-in of each day (UTC) writes, so only the date is exact.
+//! When a user last signed in to an application, or it refreshed their tokens. Only the first use of each day (UTC) writes, so
+//! only the date is exact.
 
 use super::uses;
 use crate::openid::client::{self, ClientId};
 use crate::rows::tables;
-use crate::{AccountId, Context, Read, Rejection, Timestamp, UserId, level};
+use crate::session::Session;
+use crate::{AccountId, Context, Principal, Read, Rejection, Timestamp, UserId, level, openid};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -29,6 +31,16 @@ pub fn find(
 /// The start of the day that is `days` before `now`. Only such a time can be compared with a last use.
 pub const fn start_of_day_before(now: Timestamp, days: u64) -> Timestamp {
     Timestamp((now.0 / DAY_MS).saturating_sub(days) * DAY_MS)
+}
+
+/// An application that refreshes its tokens may need no sign-in for months.
+pub(crate) fn note_refresh(context: &mut Context<'_>, session: &Session) -> Result<(), Rejection> {
+    let Principal::User(user) = session.principal else { return Ok(()) };
+    let Some(own) = openid::session::find(context.rows, context.account, session.id)? else { return Ok(()) };
+
+    // The row is erased with the use.
+    let has_use = tables::APPLICATION_USE.has(context.rows, context.account, &uses::key(user, &own.client));
+    if has_use { note(context, user, &own.client) } else { Ok(()) }
 }
 
 pub(super) fn note(context: &mut Context<'_>, user: UserId, client: &ClientId) -> Result<(), Rejection> {

@@ -20,6 +20,7 @@ mod tests;
 use serde::{Deserialize, Serialize};
 
 use super::{Live, Session, TokenProfile, find_live, live, opened, save};
+use crate::offboarding::last_use;
 use crate::rows::tables;
 use crate::{
     AccountId, Action, Context, Lifetime, Read, Rejection, Reply, SecretHash, SessionId, Timestamp, audit,
@@ -208,12 +209,13 @@ pub(crate) fn rotate(context: &mut Context<'_>, rotation: &Rotation) -> Result<R
     }
     session.refresh = Refresh::Rotating { generation: generation + 1 };
     session.used_at = context.at;
+    last_use::note_refresh(context, &session)?;
     save(context, &session)?;
     add_refresh(context, session.id, rotation.next, generation + 1)?;
     Ok(opened(&session))
 }
 
-/// Does the same for tokens with a family, and writes only the row of the session. Also writes the audit records: the end of
+/// Does the same for tokens with a family, and adds no row for a token. Also writes the audit records: the end of
 /// the session, and the first refresh of a day or from a new source.
 pub(crate) fn succeed(context: &mut Context<'_>, succession: &Succession) -> Result<Reply, Rejection> {
     let Succession { presented, next } = *succession;
@@ -223,6 +225,7 @@ pub(crate) fn succeed(context: &mut Context<'_>, succession: &Succession) -> Res
     if presented.whole == family.good {
         (family.good, family.spent) = (next, Some(presented.whole));
         session.used_at = context.at;
+        last_use::note_refresh(context, &session)?;
     } else if !is_answered_again(context, &session, family.spent == Some(presented.whole))? {
         let reply = end_on_reuse(context, &mut session)?;
         audit::append(context, &Action::ContinueSession(*succession), &reply)?;

@@ -204,3 +204,13 @@ fn the_last_use_moves_once_a_day() {
         assert_eq!(find(&world), Some(first));
     }
 }
+
+#[test]
+fn a_refresh_is_a_use() {
+    let mut world = World::new(Vec::new());
+    world.now = (world.now / DAY_MS + 2) * DAY_MS - 30_000;
+    world.use_orders(1);
+
+    world.refresh(60, 11, 21).unwrap();
+    assert_eq!(last_use::find(&world.rows, account(), user(2), &orders()), Ok(Some(world.at())));
+}
