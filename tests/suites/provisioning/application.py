@@ -33,6 +33,10 @@ def name_of(user: dict[str, Any]) -> str:
     return user["emails"][0]["value"].partition("@")[0]
 
 
+def is_active(user: dict[str, Any]) -> bool:
+    return user.get("active", True)
+
+
 @dataclass
 class Application:
     url: str
@@ -61,7 +65,7 @@ class Application:
 
     def list_active(self) -> list[str]:
         """Sorted, and with duplicates."""
-        return sorted(name_of(user) for user in self.list_all("/Users") if user["active"])
+        return sorted(name_of(user) for user in self.list_all("/Users") if is_active(user))
 
     def list_groups(self) -> list[tuple[str, list[str]]]:
         """The name and the members of each group, all sorted."""
@@ -74,6 +78,12 @@ class Application:
 
     def create_user(self, name: str) -> str:
         return self.call(Request("POST", "/Users", user_resource(name)))["id"]
+
+    def create_at_sign_in(self, name: str, domain: str = DOMAIN) -> str:
+        """An account that no search for the provisioned `userName` finds."""
+        user = user_resource(name) | {"userName": name, "emails": [{"value": f"{name}@{domain}", "primary": True}]}
+        del user["externalId"]
+        return self.call(Request("POST", "/Users", user))["id"]
 
     def create_group(self, name: str, member_id: str) -> None:
         group = self.call(Request("POST", "/Groups", {"schemas": [GROUP], "displayName": name}))

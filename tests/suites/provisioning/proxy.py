@@ -5,11 +5,12 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, urlsplit
 
+from quirks import retry_after_seconds
 from vendors import Vendor, Violation
 from wire import (
     PATIENCE_S,
@@ -114,7 +115,7 @@ def always(response: Response) -> Fault:
 
 
 def throttle(seconds: int) -> Fault:
-    return always(replace(scim_error(429, "Too many requests"), headers={"retry-after": str(seconds)}))
+    return always(retry_after_seconds(seconds))
 
 
 def echo_token(status: int) -> Fault:

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Three nodes provision scim2-server, django-scim2 and a second Conclave, through a proxy with vendors' rules and faults.
 #
-#   tests/run provisioning -- quick      a user's life in these three and AWS, a lost response, the token, a killed leader
+#   tests/run provisioning -- quick      a user's life in these three and AWS, a few faults, a killed leader
 #   tests/run provisioning -- -k TEXT    only the tests with this text in their name
 #
+# SEEDS ["1 2 … 12"] are those of the property test. PATIENCE_S [120] limits each wait.
 # PORT [18930] to PORT + 25, and the ports 1000 and 2000 above, must be free.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
@@ -15,7 +16,7 @@ install_python_packages -r "$suite/requirements.txt"
 
 if [ "$*" = quick ]; then
   set -- -k Scim2Server.test_a_user_joins -k DjangoScim2.test_a_user_joins -k SecondConclave.test_a_user_joins \
-    -k Aws.test_a_user_joins -k lost_response_to_a_new_user -k token_in_a_rejection -k killed_leader
+    -k Aws.test_a_user_joins -k lost_response_to_a_new_user -k token_in_a_rejection -k killed_leader -k without_active
 else
   export LDAP_URL=ldap://127.0.0.1:$((first_port + 7))
   { person amara change-me && person bo change-me; } | load_slapd "$work"

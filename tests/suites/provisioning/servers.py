@@ -17,8 +17,8 @@ CONCLAVE_PORT, SCIM2_SERVER_PORT, DJANGO_PORT = PORT + 4, PORT + 5, PORT + 6
 TOKEN = secrets.token_hex(20)
 
 
-def start(name: str, port: int, *command: object, **environment: str) -> Path:
-    """Runs a server until the tests end. Returns its log, once it listens."""
+def start(name: str, port: int, *command: object, **environment: str) -> subprocess.Popen[bytes]:
+    """Runs a server until the tests end. Returns once it listens."""
     log = WORK / f"{name}.log"
     with log.open("w") as out:
         process = subprocess.Popen(
@@ -33,7 +33,13 @@ def start(name: str, port: int, *command: object, **environment: str) -> Path:
             return probe.connect_ex(("127.0.0.1", port)) == 0
 
     wait_for(name, is_listening)
-    return log
+    return process
+
+
+def start_single_node(name: str, port: int) -> subprocess.Popen[bytes]:
+    process = start(name, port, os.environ["BIN"], "dev", "--nodes", 1, "--port", port, "--data-dir", WORK / name)
+    wait_for(f"the {name} Conclave", lambda: "Ctrl-C" in (WORK / f"{name}.log").read_text())
+    return process
 
 
 @cache
@@ -57,9 +63,7 @@ def start_django() -> None:
 
 @cache
 def start_conclave() -> None:
-    options = ["--nodes", 1, "--port", CONCLAVE_PORT, "--data-dir", WORK / "second"]
-    log = start("second", CONCLAVE_PORT, os.environ["BIN"], "dev", *options)
-    wait_for("the second Conclave", lambda: "Ctrl-C" in log.read_text())
+    start_single_node("second", CONCLAVE_PORT)
 
 
 def scim2_server() -> Application:

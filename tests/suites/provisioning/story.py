@@ -4,9 +4,11 @@ import os
 import unittest
 from typing import Any
 
+import browser
 import servers
 from application import Application
 from proxy import Proxy
+from quirks import Quirk, Quirky
 from tenant import Tenant
 from vendors import Vendor
 from wire import wait_for
@@ -18,6 +20,7 @@ SETTINGS = "clients/app/provisioning"
 class Story(unittest.TestCase):
     maxDiff = None
     vendor: type[Vendor] = Vendor
+    urls = URLS
 
     def start_application(self) -> Application:
         return servers.scim2_server()
@@ -25,9 +28,10 @@ class Story(unittest.TestCase):
     def setUp(self) -> None:
         self.app = self.start_application()
         self.proxy = self.enterContext(Proxy(self.app.url, self.vendor()))
-        self.tenant = Tenant(URLS)
+        self.tenant = Tenant(self.urls)
         self.tenant.secrets.add(self.app.token)
         self.tenant.create_group("Staff")
+        self.clients: dict[str, dict[str, Any]] = {}
         self.create_client("app")
 
     def tearDown(self) -> None:
@@ -41,7 +45,13 @@ class Story(unittest.TestCase):
 
     def create_client(self, client: str) -> None:
         settings = {"redirect_uris": [f"https://{client}.example.com/callback"], "access": {"groups": ["Staff"]}}
-        self.tenant.call("POST", "clients", {"id": client, "name": client.title(), **settings})
+        self.clients[client] = self.tenant.call("POST", "clients", {"id": client, "name": client.title(), **settings})
+
+    def sign_in(self, name: str, client: str = "app") -> None:
+        browser.sign_in(self.tenant, self.clients[client], name)
+
+    def set_quirks(self, *quirks: Quirk) -> None:
+        self.proxy.vendor = Quirky(*quirks)
 
     def provision(self, *groups: str, client: str = "app", **changes: object) -> None:
         path = f"clients/{client}/provisioning"
@@ -80,6 +90,42 @@ class Story(unittest.TestCase):
 
     def wait_for_error(self) -> None:
         wait_for("an error", lambda: bool(self.list_errors()))
+
+    def expect_items(self, user: str, *, is_complete: bool, **items: str) -> None:
+        """Waits for the evidence, or else the reason, of each channel of an offboarding."""
+
+        def read() -> tuple[bool, dict[str, str]]:
+            view = self.tenant.call("GET", f"users/{user}/offboarding")
+            seen = {item["by"]: item.get("evidence") or item.get("reason") or item["state"] for item in view["items"]}
+            return view["complete"], seen
+
+        wait_for("the offboarding", read, (is_complete, items))
+
+    def confirm_hold(self, user: str, reason: str) -> None:
+        [hold] = [link["hold"] for link in self.list_links() if link.get("login") == user]
+        self.assertEqual(hold["reason"], reason)
+        self.tenant.call("POST", f"{SETTINGS}/users/{user}/confirm", {"remote_id": hold["remote_id"]})
+
+    def preview(self, *tallies: str) -> list[list[str]]:
+        """The names in each of these parts of a preview."""
+        preview = self.tenant.call("POST", f"{SETTINGS}/preview")
+        return [sorted(user["name"].partition("@")[0] for user in preview[tally]["first"]) for tally in tallies]
+
+    def list_orphans(self) -> dict[str, str]:
+        """The reason for each name."""
+        page = self.tenant.call("GET", f"{SETTINGS}/orphans")
+        accounts = page["accounts"]
+        while "next" in page:
+            page = self.tenant.call("GET", f"{SETTINGS}/orphans", cursor=page["next"])
+            accounts += page["accounts"]
+
+        self.assertTrue(page["complete"], page)
+        return {account["email"].partition("@")[0]: account["reason"] for account in accounts}
+
+    def deactivate_orphan(self, name: str) -> None:
+        path = f"{SETTINGS}/deactivations"
+        self.tenant.call("POST", path, {"remote_ids": [self.app.find_user(name)["id"]]})
+        wait_for("the deactivation", lambda: [one["state"] for one in self.tenant.list_all(path)], ["verified"])
 
     def read_offboarding(self, user: str) -> tuple[bool, str]:
         """Whether the offboarding is complete, and the state of its SCIM item for the application."""

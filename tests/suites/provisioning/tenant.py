@@ -1,5 +1,6 @@
 """A new account of a Conclave cluster, and what its administrator does there."""
 
+import copy
 import http.client
 import itertools
 import secrets
@@ -8,10 +9,11 @@ from collections.abc import Iterable
 from typing import Any
 
 from application import DOMAIN, Application
-from wire import PATIENCE_S, POLL_S, Request, encode, send
+from wire import PATIENCE_S, POLL_S, Request, Response, encode, send
 
 # A user with groups takes several of the 100 actions of a transaction.
 BATCH = 25
+PASSWORD = "seven kettles on a shelf"
 
 
 class Tenant:
@@ -20,12 +22,22 @@ class Tenant:
         # No response may contain one of these.
         self.secrets: set[str] = set()
 
-        root = {"email": f"root-{secrets.token_hex(6)}@conclave.example", "password": "seven kettles on a shelf"}
-        self.id = self.call("POST", "/iam/v1/SignUpAsRootUser", root)["accountId"]
-        self.token = self.call("POST", "/v1/sign-in", root)["access_token"]
+        self.root = {"email": f"root-{secrets.token_hex(6)}@conclave.example", "password": PASSWORD}
+        self.id = self.call("POST", "/iam/v1/SignUpAsRootUser", self.root)["accountId"]
+        self.sign_in_as_root()
+
+    def sign_in_as_root(self) -> None:
+        self.token = ""
+        self.token = self.call("POST", "/v1/sign-in", self.root)["access_token"]
+
+    def act_as(self, name: str) -> "Tenant":
+        other = copy.copy(self)
+        other.token = ""
+        other.token = other.call("POST", "sign-in", {"login": name, "password": PASSWORD})["access_token"]
+        return other
 
     def call(self, method: str, path: str, body: Any = None, **query: str) -> Any:
-        """Each request goes to the next node, until one can serve it. A relative path is below the account."""
+        """A relative path is below the account."""
         headers = {"content-type": "application/json"}
         if self.token:
             headers["authorization"] = f"Bearer {self.token}"
@@ -33,6 +45,13 @@ class Tenant:
                 headers["idempotency-key"] = secrets.token_hex(16)
         request = Request(method, path if path[0] == "/" else f"/v1/accounts/{self.id}/{path}", body, query, headers)
 
+        response = self.send(request)
+        assert response.is_success, f"{method} {path}: {response}"
+        return response.body
+
+    def send(self, request: Request) -> Response:
+        """Each request goes to the next node, until one can serve it."""
+        path = request.path
         deadline = time.monotonic() + PATIENCE_S
         while time.monotonic() < deadline:
             try:
@@ -41,10 +60,9 @@ class Tenant:
                 continue
             assert not any(secret.encode() in encode(response.body) for secret in self.secrets), f"{path} shows the token"
             if response.status != 503:
-                assert response.is_success, f"{method} {path}: {response}"
-                return response.body
+                return response
             time.sleep(POLL_S)
-        raise AssertionError(f"no node serves {method} {path}")
+        raise AssertionError(f"no node serves {request.method} {path}")
 
     def list_all(self, path: str) -> list[dict[str, Any]]:
         page = self.call("GET", path, limit="200")
@@ -65,6 +83,10 @@ class Tenant:
         common = {"action": "create_user", "last_name": "Example", "passwordless": True, "groups": groups}
         users = ({"name": name, "email": f"{name}@{DOMAIN}", "first_name": name.title()} for name in names)
         self.commit([common | user | fields for user in users])
+
+    def create_user_with_password(self, name: str, *groups: str, **fields: object) -> str:
+        user = {"name": name, "email": f"{name}@{DOMAIN}", "password": PASSWORD, "groups": groups}
+        return self.call("POST", "users", user | fields)["id"]
 
     def find_user_id(self, name: str) -> str:
         return self.call("GET", f"users/{name}")["id"]

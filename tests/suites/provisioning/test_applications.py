@@ -4,7 +4,6 @@ import servers
 import vendors
 from application import DOMAIN, name_of
 from story import SETTINGS, Story
-from wire import wait_for
 
 
 class UserStories:
@@ -30,7 +29,26 @@ class UserStories:
         self.app.delete_user("amara")
         self.tenant.call("POST", "users/amara/disable")
         self.expect_links(deactivated=1)
+        self.expect_items("amara", is_complete=True, scim="verified")
         self.assertEqual(self.app.list_all("/Users"), [])
+
+    def test_reconciliation_deactivates_only_the_selected_account(self):
+        for name in ("owner", "leaver", "outsider", "amara"):
+            self.app.create_user(name)
+        self.tenant.create_users(["amara", "leaver"], "Staff")
+        self.tenant.create_users(["outsider"])
+        self.tenant.call("POST", "users/leaver/disable")
+        self.provision(state="paused")
+
+        self.assertEqual(self.preview("unlinked_leavers"), [["leaver", "outsider"]])
+        self.assertEqual(self.list_orphans(), {"owner": "no_match", "leaver": "leaver", "outsider": "no_access"})
+        self.assertEqual(self.proxy.list_writes(), [])
+
+        self.tenant.call("PATCH", SETTINGS, {"state": "active"})
+        self.expect_links(active=1)
+        self.deactivate_orphan("leaver")
+        self.expect_active("amara", "outsider", "owner")
+        self.assertEqual(self.list_orphans(), {"owner": "no_match", "outsider": "no_access"})
 
     def test_an_existing_user_is_linked(self):
         remote_id = self.app.create_user("amara")
@@ -77,7 +95,7 @@ class GroupStories(UserStories):
         self.tenant.call("POST", "users/ama/disable")
         self.expect_active("bo")
         self.expect_groups(Staff=["bo"])
-        wait_for("the offboarding", lambda: self.read_offboarding("ama"), (True, "ended"))
+        self.expect_items("ama", is_complete=True, scim="verified")
 
     def test_a_group_is_renamed(self):
         self.tenant.create_users(["amara"], "Staff")

@@ -1,11 +1,9 @@
 """Applications that lose responses, are down or slow, limit the rate, respond with nonsense, or echo the token."""
 
 import json
-import os
-import signal
-import subprocess
 import threading
 
+import nodes
 import servers
 from proxy import always, down, echo_token, hold_response, lose_response, once, throttle
 from story import SETTINGS, Story
@@ -150,12 +148,6 @@ class BadApplications(Story):
 
 
 class Nodes(Story):
-    def kill_leader(self):
-        """It stays down: the other two serve the remaining tests."""
-        command = [os.environ["BIN"], "members", "--json", "--config", servers.WORK / "dev/node-1.toml"]
-        leader = json.loads(subprocess.check_output(command, cwd=servers.WORK))["leader"]
-        os.kill(int(os.environ["NODE_PIDS"].split()[leader - 1]), signal.SIGKILL)
-
     def test_a_killed_leader_leaves_no_unknown_account(self):
         names = [f"user{number}" for number in range(10)]
         self.tenant.create_users(names, "Staff")
@@ -168,7 +160,7 @@ class Nodes(Story):
         # The leader dies without the ID of this user, who then leaves.
         creations = [exchange for exchange in self.proxy.list_writes() if exchange.route == "POST /Users"]
         leaver = json.loads(creations[0].body)["userName"].partition("@")[0]
-        self.kill_leader()
+        nodes.kill_leader()
         self.tenant.call("POST", f"users/{leaver}/disable")
         is_released.set()
 

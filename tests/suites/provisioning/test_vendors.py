@@ -2,6 +2,7 @@
 
 import unittest
 
+import quirks
 import servers
 import vendors
 from application import GROUP, Application, patch, user_resource
@@ -84,6 +85,26 @@ class Rules(unittest.TestCase):
 
         self.assertEqual(self.app.call(new_user(userName="Bo+Ops"))["userName"], "bo_ops")
         self.assertEqual(self.app.call(search('email eq "bo@example.com"'))["totalResults"], 1)
+
+    def test_a_removal_can_require_a_list(self):
+        self.start(quirks.Quirky(quirks.ignore_removal_by_filter))
+        self.server.create_group("Staff", self.user_id)
+        group = f"/Groups/{self.app.list_all('/Groups')[0]['id']}"
+        removal = change_members("remove", [self.user_id])
+
+        self.app.call(patch(group, *vendors.split_removal(removal)))
+        self.assertEqual(self.server.list_groups(), [("Staff", ["amara"])])
+        self.app.call(patch(group, removal))
+        self.assertEqual(self.server.list_groups(), [("Staff", [])])
+
+    def test_members_can_require_put(self):
+        self.start(quirks.Quirky(quirks.reject_patch(405)))
+        group = f"/Groups/{self.app.call(new_group())['id']}"
+        self.assertEqual(self.send(patch(group, change_members("add", [self.user_id]))).status, 405)
+
+        for members, names in (([{"value": self.user_id}], ["amara"]), ([], [])):
+            self.app.call(Request("PUT", group, self.app.call(Request("GET", group)) | {"members": members}))
+            self.assertEqual(self.server.list_groups(), [("Staff", names)])
 
     def test_a_rate_limit_allows_a_burst(self):
         limit = vendors.RateLimit(1 / 60, 2)

@@ -62,6 +62,11 @@ def list_response(resources: list[dict[str, Any]], **fields: object) -> Response
     return Response(200, {"schemas": schemas, "itemsPerPage": len(resources), "Resources": resources, **fields})
 
 
+def split_removal(operation: dict[str, Any]) -> list[dict[str, Any]]:
+    """Translates the removal of a list of members: scim2-server knows only the form with a filter."""
+    return [{"op": "remove", "path": f'members[value eq "{member["value"]}"]'} for member in operation["value"]]
+
+
 @dataclass
 class RateLimit:
     """A token bucket."""
@@ -180,9 +185,7 @@ class Aws(Vendor):
                 changes += len(operation["value"])
 
             if operation["op"] == "remove" and "members" in attributes:
-                # scim2-server knows only the form with a filter.
-                paths = (f'members[value eq "{member["value"]}"]' for member in operation["value"])
-                operations += [{"op": "remove", "path": path} for path in paths]
+                operations += split_removal(operation)
             else:
                 operations.append(operation)
         require(changes <= self.MAX_MEMBERS, "at most 100 membership changes")
@@ -300,9 +303,8 @@ class Atlassian(Vendor):
         if request.route == "GET /Users":
             # Users. Assumed: a search leaves out deactivated users.
             parse_filter(request, "userName", "externalId")
-            response = forward(request)
-            users = [user for user in list_resources(response) if user["active"]]
-            return list_response(users, totalResults=len(users), startIndex=1) if response.is_success else response
+            condition = " and ".join(filter(None, [request.query.get("filter"), "active eq true"]))
+            return forward(replace(request, query=request.query | {"filter": condition}))
 
         if request.route == "POST /Users":
             # Assumed: creating a deactivated user activates it.

@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import os
 import time
 from collections.abc import Callable
 from contextlib import closing
@@ -10,7 +11,7 @@ from typing import Any
 from urllib.parse import urlencode, urlsplit
 
 # Longer than Conclave's first two delays together: 5 seconds and a minute.
-PATIENCE_S = 120
+PATIENCE_S = float(os.environ.get("PATIENCE_S", "120"))
 POLL_S = 0.1
 SCIM_JSON = "application/scim+json"
 
@@ -66,7 +67,8 @@ def send(base_url: str, request: Request) -> Response:
         content = response.read()
 
     is_json = content and "json" in response.headers.get_content_type()
-    return Response(response.status, json.loads(content) if is_json else content)
+    headers = {name: response.headers[name] for name in ("location", "set-cookie") if name in response.headers}
+    return Response(response.status, json.loads(content) if is_json else content, headers)
 
 
 def scim_error(status: int, detail: str) -> Response:
