@@ -48,6 +48,7 @@
 # access lists the users of applications, groups and roles among USERS (300000), and exports them as CSV.
 #
 # provisioning disables users while an application is idle, and during a first sync of USERS (100000), for at most SYNC_S (90).
+# Then it syncs LIMITED_USERS (1000; 0 for none) at 5 requests a second, which takes about twelve minutes.
 #
 # end_dates lets MEMBERS (100000) memberships expire at one moment. With OLD=FILE, it also compares checks with that binary's.
 #

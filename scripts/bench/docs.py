@@ -98,7 +98,10 @@ FIGURES = {
         "the same, p99": ("idle: p99", VALUE),
         "during a first sync of 100,000 users, p50": ("during a first sync: p50", VALUE),
         "during that sync, p99": ("during a first sync: p99", VALUE),
-        "users that the sync sends": ("first sync", "{ratio}/s")},
+        "users that the sync sends": ("first sync", "{ratio}/s"),
+        "a first sync of 1,000 users": ("without a rate limit: first sync", VALUE),
+        "the same at 5 requests a second, with 429s": ("under a rate limit: first sync", VALUE),
+        "from disabling to the accepted request in such a sync, p99": ("during a first sync under a rate limit: p99", VALUE)},
     "end_dates": {
         "longest write of others while 100,000 memberships expire": ("longest write of others", VALUE),
         "longest check of others meanwhile": ("longest check of others", VALUE),

@@ -1,4 +1,7 @@
-"""A SCIM server in memory that does as little as it can, and notes when each deactivation arrives. Run with its port."""
+"""A SCIM server in memory that does as little as it can, and notes when each deactivation arrives.
+
+Run with its port, and the requests that it accepts in each second (`inf` for all).
+"""
 
 import asyncio
 import json
@@ -6,6 +9,7 @@ import random
 import re
 import sys
 import time
+from collections import Counter
 from typing import Any
 from urllib.parse import parse_qs
 
@@ -13,22 +17,30 @@ NAME_OF = {"Users": "userName", "Groups": "displayName"}
 
 
 class Application:
-    def __init__(self) -> None:
+    def __init__(self, per_second: float) -> None:
         # The ID of a resource is its position.
         self.resources: dict[str, list[dict[str, Any]]] = {kind: [] for kind in NAME_OF}
         self.named: dict[str, dict[str, dict[str, Any]]] = {kind: {} for kind in NAME_OF}
         self.members: dict[str, set[str]] = {}
         # By `externalId`. On Linux, all processes have the same monotonic clock.
         self.deactivated_at: dict[str, float] = {}
+        self.per_second = per_second
+        # For each second, including those that were rejected.
+        self.requests: Counter[int] = Counter()
 
     def handle(self, method: str, target: str, body: Any) -> tuple[int, Any]:
         path, _, query = target.partition("?")
         kind, _, resource_id = path[1:].partition("/")
         if kind == "progress":
-            users = self.resources["Users"]
-            return 200, {"users": len(users), "any_user": random.choice(users)["externalId"] if users else None}
+            return 200, self.describe_progress()
         if kind == "deactivations":
             return 200, self.deactivated_at
+
+        second = int(time.monotonic())
+        self.requests[second] += 1
+        if self.requests[second] > self.per_second:
+            return 429, {}
+
         if kind not in NAME_OF:
             return 404, {}
         if not resource_id:
@@ -41,6 +53,16 @@ class Application:
         for operation in body["Operations"]:
             self.apply(resource, operation)
         return 204, None
+
+    def describe_progress(self) -> dict[str, Any]:
+        users = self.resources["Users"]
+        return {
+            "users": len(users),
+            "any_user": random.choice(users)["externalId"] if users else None,
+            "members": sum(map(len, self.members.values())),
+            "requests": self.requests.total(),
+            "rejected": sum(max(0, count - self.per_second) for count in self.requests.values()),
+        }
 
     def create(self, kind: str, resource: dict[str, Any]) -> tuple[int, Any]:
         if self.named[kind].setdefault(resource[NAME_OF[kind]], resource) is not resource:
@@ -76,6 +98,8 @@ class Application:
                 status, result = self.handle(method, target, json.loads(body) if body else None)
                 text = "" if result is None else json.dumps(result)
                 headers = f"content-type: application/scim+json\r\ncontent-length: {len(text)}"
+                if status == 429:
+                    headers += "\r\nretry-after: 1"
                 writer.write(f"HTTP/1.1 {status} \r\n{headers}\r\n\r\n{text}".encode())
         except (asyncio.IncompleteReadError, ConnectionError):
             return
@@ -84,7 +108,7 @@ class Application:
 
 
 async def main() -> None:
-    server = await asyncio.start_server(Application().serve, "127.0.0.1", int(sys.argv[1]))
+    server = await asyncio.start_server(Application(float(sys.argv[2])).serve, "127.0.0.1", int(sys.argv[1]))
     await server.serve_forever()
 
 
