@@ -284,7 +284,7 @@ fn describe_reason(item: &Value) -> String {
         "no_channel" if text(item, "assumed") == "true" => "Had access, but no use is known; check there",
         "no_channel" => "Nothing reaches its sessions; end them there",
         "held" => "A matching account is unchanged until its link is confirmed",
-        "no_match" => "No account was linked or found; look for one there",
+        "no_match" => "No account was found; look for one there",
         "active_not_shown" => "It does not show whether the account is active; check there",
         "own_account" => "Signed in while no account was linked; look for one there",
         "never_opened" => "Check there",

@@ -141,7 +141,7 @@ const fn advice_for(state: &State) -> Option<&'static str> {
             "A matching account was not deactivated, because its link waits for confirmation. Confirm it under Provisioning, or deactivate the account there."
         }
         State::Pending(Delay::NoMatch) => {
-            "No account was linked, and a search found none. Look for one under another name, and deactivate it."
+            "No account was found. Look for one under another name or in another workspace, and deactivate it."
         }
         State::Pending(Delay::ActiveNotShown) => {
             "The application does not show whether the account is active, and may have ignored the deactivation. Check it there."

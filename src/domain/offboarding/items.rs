@@ -79,7 +79,7 @@ pub enum Delay {
     NoChannel,
     /// A matching account waits for confirmation, so it is not deactivated.
     Held,
-    /// No account was linked, and a search has found none.
+    /// No account was found, not even by a linked ID.
     NoMatch,
     /// The application has never shown `active` for the account.
     ActiveNotShown,

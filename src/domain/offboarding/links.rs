@@ -18,6 +18,8 @@ pub(super) struct LinkChange {
     pub(super) before: LinkFacts,
     /// `None` if the link was deleted.
     pub(super) after: Option<LinkFacts>,
+    /// Whether the link has given up an active account that was not found. The token may be another workspace's.
+    pub(super) has_lost_account: bool,
 }
 
 /// What a link says about the account.
@@ -76,6 +78,8 @@ pub(super) fn list_changes(diff: &Diff<'_>, level: u32) -> Result<Vec<LinkChange
             find_link(&diff.before(), diff.account, id, user)?,
             find_link(diff.after, diff.account, id, user)?,
         ];
+        let has_lost_account = matches!(&links, [Some((old, _)), Some((new, _))]
+            if old.was_active && old.remote_id.is_some() && old.remote_id != new.remote_id);
         let [before, after] =
             links.map(|found| found.map(|(link, evidence)| LinkFacts::new(&link, &evidence, level)));
         let change = LinkChange {
@@ -84,6 +88,7 @@ pub(super) fn list_changes(diff: &Diff<'_>, level: u32) -> Result<Vec<LinkChange
             provisioning: id,
             before: before.unwrap_or_default(),
             after,
+            has_lost_account,
         };
         if level >= level::EVIDENCE || change.find_news(level).is_some() {
             changes.push(change);

@@ -81,6 +81,7 @@ fn note_evidence(context: &mut Context<'_>, link: &LinkChange) -> Result<(), Rej
     let is_matched = after.is_linked && !after.is_created && !link.before.is_linked;
     let has_signed_in_first = !was_linked && used.ways.contains(&Way::OwnSession);
     edit(context, link.user, &link.client, |accounts| {
+        accounts.has_unlinked |= link.has_lost_account;
         accounts.was_linked = was_linked || after.is_linked;
         accounts.has_own_account = !is_matched && (accounts.has_own_account || has_signed_in_first);
         if after.remote.is_some() {

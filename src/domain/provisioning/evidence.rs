@@ -41,11 +41,11 @@ pub struct Finding {
 pub enum Outcome {
     /// The application shows the account as inactive.
     Inactive,
-    /// It no longer knows the account's ID.
+    /// It has accepted the request, and then no longer knew the account's ID.
     Gone,
     /// It has accepted the request, and has not shown the account since.
     Accepted,
-    /// No account was linked, and a search has found none.
+    /// No account was found, not even by a linked ID.
     NoMatch,
     /// It has never shown `active` for this account, so it may ignore the attribute.
     ActiveNotShown,

@@ -117,7 +117,7 @@ impl<H: Host> Worker<H> {
             found = self.search_email(scim, draft).await?;
         }
         let Some(found) = found else {
-            self.confirm_deactivation(draft, if was_linked { Outcome::Gone } else { Outcome::NoMatch });
+            self.confirm_deactivation(draft, Outcome::NoMatch);
             return Ok(());
         };
 

@@ -104,6 +104,14 @@ impl Draft {
         Outcome::of_active(shown.active(), self.evidence.has_shown_active)
     }
 
+    /// For a read that follows no accepted request. Its 404 adds nothing to what is known: the token may be another workspace's.
+    pub(super) fn judge_read(&self, outcome: Outcome) -> Outcome {
+        if outcome != Outcome::Gone {
+            return outcome;
+        }
+        self.evidence.judge(&self.link).map_or(Outcome::NoMatch, |known| known.outcome)
+    }
+
     /// An outcome that repeats keeps its time, so that nothing has to be stored.
     pub(super) fn set_deactivated(&mut self, outcome: Outcome, is_read_back: bool, now: Timestamp) {
         let at = if let Progress::Deactivated { at, .. } = self.link.progress { at } else { now };

@@ -78,7 +78,7 @@ impl<H: Host> Worker<H> {
                 Ok(Some(outcome)) => OrphanResult::Sent(Finding { outcome, at }),
                 Ok(None) => OrphanResult::Skipped,
                 Err(Halt::Remote(Error::NotFound)) => {
-                    OrphanResult::Sent(Finding { outcome: Outcome::Gone, at })
+                    OrphanResult::Sent(Finding { outcome: Outcome::NoMatch, at })
                 }
                 Err(Halt::Remote(error)) if error.is_definite() => {
                     OrphanResult::Failed(Fault { detail: one_line(&error.to_string())?, at })

@@ -86,7 +86,7 @@ pub enum DeactivationState {
     Queued,
     Verified,
     Told,
-    /// The application does not show `active`, and may ignore it.
+    /// The application does not know the ID, or does not show `active` and may ignore it.
     Unverified,
     Failed,
     Skipped,

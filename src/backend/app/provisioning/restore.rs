@@ -33,7 +33,7 @@ impl Draft {
             return true;
         };
 
-        self.set_deactivated(outcome, true, now);
+        self.set_deactivated(self.judge_read(outcome), true, now);
         self.hold(HoldReason::Reactivation, remote_id, now);
         false
     }

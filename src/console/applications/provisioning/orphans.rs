@@ -189,7 +189,7 @@ impl ResultRow {
             DeactivationState::Verified => ("good", "Verified", "The account was inactive or gone"),
             DeactivationState::Told => ("info", "Told", "Accepted, but not verified"),
             DeactivationState::Unverified => {
-                ("warn", "Unverified", "The application does not show whether it is active")
+                ("warn", "Unverified", "The application does not show the account, or whether it is active")
             }
             DeactivationState::Failed => ("bad", "Failed", ""),
             DeactivationState::Skipped => ("off", "Skipped", "An allowed user was linked to it first"),

@@ -3,7 +3,7 @@
 use conclave_scim::outbound::Method;
 use conclave_scim::outbound::mock::{Fault, Quirk};
 
-use super::{Fate, MINUTE, QUICK, World, emails, pass};
+use super::{Fate, MINUTE, QUICK, World, email, emails, pass};
 use crate::domain::provisioning::Outcome;
 
 #[tokio::test(start_paused = true)]
@@ -70,5 +70,23 @@ async fn an_unlinked_leaver_is_searched_by_email_and_an_empty_search_proves_noth
         pass(2 * MINUTE).await;
         assert_eq!(world.active_users(), emails([]));
         assert_eq!(world.find_offboarding(0).unwrap().is_complete(), has_account);
+    }
+}
+
+/// The token of another workspace gets the same responses.
+#[tokio::test(start_paused = true)]
+async fn an_unknown_id_proves_nothing() {
+    for is_created_again in [false, true] {
+        let world = World::with_users(1).await;
+        world.application.delete_user(&world.application.user_id(&email(0)).unwrap());
+        if is_created_again {
+            world.request_sync();
+            pass(MINUTE).await;
+            assert_eq!(world.active_users(), emails([0]));
+        }
+
+        world.disable(0);
+        pass(2 * MINUTE).await;
+        assert!(!world.find_offboarding(0).unwrap().is_complete());
     }
 }
