@@ -31,6 +31,7 @@ pub mod reconciliation;
 mod resource;
 mod restore;
 mod schedule;
+mod second_account;
 pub mod settings;
 mod status;
 mod swap;

@@ -286,7 +286,7 @@ fn describe_reason(item: &Value) -> String {
         "held" => "A matching account is unchanged until its link is confirmed",
         "no_match" => "No account was found; look for one there",
         "active_not_shown" => "It does not show whether the account is active; check there",
-        "own_account" => "Signed in while no account was linked; look for one there",
+        "own_account" => "May have an account that is not linked; look for one there",
         "never_opened" => "Check there",
         other => other,
     };

@@ -147,7 +147,7 @@ const fn advice_for(state: &State) -> Option<&'static str> {
             "The application does not show whether the account is active, and may have ignored the deactivation. Check it there."
         }
         State::Pending(Delay::OwnAccount) => {
-            "The user signed in while no account was linked, and may have one that SCIM does not reach. Look for it, and deactivate it."
+            "The user signed in while no account was linked, or a second account has their email address. Look for it, and deactivate it."
         }
         State::Pending(Delay::NeverOpened) => {
             "The user may have an account from before Conclave. Check it in the application."

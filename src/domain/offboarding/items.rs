@@ -83,7 +83,7 @@ pub enum Delay {
     NoMatch,
     /// The application has never shown `active` for the account.
     ActiveNotShown,
-    /// The user has signed in while no account was linked, and may have one that SCIM does not reach.
+    /// The user has signed in while no account was linked, or a second account has their email address.
     OwnAccount,
     /// The application admitted the user, but no sign-in or account is known.
     NeverOpened,

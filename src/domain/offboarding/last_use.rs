@@ -1,11 +1,11 @@
 //! When a user last signed in to an application, or it refreshed their tokens. Only the first use of each day (UTC) writes, so
 //! only the date is exact.
 
-use super::uses;
+use super::{assumed, uses};
 use crate::openid::client::{self, ClientId};
 use crate::rows::tables;
 use crate::session::Session;
-use crate::{AccountId, Context, Principal, Read, Rejection, Timestamp, UserId, level, openid};
+use crate::{AccountId, Context, Principal, Read, Rejection, Timestamp, UserId, level, openid, user};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -26,6 +26,22 @@ pub fn find(
     // Uses outlive their client, whose ID another one may have now.
     let current = client::find(rows, account, client)?.map(|row| row.value);
     Ok(last.filter(|at| uses::is_same_client(client, current.as_ref(), *at)))
+}
+
+/// Whether a sign-in is known, or the user and the application are older than the tracking of uses.
+pub fn may_have_signed_in(
+    rows: &dyn Read,
+    account: AccountId,
+    id: UserId,
+    client: &ClientId,
+) -> Result<bool, Rejection> {
+    if find(rows, account, id, client)?.is_some() {
+        return Ok(true);
+    }
+
+    let Some(person) = user::find(rows, account, id)? else { return Ok(false) };
+    let Some(application) = client::find(rows, account, client)? else { return Ok(false) };
+    assumed::is_untracked(rows, person.value.created_at.max(application.value.created_at))
 }
 
 /// The start of the day that is `days` before `now`. Only such a time can be compared with a last use.

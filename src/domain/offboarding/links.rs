@@ -156,6 +156,7 @@ fn judge_evidence(link: &UserLink, evidence: &Evidence) -> Option<Delay> {
     match evidence.judge(link)?.outcome {
         Outcome::NoMatch => Some(Delay::NoMatch),
         Outcome::ActiveNotShown => Some(Delay::ActiveNotShown),
+        Outcome::SecondAccount => Some(Delay::OwnAccount),
         Outcome::Inactive | Outcome::Gone | Outcome::Accepted => None,
     }
 }

@@ -49,6 +49,8 @@ pub enum Outcome {
     NoMatch,
     /// It has never shown `active` for this account, so it may ignore the attribute.
     ActiveNotShown,
+    /// The linked account is deactivated, but another one with the user's email address is active.
+    SecondAccount,
 }
 
 impl Outcome {

@@ -77,7 +77,7 @@ struct ItemView {
     at: Option<Rfc3339>,
     /// Why it is pending: `queued`, `paused`, `client_disabled`, `application_unavailable`, `unlinked` (the SCIM link or the
     /// provisioning settings were deleted first), `no_channel`, `held` (a link waits for confirmation), `no_match` (no account was
-    /// found), `active_not_shown`, `own_account` (the user signed in while no account was linked) or `never_opened`.
+    /// found), `active_not_shown`, `own_account` (the user may have an account that is not linked) or `never_opened`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     reason: Option<&'static str>,

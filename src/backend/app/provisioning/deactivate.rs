@@ -8,11 +8,12 @@ use super::draft::{AFTER_CLAIM, Draft, Source};
 use super::schedule::{Fingerprint, Priority, Retry};
 use super::worker::{Halt, Host, Scim, Worker};
 use crate::domain::UserId;
-use crate::domain::provisioning::{MAX_ENTRIES, Outcome};
+use crate::domain::provisioning::{MAX_ENTRIES, Outcome, list_waiting};
 
 const LEAVERS: Source = |agenda| &mut agenda.leavers;
 /// After this time, the results are stored: an administrator is waiting for them.
 const ROUND: Duration = Duration::from_millis(200);
+const MANY_LEAVERS: usize = 5;
 pub(super) const STILL_ACTIVE: &str =
     "The application has accepted the deactivation, but the user is still active.";
 
@@ -104,6 +105,13 @@ impl<H: Host> Worker<H> {
                 .read_outcome(scim, draft, &remote_id)
                 .await?
                 .ok_or_else(|| Halt::rejected(STILL_ACTIVE))?;
+        }
+
+        // The read-back searches too, so this search may yield to other leavers, or fail.
+        let waiting =
+            list_waiting(&self.host.view(), self.target.account, self.target.settings.id, MANY_LEAVERS)?;
+        if waiting.len() < MANY_LEAVERS {
+            outcome = self.check_second_account(scim, draft, outcome).await.unwrap_or(outcome);
         }
         self.confirm_deactivation(draft, outcome);
         Ok(())

@@ -174,8 +174,9 @@ impl<H: Host> Worker<H> {
             return Ok(true);
         }
 
-        let signed_in_at = last_use::find(&rows, self.target.account, draft.user, &self.target.client)?;
-        Ok(signed_in_at.is_some() || draft.link.error.is_some() || draft.evidence.is_match_held())
+        let may_have_signed_in =
+            last_use::may_have_signed_in(&rows, self.target.account, draft.user, &self.target.client)?;
+        Ok(may_have_signed_in || draft.link.error.is_some() || draft.evidence.is_match_held())
     }
 
     fn announce_creation(&self, draft: &mut Draft) {

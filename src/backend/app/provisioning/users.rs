@@ -238,7 +238,7 @@ impl<H: Host> Worker<H> {
         };
 
         if let Some(outcome) = outcome {
-            let outcome = draft.judge_read(outcome);
+            let outcome = self.check_second_account(scim, draft, draft.judge_read(outcome)).await?;
             draft.set_deactivated(outcome, true, self.host.now());
         } else {
             draft.link.progress = Progress::Deactivating { since: now };

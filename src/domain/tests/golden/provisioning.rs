@@ -135,8 +135,14 @@ pub(super) fn lines(text: &mut String) {
     variants_of("ProvisioningState", &State::ALL, text);
     variants_of("LinkProgress", &progress, text);
 
-    let outcomes =
-        [Outcome::Inactive, Outcome::Gone, Outcome::Accepted, Outcome::NoMatch, Outcome::ActiveNotShown];
+    let outcomes = [
+        Outcome::Inactive,
+        Outcome::Gone,
+        Outcome::Accepted,
+        Outcome::NoMatch,
+        Outcome::ActiveNotShown,
+        Outcome::SecondAccount,
+    ];
     let results = [OrphanResult::Sent(finding()), OrphanResult::Failed(fault()), OrphanResult::Skipped];
     variants_of("LinkOrigin", &[LinkOrigin::Created, LinkOrigin::Matched], text);
     variants_of("DeactivationOutcome", &outcomes, text);

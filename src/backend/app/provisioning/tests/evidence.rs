@@ -90,3 +90,25 @@ async fn an_unknown_id_proves_nothing() {
         assert!(!world.find_offboarding(0).unwrap().is_complete());
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_second_account_keeps_the_offboarding_open_while_it_is_active() {
+    let world = World::with_users(0).await;
+    world.application.insert_user(&email(0));
+    let second = world.insert_own_account(0);
+    world.create_user(0);
+    world.sign_in(0).unwrap();
+    pass(10).await;
+
+    world.disable(0);
+    for seconds in [5, 2 * MINUTE] {
+        pass(seconds).await;
+        assert_eq!(world.application.is_active(&email(0)), Some(false));
+        assert!(!world.find_offboarding(0).unwrap().is_complete());
+    }
+
+    world.application.set_attribute(&second, "active", false.into());
+    world.request_sync();
+    pass(MINUTE).await;
+    assert!(world.find_offboarding(0).unwrap().is_complete());
+}

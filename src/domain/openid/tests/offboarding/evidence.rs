@@ -214,3 +214,12 @@ fn a_refresh_is_a_use() {
     world.refresh(60, 11, 21).unwrap();
     assert_eq!(last_use::find(&world.rows, account(), user(2), &orders()), Ok(Some(world.at())));
 }
+
+#[test]
+fn a_user_from_before_the_tracking_may_have_signed_in() {
+    let mut upgraded = before_upgrade();
+    upgraded.upgrade();
+    for (world, expected) in [(upgraded, true), (provisioned(), false)] {
+        assert_eq!(last_use::may_have_signed_in(&world.rows, account(), user(2), &orders()), Ok(expected));
+    }
+}
