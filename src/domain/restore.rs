@@ -250,9 +250,8 @@ pub fn renew(
     let action = match why {
         Renewal::Restored { .. } => {
             tables::CLUSTER_SECRETS.delete(rows, &[]);
-            // The sign-ins since the backup are lost.
             if level >= level::OFFBOARDING {
-                crate::offboarding::assumed::begin_tracking(rows, at)?;
+                crate::offboarding::assumed::restart_tracking(rows, at)?;
             }
             "cluster.restore"
         }

@@ -11,7 +11,7 @@ use crate::openid::client::{self, Client, ClientId, GrantType};
 use crate::openid::{prefix, proxy};
 use crate::rows::tables;
 use crate::user::User;
-use crate::{AccountId, Principal, Read, Rejection, Rows, Timestamp, ldap, saml};
+use crate::{AccountId, Principal, Read, Rejection, Rows, Timestamp, ldap, level, saml};
 
 /// An application that a user may have used.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,9 +26,26 @@ pub struct AssumedUse {
 #[derive(Default)]
 pub(super) struct Candidates(Option<Vec<(AssumedUse, Access)>>);
 
+/// The key of a second row beside the start of the tracking. The last release has no table for restores, and ignores this row.
+const BY_RESTORE: &[u8] = b"restore";
+
 /// Stores that all uses are tracked from now on.
 pub(crate) fn begin_tracking(rows: &mut dyn Rows, now: Timestamp) -> Result<(), Rejection> {
     tables::USES_TRACKED_SINCE.put(rows, &[], &now)
+}
+
+/// For a cluster from a backup, which has lost the later sign-ins.
+pub(crate) fn restart_tracking(rows: &mut dyn Rows, now: Timestamp) -> Result<(), Rejection> {
+    if level::of(rows)? < level::EVIDENCE {
+        tables::USES_TRACKED_SINCE.put(rows, BY_RESTORE, &Timestamp(0))?;
+    }
+    begin_tracking(rows, now)
+}
+
+/// When the cluster was created from a backup whose level could not store that for each account.
+pub(crate) fn find_restart(rows: &dyn Read) -> Result<Option<Timestamp>, Rejection> {
+    let is_restored = tables::USES_TRACKED_SINCE.revision(rows, BY_RESTORE).is_some();
+    Ok(tracked_since(rows)?.filter(|_| is_restored))
 }
 
 /// Whether uses were not tracked yet at that time.
@@ -61,7 +78,7 @@ impl Candidates {
     }
 }
 
-pub(crate) fn tracked_since(rows: &dyn Read) -> Result<Option<Timestamp>, Rejection> {
+fn tracked_since(rows: &dyn Read) -> Result<Option<Timestamp>, Rejection> {
     Ok(tables::USES_TRACKED_SINCE.get(rows, &[])?.map(|row| row.value))
 }
 

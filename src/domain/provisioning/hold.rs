@@ -64,7 +64,7 @@ pub(super) fn confirm(
         has_shown_active: before.has_shown_active,
         deactivation: None,
         hold: None,
-        checked_restore: restore::find_last(rows, account, &settings)?,
+        checked_restore: restore::find_last(rows, account)?,
     };
     let progress = Progress::Sending { since: context.at };
     let link = UserLink { remote_id: Some(remote_id.to_owned()), progress, error: None, ..link };

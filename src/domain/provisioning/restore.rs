@@ -19,11 +19,10 @@ use crate::{AccountId, Context, Read, Rejection, Rows, Timestamp, UserId, level,
 pub fn find_unchecked_restore(
     rows: &dyn Read,
     account: AccountId,
-    settings: &Provisioning,
     user: UserId,
     evidence: &Evidence,
 ) -> Result<Option<Timestamp>, Rejection> {
-    let last = find_last(rows, account, settings)?;
+    let last = find_last(rows, account)?;
     if last.is_none() || last == evidence.checked_restore || level::of(rows)? < level::EVIDENCE {
         return Ok(None);
     }
@@ -32,16 +31,12 @@ pub fn find_unchecked_restore(
     Ok(last.filter(|at| found.is_some_and(|row| row.value.created_at <= *at)))
 }
 
-/// A cluster from the backup of an earlier release cannot store the row. Its settings are older than its tracking of uses.
-pub(super) fn find_last(
-    rows: &dyn Read,
-    account: AccountId,
-    settings: &Provisioning,
-) -> Result<Option<Timestamp>, Rejection> {
+/// A cluster from the backup of an earlier release cannot store the row.
+pub(super) fn find_last(rows: &dyn Read, account: AccountId) -> Result<Option<Timestamp>, Rejection> {
     if let Some(row) = tables::RESTORED_AT.get(rows, account, &[])? {
         return Ok(Some(row.value));
     }
-    Ok(assumed::tracked_since(rows)?.filter(|since| settings.created_at < *since))
+    assumed::find_restart(rows)
 }
 
 /// After the restore of one account. `is_known` says whether the settings are the cluster's own.

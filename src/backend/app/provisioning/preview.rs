@@ -256,9 +256,7 @@ impl Census {
         // Some applications delete or hide inactive accounts.
         let is_missing = sighting.is_none() && is_linked && (is_whole || was_deactivated);
         let is_inactive = is_missing || sighting == Some(Sighting::Inactive);
-        if is_inactive
-            && provisioning::find_unchecked_restore(rows, *account, settings, user, &evidence)?.is_some()
-        {
+        if is_inactive && provisioning::find_unchecked_restore(rows, *account, user, &evidence)?.is_some() {
             return Ok(Forecast::Held(HoldReason::Reactivation));
         }
 

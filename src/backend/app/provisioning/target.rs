@@ -90,7 +90,7 @@ impl Target {
         user: UserId,
         evidence: &Evidence,
     ) -> Result<Option<Timestamp>, Rejection> {
-        provisioning::find_unchecked_restore(rows, self.account, &self.settings, user, evidence)
+        provisioning::find_unchecked_restore(rows, self.account, user, evidence)
     }
 
     pub(super) fn list_links(

@@ -57,8 +57,7 @@ impl Stage {
         let settings = self.settings();
         let evidence =
             provisioning::evidence_of(&self.rows, self.account, settings.id, self.employee).unwrap();
-        provisioning::find_unchecked_restore(&self.rows, self.account, &settings, self.employee, &evidence)
-            .unwrap()
+        provisioning::find_unchecked_restore(&self.rows, self.account, self.employee, &evidence).unwrap()
     }
 }
 
@@ -198,6 +197,11 @@ fn a_cluster_from_a_backup_of_either_level_needs_a_check() {
         restore::renew(&mut stage.rows, at, 1_000, Renewal::Restored { keep_api_keys: true }, "").unwrap();
 
         tables::LEVEL.put(&mut stage.rows, &[], &level::EVIDENCE).unwrap();
+        assert_eq!(stage.find_unchecked_restore(), Some(at));
+
+        stage.at = at.plus(OVERDUE_AFTER);
+        stage.run(Action::Provisioning(ProvisioningCommand::Delete { client: crm() })).unwrap();
+        stage.set(endpoint(URL)).unwrap();
         assert_eq!(stage.find_unchecked_restore(), Some(at));
     }
 }
