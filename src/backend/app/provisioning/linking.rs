@@ -105,7 +105,8 @@ impl<H: Host> Worker<H> {
             .into_iter()
             .min_by_key(|found| (found.ownership != Ownership::Created, !found.account.is_active()));
         Ok(best.map(|found| {
-            let is_guess = is_ambiguous && found.ownership != Ownership::Created;
+            let is_foreign = found.account.has_other_external_id(&draft.user.to_string());
+            let is_guess = (is_ambiguous || is_foreign) && found.ownership != Ownership::Created;
             if is_guess { Match { ownership: Ownership::Doubtful, ..found } } else { found }
         }))
     }
