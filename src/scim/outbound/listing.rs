@@ -1,9 +1,9 @@
 //! Finds accounts whose `userName` is not known: by email address, or by listing all. Each result says how much it proves.
 
 use std::collections::BTreeSet;
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 
 use super::exchange::{encode, get};
 use super::search::{Page, filter_query};
@@ -149,10 +149,9 @@ impl UserCursor {
     fn advance(&mut self, page: Page, has_cursors: bool) -> Result<Vec<RemoteUser>, Error> {
         let listed = page.resources.len();
         let mut users = page.resources.into_iter().map(RemoteUser::parse).collect::<Result<Vec<_>, _>>()?;
-        let hash = |user: &RemoteUser| BuildHasherDefault::<DefaultHasher>::default().hash_one(&user.id);
-        let tail: Vec<u64> = users.iter().rev().take(TAIL_USERS).map(hash).collect();
+        let tail: Vec<u64> = users.iter().rev().take(TAIL_USERS).map(digest_id).collect();
         let is_repeated = tail == self.tail;
-        users.retain(|user| !is_repeated && self.seen.insert(hash(user)));
+        users.retain(|user| !is_repeated && self.seen.insert(digest_id(user)));
         self.tail = tail;
 
         let is_last = page.next_cursor.is_none() && (has_cursors || listed == 0);
@@ -164,4 +163,10 @@ impl UserCursor {
         self.next_cursor = page.next_cursor;
         Ok(users)
     }
+}
+
+/// The same on all nodes, whatever their release.
+fn digest_id(user: &RemoteUser) -> u64 {
+    let digest: [u8; 32] = Sha256::digest(&user.id).into();
+    u64::from_be_bytes(digest.first_chunk().copied().unwrap_or_default())
 }
