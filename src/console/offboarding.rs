@@ -113,7 +113,7 @@ impl OffboardingPanel {
             user: report.user,
             is_active: report.status == UserStatus::Active,
             open: report.list_open().count(),
-            told: report.items.iter().filter(|item| item.proof == Some(Proof::Told)).count(),
+            told: report.items.iter().filter(|item| matches!(item.proof, Some(Proof::Told))).count(),
             unchecked: report.unopened.iter().filter(|item| !item.has_ended()).count(),
             has_logout: report.items.iter().any(|item| item.channel == Channel::BackchannelLogout),
             offline_until: offline_until.map(|until| Moment::new(date(until), date(page.now()))),

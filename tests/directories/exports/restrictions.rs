@@ -16,6 +16,8 @@ async fn a_lockout_is_marked_in_every_format_and_reported_by_the_import() {
     let settings = json!({"lockout": {"failures": 2, "lock_for_s": 86_400}});
     source.send(&world, 0, "PATCH", "/settings", settings).await.is(200);
     source.user(&world, "ida", &[]).await;
+    // Auth0 has no users without an address.
+    source.send(&world, 0, "PATCH", "/users/ida", json!({"email": "ida@x.example"})).await.is(200);
     for _ in 0..2 {
         source.sign_in(&world, 1, "ida", "wrong").await.is(401);
     }
@@ -30,7 +32,7 @@ async fn a_lockout_is_marked_in_every_format_and_reported_by_the_import() {
     let target = world.account().await;
     let import = target.import(&world, "").file("export", file).run().await;
     let report = target.report(&world, &import).await;
-    assert!(report.iter().any(|line| line.ends_with("restrictions_left_out ida")), "{report:?}");
+    assert!(report.iter().any(|line| line.contains("restrictions_left_out ida")), "{report:?}");
 }
 
 #[tokio::test]

@@ -129,9 +129,9 @@ async fn neither_a_help_desk_nor_a_manager_reaches_the_owner_of_the_application(
         let untouched = wiki.application.user(OWNER);
         account.role(&cluster, "desk", &["iam:users:read", "iam:users:write"]).await;
         if is_manager {
-            wiki.send("POST", "/groups", json!({"name": "staff"})).await;
-            wiki.send("PATCH", "/roles/desk", json!({"manages": {"groups": ["staff"]}})).await;
-            wiki.send("PATCH", "/clients/wiki", json!({"access": {"groups": ["staff"]}})).await;
+            let staff = wiki.send("POST", "/groups", json!({"name": "staff"})).await.text("id");
+            wiki.send("PATCH", "/roles/desk", json!({"manages": {"groups": [staff]}})).await;
+            wiki.send("PATCH", "/clients/wiki", json!({"access": {"groups": [staff]}})).await;
         }
         let desk = account.user(&cluster, "dan", &["desk"]).await;
         let post = |path: &str| cluster.post(0, account.at(path)).by(&desk.token);

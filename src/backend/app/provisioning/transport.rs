@@ -165,7 +165,7 @@ fn remove_whole_token(body: Vec<u8>, token: &str) -> Vec<u8> {
 fn redact(text: &str, token: &str) -> String {
     let json = token.replace('\\', "\\\\").replace('"', "\\\"");
     let forms = [json.replace('/', "\\/"), json];
-    let escaped = forms.iter().filter(|form| form.as_str() != token);
+    let escaped = forms.iter().filter(|form| form.len() > token.len());
     let text =
         escaped.fold(text.replace(token, REDACTED), |text, form| text.replace(form.as_str(), REDACTED));
 

@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use super::{World, account, change_client, client, email, new_user, user};
 use crate::app::provisioning::worker::Host;
+use crate::domain::openid::access::{self, AccessChanges};
 use crate::domain::openid::client::ClientSetting;
 use crate::domain::openid::options::ClientOption;
 use crate::domain::openid::redirect::RedirectUri;
@@ -45,6 +46,12 @@ impl World {
 
     /// Signs the user in to the application.
     pub(super) fn sign_in(&self, number: usize) -> Result<Reply, Rejection> {
+        if access::of(&self.node.view(), account(), &client())?.is_none() {
+            // SAML requires a rule.
+            let everyone = AccessChanges { everyone: Some(true), ..AccessChanges::default() };
+            self.must(change_client(ClientSetting::Option(ClientOption::Access(Some(everyone)))));
+        }
+
         let acs_url = RedirectUri::parse(WIKI_URL).unwrap();
         let settings = vec![
             SamlSetting::EntityId(Some(WIKI_URL.to_owned())),

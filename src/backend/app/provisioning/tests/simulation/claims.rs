@@ -132,7 +132,7 @@ impl Trial {
             13 => match self.backup.take() {
                 None => {
                     self.backup =
-                        Some(Backup { rows: world.back_up(), users: users.clone(), groups: groups.clone() })
+                        Some(Backup { rows: world.back_up(), users: users.clone(), groups: groups.clone() });
                 }
                 Some(backup) => {
                     world.restore(&backup.rows);
