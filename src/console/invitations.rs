@@ -367,6 +367,13 @@ async fn send_again(page: &Page<'_>) -> Answer {
         if user::find_by_login(page.view, page.account, email.as_str())?.is_none() {
             let groups = invitation::groups_of(page.view, page.account, id)?;
             let end_date = invitation::end_date_of(page.view, page.account, id)?;
+            if end_date.is_some_and(|date| date <= page.now()) {
+                let text = format!(
+                    "Nothing was sent. The end date of {email} has passed: invite them with a new one."
+                );
+                return page.done(&path_of(page), &text, None);
+            }
+
             let terms = Terms { roles, groups, language, profile: repeatable_profile(page, id)?, end_date };
             match alike.iter_mut().find(|(known, _)| *known == terms && terms.profile.name.is_none()) {
                 Some((_, emails)) => emails.push(email),

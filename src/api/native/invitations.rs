@@ -89,7 +89,7 @@ struct NewInvitations {
     #[schema(value_type = Option<Object>)]
     attributes: Option<Map<String, Value>>,
     /// The end date of each new user: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. The link does
-    /// not work after it.
+    /// not work after it. By default, it is that of the invitation that this one replaces.
     user_expires_at: Option<String>,
 }
 
@@ -143,7 +143,12 @@ impl InvitationView {
             roles: invitation.roles.iter().map(RoleNameText::new).collect(),
             by: invitation.by.as_ref().map(ToString::to_string),
             created_at: Rfc3339::from(invitation.created_at),
-            expires_at: Rfc3339::from(invitation.expires_at),
+            expires_at: Rfc3339::from(invitation::cap_expiry(
+                rows,
+                account,
+                invitation.id,
+                invitation.expires_at,
+            )?),
             user_expires_at: end_dates::show(
                 app,
                 rows,

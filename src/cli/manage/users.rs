@@ -417,10 +417,11 @@ async fn invite(api: &mut Connection, body: Value, end: ExpiresArg) -> Result<()
         for invitation in items(&sent) {
             let link = invitation.get("link").and_then(Value::as_str);
             let link = link.map(|link| format!(". Send them this link: {link}"));
+            let date = local_time(invitation, "user_expires_at");
+            let remark = if date.is_empty() { date } else { format!(" (expires {date})") };
             print::line(&format!(
-                "Invited {}{}{}",
+                "Invited {}{remark}{}",
                 text(invitation, "email"),
-                end.remark(),
                 link.unwrap_or_default()
             ))?;
         }

@@ -62,7 +62,10 @@ impl Invited {
                     Some(by) => format!("Invited by {}", names.of(by)?.name),
                     None => "Self-registration".to_owned(),
                 },
-                ends: Moment::new(invitation.expires_at, page.now()),
+                ends: Moment::new(
+                    invitation::cap_expiry(rows, page.account, invitation.id, invitation.expires_at)?,
+                    page.now(),
+                ),
                 end_date: invitation::end_date_of(rows, page.account, invitation.id)?
                     .map(|date| end_field::show(page, date)),
                 fault: find_fault(page, rows, invitation)?,

@@ -82,6 +82,27 @@ pub fn end_date_of(rows: &dyn Read, account: AccountId, id: ItemId) -> Result<Op
     Ok(tables::INVITATION_END_DATE.get(rows, account, &id.to_bytes())?.map(|row| row.value))
 }
 
+/// `expires_at` of a link, or the end date of its invitation if that comes first.
+pub fn cap_expiry(
+    rows: &dyn Read,
+    account: AccountId,
+    link: ItemId,
+    expires_at: Timestamp,
+) -> Result<Timestamp, Rejection> {
+    Ok(end_date_of(rows, account, link)?.map_or(expires_at, |date| date.min(expires_at)))
+}
+
+/// The end date of the invitation that a new one replaces. Sending it again must not make a contractor permanent.
+fn find_replaced_date(context: &Context<'_>, email: &Email) -> Result<Option<Timestamp>, Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    let mut earlier =
+        sent::to(rows, account, sent::recipient_id(None, email), Kind::Link(Purpose::Invitation))?;
+    let Some((id, _)) = earlier.pop() else { return Ok(None) };
+
+    let is_open = find_stored(rows, account, id)?.is_some_and(|one| expired::is_unanswered(&one));
+    Ok(end_date_of(rows, account, id)?.filter(|date| is_open && context.at < *date))
+}
+
 /// At most `limit` valid invitations that follow `after`, the oldest first.
 pub fn list(
     rows: &dyn Read,
@@ -148,9 +169,7 @@ fn is_valid(
     invitation: &Invitation,
     now: Timestamp,
 ) -> Result<bool, Rejection> {
-    if invitation.expires_at <= now
-        || end_date_of(rows, account, invitation.id)?.is_some_and(|date| date <= now)
-    {
+    if cap_expiry(rows, account, invitation.id, invitation.expires_at)? <= now {
         return Ok(false);
     }
     match &invitation.by {
@@ -238,6 +257,7 @@ pub(super) fn invite(
         if user::find_as_written(context.rows, context.account, email.as_str())?.is_some() {
             return Err(Rejection::EmailTaken);
         }
+        let end_date = end_date.or(find_replaced_date(context, email)?);
         // The new invitation replaces earlier ones, which may have other roles.
         if let Some(new) = add(context, email, roles, Some(*principal), language)? {
             end(context, email, |other| other != new)?;

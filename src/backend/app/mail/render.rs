@@ -209,7 +209,8 @@ impl App {
             return Ok(None);
         }
         if let Some(name) = links::name_in(mail) {
-            let until = fill(texts.get("until"), &[("until", texts.moment(mail.expires_at))]);
+            let expires_at = invitation::cap_expiry(rows, account, mail.id, mail.expires_at)?;
+            let until = fill(texts.get("until"), &[("until", texts.moment(expires_at))]);
             return Ok(Some(Button { label, address: self.address_of(rows, issuer, account, name)?, until }));
         }
         let way_back = mail.user.map(|user| hosted::of_user(rows, account, user)).transpose()?.flatten();
