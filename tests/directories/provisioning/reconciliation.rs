@@ -66,6 +66,9 @@ async fn a_leaver_from_before_the_setup_is_named_and_deactivated_on_request() {
     wiki.ask("POST", "/users/lea/disable").await;
     wiki.send("PATCH", "/clients/wiki", json!({"access": {"users": ["amara"]}})).await;
 
+    // The connection test waits for a short rate limit.
+    let limited = Response { retry_after: Some(Duration::from_secs(1)), ..Response::new(429, "") };
+    wiki.application.queue_faults([Some(Fault::Respond(limited))]);
     let preview = wiki.ask("POST", &at("preview")).await.json;
     assert_eq!((&preview["unlinked_leavers"]["count"], &preview["orphans"]), (&json!(2), &json!(3)));
     let (reasons, last) = list_orphans(&wiki).await;

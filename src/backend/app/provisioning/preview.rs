@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use conclave_cluster::state::View;
+use conclave_scim::ResourceType;
 use conclave_scim::outbound::{Bookmark, Field, MissingValue};
 use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::reconciliation::owners::Verdict;
-use super::reconciliation::reader::{AccountReader, respond_by};
+use super::reconciliation::reader::{AccountReader, test_search};
 use super::reconciliation::{OrphanReason, OrphanedAccount};
 use super::resource::{Template, dialect_of, digest};
 use crate::app::{App, Caller, Failure};
@@ -108,10 +109,13 @@ impl App {
         let test_deadline = now + deadline.saturating_duration_since(now) * 2 / 3;
 
         let mut application = self.provisioning_client(account, client, &settings)?;
-        let connection = respond_by(test_deadline, application.check_connection()).await;
+        let connection = test_search(&mut application, ResourceType::User, test_deadline).await;
         let needs_groups = connection.is_ok() && !settings.groups.is_empty();
-        let groups =
-            if needs_groups { respond_by(test_deadline, application.check_groups()).await } else { Ok(()) };
+        let groups = if needs_groups {
+            test_search(&mut application, ResourceType::Group, test_deadline).await
+        } else {
+            Ok(())
+        };
         drop(application);
 
         let mut preview = ProvisioningPreview::default();

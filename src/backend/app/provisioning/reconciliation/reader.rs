@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use conclave_cluster::state::View;
+use conclave_scim::ResourceType;
 use conclave_scim::outbound::{Bookmark, Client, Error, RemoteUser, UserCursor};
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -104,8 +105,28 @@ impl AccountReader {
     }
 }
 
+/// Tests that the application responds to a search, and waits for rate limits that end before the deadline.
+pub(in crate::app::provisioning) async fn test_search(
+    application: &mut Client<HttpTransport>,
+    of: ResourceType,
+    deadline: Instant,
+) -> Result<(), Error> {
+    loop {
+        let result = match of {
+            ResourceType::User => respond_by(deadline, application.check_connection()).await,
+            ResourceType::Group => respond_by(deadline, application.check_groups()).await,
+        };
+
+        let time_left = deadline.saturating_duration_since(Instant::now());
+        match result.as_ref().err().and_then(find_delay) {
+            Some(delay) if delay < time_left => sleep(delay).await,
+            _ => return result,
+        }
+    }
+}
+
 /// Blames the application before the request itself times out.
-pub(in crate::app::provisioning) async fn respond_by<T>(
+async fn respond_by<T>(
     deadline: Instant,
     operation: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {
