@@ -20,7 +20,7 @@ pub enum Deactivation {
     WithoutActive,
     /// 404 for its ID, while searches work.
     Gone,
-    /// It rejects a read of the account.
+    /// A read of the account fails, although the application is up.
     Unreadable,
 }
 
@@ -171,6 +171,8 @@ impl<T: Transport> Client<T> {
                 // Some applications hide deactivated users.
                 Err(Error::NotFound) => Seen::Gone,
                 Err(Error::Rejected { .. } | Error::Conflict { .. }) => Seen::Nothing,
+                // Some cannot read a deactivated user, however often the change is repeated.
+                Err(Error::Uncertain { .. }) if matches!(change, Change::Deactivation) => Seen::Nothing,
                 Err(error) => return Err(error),
             },
         };

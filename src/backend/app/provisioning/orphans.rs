@@ -103,7 +103,10 @@ impl<H: Host> Worker<H> {
         remote_id: &str,
     ) -> Result<Option<Outcome>, Halt> {
         let target = &self.target;
-        let was_active = self.is_shown_active(scim, key, remote_id).await?;
+        let was_active = match self.is_shown_active(scim, key, remote_id).await {
+            Err(Halt::Remote(Error::Uncertain { .. })) => false,
+            other => other?,
+        };
         let is_orphan = orphans::is_orphan(
             &self.current_rows()?,
             target.account,
@@ -121,10 +124,12 @@ impl<H: Host> Worker<H> {
         let seen = self.observe(key, scim.deactivate_user(remote_id).await)?;
 
         // Nothing reads an orphaned account back later.
-        if self.is_shown_active(scim, key, remote_id).await? {
-            return Err(Halt::rejected(STILL_ACTIVE));
+        match self.is_shown_active(scim, key, remote_id).await {
+            Ok(true) => Err(Halt::rejected(STILL_ACTIVE)),
+            Ok(false) => Ok(Some(judge_deactivation(seen, was_active))),
+            Err(Halt::Remote(Error::Uncertain { .. })) => Ok(Some(Outcome::Accepted)),
+            Err(halt) => Err(halt),
         }
-        Ok(Some(judge_deactivation(seen, was_active)))
     }
 
     async fn is_shown_active(&self, scim: &mut Scim<H>, key: &Uuid, remote_id: &str) -> Result<bool, Halt> {

@@ -254,6 +254,7 @@ fn a_deactivation_says_what_was_seen() {
         (Quirk::DropsActive, None, Deactivation::WithoutActive),
         (Quirk::DeletesDeactivated, None, Deactivation::Gone),
         (Quirk::NoContent, Some(Fault::status(405)), Deactivation::Unreadable),
+        (Quirk::NoContent, Some(Fault::status(500)), Deactivation::Unreadable),
     ] {
         let (application, mut client) = connect(Dialect::Generic, &[Quirk::NoContent, quirk]);
         application.queue_faults([None, read_fault]);

@@ -12,6 +12,7 @@ async fn a_deactivation_stores_what_was_seen() {
         (Quirk::NoPatch, None, Outcome::Inactive),
         (Quirk::DeletesDeactivated, None, Outcome::Gone),
         (Quirk::NoContent, Some(Fault::status(405)), Outcome::Accepted),
+        (Quirk::NoContent, Some(Fault::status(500)), Outcome::Accepted),
         (Quirk::DropsActive, None, Outcome::ActiveNotShown),
     ] {
         let world = World::with_users(0).await;
