@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use conclave_client::native::Request;
 use conclave_domain::provisioning::MAX_ENTRIES;
+use conclave_domain::provisioning::orphans::MAX_QUEUED;
 use hyper::Method;
 use serde_json::{Value, json};
 
@@ -51,10 +52,23 @@ pub(super) async fn deactivate(
     let mut missing: BTreeSet<&String> = remote_ids.iter().collect();
     let selected: Vec<&Value> =
         accounts.iter().filter(|account| missing.remove(&text(account, "remote_id"))).collect();
-    if let Some(id) = missing.first() {
+    if !missing.is_empty() {
         check_complete(&last_part)?;
+    }
+
+    // An account leaves the list before its result is stored.
+    let earlier = api.all(get(&["clients", client, "provisioning", "deactivations"])).await?;
+    let sent = list_ids(&earlier, &["queued", "verified", "told", "unverified"]);
+    if let Some(id) = missing.iter().find(|id| !sent.contains(id.as_str())) {
         return Err(printable(&format!("{client} has no orphaned account with the ID {id}")).into());
     }
+    if !missing.is_empty() {
+        note(&format!("Skipped {}: already deactivated", counted(missing.len() as u64, "account")));
+    }
+    if selected.is_empty() {
+        return api.report(&Value::Null, "Nothing is left to deactivate");
+    }
+    check_limit(&selected, &earlier)?;
 
     for account in &selected {
         let [name, id, reason] = ["user_name", "remote_id", "reason"].map(|field| text(account, field));
@@ -63,20 +77,38 @@ pub(super) async fn deactivate(
     let count = counted(selected.len() as u64, "account");
     api.confirm(confirmation, &format!("Deactivate {count} of {client}")).await?;
 
+    let mut queue = Value::Null;
     for batch in selected.chunks(MAX_ENTRIES) {
         let ids: Vec<String> = batch.iter().map(|account| text(account, "remote_id")).collect();
         let body = json!({"remote_ids": ids, "connection_id": text(&last_part, "connection_id")});
         let request = Request::new(Method::POST, &["clients", client, "provisioning", "deactivations"]);
-        let queue = api.send(request.json(body)).await?;
-
-        let remark = if text(&queue, "paused") == "true" {
-            "Nothing is sent while provisioning is paused or the application is disabled"
-        } else {
-            "See `conclave app provisioning deactivations` for the results"
-        };
-        api.report(&queue, &format!("Queued {}. {remark}", counted(ids.len() as u64, "deactivation")))?;
+        queue = api.send(request.json(body)).await?;
     }
-    Ok(())
+
+    let remark = if text(&queue, "paused") == "true" {
+        "Nothing is sent while provisioning is paused or the application is disabled"
+    } else {
+        "See `conclave app provisioning deactivations` for the results"
+    };
+    api.report(&queue, &format!("Queued {}. {remark}", counted(selected.len() as u64, "deactivation")))
+}
+
+fn list_ids(deactivations: &[Value], states: &[&str]) -> BTreeSet<String> {
+    let matching = deactivations.iter().filter(|one| states.contains(&text(one, "state").as_str()));
+    matching.map(|one| text(one, "remote_id")).collect()
+}
+
+/// The server would accept the first batches, and reject the rest.
+fn check_limit(selected: &[&Value], earlier: &[Value]) -> Result<(), Failure> {
+    let mut queued = list_ids(earlier, &["queued"]);
+    queued.extend(selected.iter().map(|account| text(account, "remote_id")));
+    if queued.len() <= MAX_QUEUED {
+        return Ok(());
+    }
+
+    let limit = counted(MAX_QUEUED as u64, "deactivation");
+    let excess = counted((queued.len() - MAX_QUEUED) as u64, "account");
+    Err(format!("nothing was queued: at most {limit} can wait at a time. Leave {excess} for later").into())
 }
 
 /// The accounts of all parts, and the last part.
@@ -107,4 +139,20 @@ fn check_complete(last_part: &Value) -> Result<(), Failure> {
         .and_then(Value::as_str)
         .unwrap_or("the application has not listed all its accounts");
     Err(printable(&format!("the list is incomplete: {cause}")).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_limit_counts_each_waiting_account_once() {
+        let accounts: Vec<Value> = (0..MAX_QUEUED).map(|id| json!({"remote_id": id.to_string()})).collect();
+        let selected: Vec<&Value> = accounts.iter().collect();
+
+        for (id, state, fits) in [("0", "queued", true), ("x", "verified", true), ("x", "queued", false)] {
+            let earlier = [json!({"remote_id": id, "state": state})];
+            assert_eq!(check_limit(&selected, &earlier).is_ok(), fits, "{id} {state}");
+        }
+    }
 }
