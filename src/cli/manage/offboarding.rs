@@ -213,6 +213,14 @@ fn summarize(offboarding: &Value) -> Vec<String> {
         );
     }
 
+    let held = list_clients(offboarding, |item| is_open(item) && text(item, "reason") == "held");
+    if !held.is_empty() {
+        lines.push("If the held account is this user's, confirm its link, which deactivates it:".to_owned());
+        lines.extend(
+            held.iter().map(|app| format!("  conclave app provisioning confirm {} {user}", quote(app))),
+        );
+    }
+
     let by_hand = list_clients(offboarding, |item| is_open(item) && !is_queued(item));
     if !by_hand.is_empty() {
         lines.push("End the user's access in these applications by hand, and then confirm it:".to_owned());
@@ -283,7 +291,7 @@ fn describe_reason(item: &Value) -> String {
         "unlinked" => "The SCIM link was deleted before the deactivation",
         "no_channel" if text(item, "assumed") == "true" => "Had access, but no use is known; check there",
         "no_channel" => "Nothing reaches its sessions; end them there",
-        "held" => "A matching account is unchanged until its link is confirmed",
+        "held" => "The link to a matching account waits for confirmation",
         "no_match" => "No account was found; look for one there",
         "active_not_shown" => "It does not show whether the account is active; check there",
         "own_account" => "May have an account that is not linked; look for one there",
@@ -355,6 +363,15 @@ mod tests {
         );
         assert_eq!(summary(true).last().unwrap(), "  conclave user confirm-offboarding 42 aws");
         assert!(require_evidence(&json!({"complete": true, "items": []})).is_err());
+    }
+
+    #[test]
+    fn a_held_match_offers_both_confirmations() {
+        let items = json!([{"client": "chat", "state": "pending", "reason": "held"}]);
+        let summary = summarize(&json!({"user": "42", "status": "disabled", "items": items})).join("\n");
+
+        assert!(summary.contains("conclave app provisioning confirm chat 42"), "{summary}");
+        assert!(summary.contains("conclave user confirm-offboarding 42 chat"), "{summary}");
     }
 
     #[test]

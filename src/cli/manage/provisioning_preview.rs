@@ -72,8 +72,9 @@ fn describe(preview: &ProvisioningPreview) -> Vec<String> {
     }
     lines.push(format!("{} would stay unchanged.", counted(preview.unchanged, "linked user")));
     if preview.orphans > 0 {
+        let verb = if preview.orphans == 1 { "belongs" } else { "belong" };
         lines.push(format!(
-            "No allowed user owns {}: {SEE_ORPHANS}",
+            "{} {verb} to no allowed user: {SEE_ORPHANS}",
             counted(preview.orphans, "active account")
         ));
     }

@@ -138,7 +138,7 @@ const fn advice_for(state: &State) -> Option<&'static str> {
             "A session there may continue. Sign the user out in the application, and deactivate the account."
         }
         State::Pending(Delay::Held) => {
-            "A matching account was not deactivated, because its link waits for confirmation. Confirm it under Provisioning, or deactivate the account there."
+            "The link to a matching account waits for confirmation. Confirm it under Provisioning, or make sure that the account is inactive."
         }
         State::Pending(Delay::NoMatch) => {
             "No account was found. Look for one under another name or in another workspace, and deactivate it."

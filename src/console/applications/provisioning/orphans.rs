@@ -173,7 +173,9 @@ impl OrphanRow {
             OrphanReason::Leaver => "Disabled or deleted user",
             OrphanReason::NoAccess => "User without access",
             OrphanReason::UnknownUser => "Unknown user ID",
-            OrphanReason::NotLinked => "Resembles an allowed user, but is not linked",
+            OrphanReason::NotLinked => {
+                "Resembles an allowed user, but is not linked. It may be a held account"
+            }
             OrphanReason::NoMatch => "No matching user",
         };
         let value = json!([account.remote_id, account.name(), reason]).to_string();
