@@ -43,6 +43,15 @@ def wait_for_application(tenant: Tenant, states: dict[str, str], members: list[s
     wait_for(f"provisioning with {states}", find_states)
 
 
+def reactivate(tenant: Tenant, login: str) -> bool | None:
+    """True once the account is active again. After a restore, that needs a confirmation."""
+    users = must(tenant.call_as_root("GET", f"{CHAT}/users"))["items"]
+    user = next(user for user in users if user["login"] == login)
+    if user["state"] == "held":
+        must(tenant.call_as_root("POST", f"{CHAT}/users/{login}/confirm", {"remote_id": user["remote_id"]}))
+    return user["state"] == "active" or None
+
+
 def issue_outbound_scim(tenant: Tenant) -> Issued:
     group = tenant.create_object("/groups", {"name": "Support"})["id"]
     for name in ["paula", "former", STUCK, REJECTED]:
@@ -103,6 +112,7 @@ def use_outbound_scim(tenant: Tenant, issued: Issued, outcomes: Outcomes) -> Non
     enable_chat(tenant, True)
     must(tenant.call_as_root("PATCH", CHAT, {"state": "active"}))
     must(tenant.call_as_root("POST", f"{CHAT}/sync"))
+    wait_for("reactivated user", lambda: reactivate(tenant, "former"))
     members = ["former", "pauline", REJECTED]
     wait_for_application(tenant, dict.fromkeys([*members, "Support"], "active") | {STUCK: "deactivated"}, members)
     enable_chat(tenant, False)
