@@ -1921,6 +1921,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users with administrative rights, as CSV.
@@ -1935,13 +1937,24 @@ class AsyncClient(AsyncBaseClient):
 
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
+
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
             "GET",
             "/v1/accounts/{account}/administrators",
             ReadOptions,
             options,
-            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            query={
+                "format": format,
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+            },
             is_transfer=True,
         )
         return (await self._send(call)).content
@@ -1954,6 +1967,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users who may use an application, and why, as CSV.
@@ -1970,6 +1985,10 @@ class AsyncClient(AsyncBaseClient):
 
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
+
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
             "GET",
@@ -1977,7 +1996,14 @@ class AsyncClient(AsyncBaseClient):
             ReadOptions,
             options,
             path_values={"client": client},
-            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            query={
+                "format": format,
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+            },
             is_transfer=True,
         )
         return (await self._send(call)).content
@@ -1990,6 +2016,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users of a group and of the groups in it, as CSV.
@@ -2005,6 +2033,10 @@ class AsyncClient(AsyncBaseClient):
 
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
+
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
             "GET",
@@ -2012,7 +2044,14 @@ class AsyncClient(AsyncBaseClient):
             ReadOptions,
             options,
             path_values={"group": group},
-            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            query={
+                "format": format,
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+            },
             is_transfer=True,
         )
         return (await self._send(call)).content
@@ -2025,6 +2064,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users who have a role, directly or through a group, as CSV.
@@ -2041,6 +2082,10 @@ class AsyncClient(AsyncBaseClient):
 
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
+
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
             "GET",
@@ -2048,7 +2093,14 @@ class AsyncClient(AsyncBaseClient):
             ReadOptions,
             options,
             path_values={"role": role},
-            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            query={
+                "format": format,
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+            },
             is_transfer=True,
         )
         return (await self._send(call)).content
@@ -2097,6 +2149,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2114,6 +2168,10 @@ class AsyncClient(AsyncBaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
         limited number of users: it can be short or empty and still have a `next`.
 
@@ -2124,7 +2182,15 @@ class AsyncClient(AsyncBaseClient):
             "/v1/accounts/{account}/administrators",
             ReadOptions,
             options,
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return cast("types.UserWithAccessPage", await self._json(call))
 
@@ -2134,6 +2200,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2144,7 +2212,15 @@ class AsyncClient(AsyncBaseClient):
             "/v1/accounts/{account}/administrators",
             ReadOptions,
             options,
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return self._items(call)
 
@@ -2155,6 +2231,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2174,6 +2252,10 @@ class AsyncClient(AsyncBaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
         limited number of users: it can be short or empty and still have a `next`.
 
@@ -2185,7 +2267,15 @@ class AsyncClient(AsyncBaseClient):
             ReadOptions,
             options,
             path_values={"client": client},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return cast("types.UserWithAccessPage", await self._json(call))
 
@@ -2196,6 +2286,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2207,7 +2299,15 @@ class AsyncClient(AsyncBaseClient):
             ReadOptions,
             options,
             path_values={"client": client},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return self._items(call)
 
@@ -2218,6 +2318,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2236,6 +2338,10 @@ class AsyncClient(AsyncBaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
         limited number of users: it can be short or empty and still have a `next`.
 
@@ -2247,7 +2353,15 @@ class AsyncClient(AsyncBaseClient):
             ReadOptions,
             options,
             path_values={"group": group},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return cast("types.UserWithAccessPage", await self._json(call))
 
@@ -2258,6 +2372,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2269,7 +2385,15 @@ class AsyncClient(AsyncBaseClient):
             ReadOptions,
             options,
             path_values={"group": group},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return self._items(call)
 
@@ -2280,6 +2404,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2299,6 +2425,10 @@ class AsyncClient(AsyncBaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
         limited number of users: it can be short or empty and still have a `next`.
 
@@ -2310,7 +2440,15 @@ class AsyncClient(AsyncBaseClient):
             ReadOptions,
             options,
             path_values={"role": role},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return cast("types.UserWithAccessPage", await self._json(call))
 
@@ -2321,6 +2459,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2332,7 +2472,15 @@ class AsyncClient(AsyncBaseClient):
             ReadOptions,
             options,
             path_values={"role": role},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return self._items(call)
 
@@ -3624,9 +3772,9 @@ class AsyncClient(AsyncBaseClient):
     async def accept_invitation(self, body: types.Invitee, **options: Unpack[WriteOptions]) -> types.User:
         """Accepts an invitation and creates its user.
 
-        The user has the email address, roles, groups and attributes of the invitation. If the invitation has a
-        username that is still free, it replaces `name`. If the password violates the policy, the error
-        `weak_password` lists the rules in `breaches`, and the link still works.
+        The user has the email address, roles, groups, attributes and end date of the invitation. If the
+        invitation has a username that is still free, it replaces `name`. If the password violates the policy, the
+        error `weak_password` lists the rules in `breaches`, and the link still works.
         """
         call = Call(
             "POST",
@@ -4319,7 +4467,8 @@ class AsyncClient(AsyncBaseClient):
         """Records that a user's access to an application was ended by hand.
 
         It ends all open items of the application, and requires the right to disable the user. The user must be
-        disabled or deleted. Pending requests to the application are still sent. Permission: `iam:users:write`.
+        disabled or deleted. Pending requests to the application are still sent. The application's name can stand
+        for its client ID. Permission: `iam:users:write`.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
         if the value is ambiguous.
@@ -4335,14 +4484,25 @@ class AsyncClient(AsyncBaseClient):
         )
         return cast("types.Offboarding", await self._json(call))
 
-    async def get_offboarding(self, user: str, **options: Unpack[ReadOptions]) -> types.Offboarding:
-        """Shows whether a user's access has ended in each application.
+    async def export_offboarding(
+        self,
+        user: str,
+        *,
+        format: Literal["csv"],
+        strict: bool | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Shows whether a user's access has ended in each application, as CSV.
 
-        It lists each application that the user has used or was provisioned to, once for each channel. It works by
-        ID for 90 days after the user was deleted. Permission: `iam:users:read`.
+        It lists each application that the user has used or was provisioned to, once for each channel, and those
+        that were allowed but never opened. It works by ID for 90 days after the user was deleted. Permission:
+        `iam:users:read`.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
         if the value is ambiguous.
+
+        `strict`: `true`: `complete` also waits for the applications that were never opened. With the setting
+        `strict_offboarding`, it always does.
         """
         call = Call(
             "GET",
@@ -4350,6 +4510,37 @@ class AsyncClient(AsyncBaseClient):
             ReadOptions,
             options,
             path_values={"user": user},
+            query={"format": format, "strict": strict},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
+
+    async def get_offboarding(
+        self,
+        user: str,
+        *,
+        strict: bool | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.Offboarding:
+        """Shows whether a user's access has ended in each application.
+
+        It lists each application that the user has used or was provisioned to, once for each channel, and those
+        that were allowed but never opened. It works by ID for 90 days after the user was deleted. Permission:
+        `iam:users:read`.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+
+        `strict`: `true`: `complete` also waits for the applications that were never opened. With the setting
+        `strict_offboarding`, it always does.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/{user}/offboarding",
+            ReadOptions,
+            options,
+            path_values={"user": user},
+            query={"strict": strict},
         )
         return cast("types.Offboarding", await self._json(call))
 
@@ -4445,6 +4636,56 @@ class AsyncClient(AsyncBaseClient):
         call = Call("POST", "/v1/accounts/{account}/password-strength", ReadOptions, options, json=body)
         return cast("types.PasswordStrength", await self._json(call))
 
+    async def confirm_provisioned_user(
+        self,
+        client: str,
+        user: str,
+        body: types.LinkConfirmation,
+        **options: Unpack[WriteOptions],
+    ) -> None:
+        """Confirms the held account of a user.
+
+        The account is then linked, and activated or deactivated as the user's access requires. Permission:
+        `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/clients/{client}/provisioning/users/{user}/confirm",
+            WriteOptions,
+            options,
+            path_values={"client": client, "user": user},
+            json=body,
+        )
+        await self._send(call)
+
+    async def deactivate_orphaned_accounts(
+        self,
+        client: str,
+        body: types.OrphanSelection,
+        **options: Unpack[WriteOptions],
+    ) -> types.OrphanQueue:
+        """Queues the deactivation of orphaned accounts.
+
+        Take care: the application's own owner is usually among the orphaned accounts. Permission:
+        `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/clients/{client}/provisioning/deactivations",
+            WriteOptions,
+            options,
+            path_values={"client": client},
+            json=body,
+        )
+        return cast("types.OrphanQueue", await self._json(call))
+
     async def delete_provisioning(self, client: str, **options: Unpack[ConditionalOptions]) -> None:
         """Ends the provisioning of an application, and forgets its links.
 
@@ -4461,6 +4702,31 @@ class AsyncClient(AsyncBaseClient):
             path_values={"client": client},
         )
         await self._send(call)
+
+    async def export_orphaned_accounts(
+        self,
+        client: str,
+        *,
+        format: Literal["csv"],
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Lists the active accounts of an application that belong to no allowed user, as CSV.
+
+        It reads the application, also while provisioning is paused, and requires the rights to change
+        provisioning. Follow `next`, and check `complete` in the last part. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/orphans",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"format": format},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
 
     async def forget_provisioned_user(self, client: str, user: str, **options: Unpack[WriteOptions]) -> None:
         """Forgets the link of a user to an account in the application.
@@ -4482,6 +4748,32 @@ class AsyncClient(AsyncBaseClient):
         )
         await self._send(call)
 
+    async def get_orphaned_accounts(
+        self,
+        client: str,
+        *,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrphanPage:
+        """Lists the active accounts of an application that belong to no allowed user.
+
+        It reads the application, also while provisioning is paused, and requires the rights to change
+        provisioning. Follow `next`, and check `complete` in the last part. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `cursor`: `next` from the previous part.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/orphans",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"cursor": cursor},
+        )
+        return cast("types.OrphanPage", await self._json(call))
+
     async def get_provisioning(self, client: str, **options: Unpack[ReadOptions]) -> types.Provisioning:
         """Shows the provisioning settings of an application, and their status.
 
@@ -4497,6 +4789,53 @@ class AsyncClient(AsyncBaseClient):
             path_values={"client": client},
         )
         return cast("types.Provisioning", await self._json(call))
+
+    async def list_orphan_deactivations(
+        self,
+        client: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrphanDeactivationPage:
+        """Lists the requested deactivations of orphaned accounts, with their results.
+
+        The caller also needs `iam:users:read`. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/deactivations",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return cast("types.OrphanDeactivationPage", await self._json(call))
+
+    def iter_orphan_deactivations(
+        self,
+        client: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.OrphanDeactivation]:
+        """Yields the items of all pages of `list_orphan_deactivations`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/deactivations",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
 
     async def list_provisioned_groups(
         self,
@@ -4561,7 +4900,7 @@ class AsyncClient(AsyncBaseClient):
 
         `client`: The client's ID (`client_id` in OpenID Connect).
 
-        `state`: Only users in this state: `active`, `deactivated`, `pending` or `failed`.
+        `state`: Only users in this state: `active`, `deactivated`, `pending`, `failed`, `held` or `unverified`.
 
         `limit`: The page size: 1 to 200, by default 50.
 

@@ -1878,6 +1878,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users with administrative rights, as CSV.
@@ -1892,13 +1894,24 @@ class Client(BaseClient):
 
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
+
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
             "GET",
             "/v1/accounts/{account}/administrators",
             ReadOptions,
             options,
-            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            query={
+                "format": format,
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+            },
             is_transfer=True,
         )
         return self._send(call).content
@@ -1911,6 +1924,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users who may use an application, and why, as CSV.
@@ -1927,6 +1942,10 @@ class Client(BaseClient):
 
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
+
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
             "GET",
@@ -1934,7 +1953,14 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"client": client},
-            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            query={
+                "format": format,
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+            },
             is_transfer=True,
         )
         return self._send(call).content
@@ -1947,6 +1973,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users of a group and of the groups in it, as CSV.
@@ -1962,6 +1990,10 @@ class Client(BaseClient):
 
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
+
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
             "GET",
@@ -1969,7 +2001,14 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"group": group},
-            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            query={
+                "format": format,
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+            },
             is_transfer=True,
         )
         return self._send(call).content
@@ -1982,6 +2021,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users who have a role, directly or through a group, as CSV.
@@ -1998,6 +2039,10 @@ class Client(BaseClient):
 
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
+
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
             "GET",
@@ -2005,7 +2050,14 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"role": role},
-            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            query={
+                "format": format,
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+            },
             is_transfer=True,
         )
         return self._send(call).content
@@ -2054,6 +2106,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2071,6 +2125,10 @@ class Client(BaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
         limited number of users: it can be short or empty and still have a `next`.
 
@@ -2081,7 +2139,15 @@ class Client(BaseClient):
             "/v1/accounts/{account}/administrators",
             ReadOptions,
             options,
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return cast("types.UserWithAccessPage", self._json(call))
 
@@ -2091,6 +2157,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2101,7 +2169,15 @@ class Client(BaseClient):
             "/v1/accounts/{account}/administrators",
             ReadOptions,
             options,
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return self._items(call)
 
@@ -2112,6 +2188,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2131,6 +2209,10 @@ class Client(BaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
         limited number of users: it can be short or empty and still have a `next`.
 
@@ -2142,7 +2224,15 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"client": client},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return cast("types.UserWithAccessPage", self._json(call))
 
@@ -2153,6 +2243,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2164,7 +2256,15 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"client": client},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return self._items(call)
 
@@ -2175,6 +2275,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2193,6 +2295,10 @@ class Client(BaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
         limited number of users: it can be short or empty and still have a `next`.
 
@@ -2204,7 +2310,15 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"group": group},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return cast("types.UserWithAccessPage", self._json(call))
 
@@ -2215,6 +2329,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2226,7 +2342,15 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"group": group},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return self._items(call)
 
@@ -2237,6 +2361,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2256,6 +2382,10 @@ class Client(BaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `role`: Only users who have this role on `*`, directly or through a group.
+
+        `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
         limited number of users: it can be short or empty and still have a `next`.
 
@@ -2267,7 +2397,15 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"role": role},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return cast("types.UserWithAccessPage", self._json(call))
 
@@ -2278,6 +2416,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        role: str | None = None,
+        unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -2289,7 +2429,15 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"role": role},
-            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+            query={
+                "search": search,
+                "without_mfa": without_mfa,
+                "status": status,
+                "role": role,
+                "unused_days": unused_days,
+                "limit": limit,
+                "cursor": cursor,
+            },
         )
         return self._items(call)
 
@@ -3549,9 +3697,9 @@ class Client(BaseClient):
     def accept_invitation(self, body: types.Invitee, **options: Unpack[WriteOptions]) -> types.User:
         """Accepts an invitation and creates its user.
 
-        The user has the email address, roles, groups and attributes of the invitation. If the invitation has a
-        username that is still free, it replaces `name`. If the password violates the policy, the error
-        `weak_password` lists the rules in `breaches`, and the link still works.
+        The user has the email address, roles, groups, attributes and end date of the invitation. If the
+        invitation has a username that is still free, it replaces `name`. If the password violates the policy, the
+        error `weak_password` lists the rules in `breaches`, and the link still works.
         """
         call = Call(
             "POST",
@@ -4224,7 +4372,8 @@ class Client(BaseClient):
         """Records that a user's access to an application was ended by hand.
 
         It ends all open items of the application, and requires the right to disable the user. The user must be
-        disabled or deleted. Pending requests to the application are still sent. Permission: `iam:users:write`.
+        disabled or deleted. Pending requests to the application are still sent. The application's name can stand
+        for its client ID. Permission: `iam:users:write`.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
         if the value is ambiguous.
@@ -4240,14 +4389,25 @@ class Client(BaseClient):
         )
         return cast("types.Offboarding", self._json(call))
 
-    def get_offboarding(self, user: str, **options: Unpack[ReadOptions]) -> types.Offboarding:
-        """Shows whether a user's access has ended in each application.
+    def export_offboarding(
+        self,
+        user: str,
+        *,
+        format: Literal["csv"],
+        strict: bool | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Shows whether a user's access has ended in each application, as CSV.
 
-        It lists each application that the user has used or was provisioned to, once for each channel. It works by
-        ID for 90 days after the user was deleted. Permission: `iam:users:read`.
+        It lists each application that the user has used or was provisioned to, once for each channel, and those
+        that were allowed but never opened. It works by ID for 90 days after the user was deleted. Permission:
+        `iam:users:read`.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
         if the value is ambiguous.
+
+        `strict`: `true`: `complete` also waits for the applications that were never opened. With the setting
+        `strict_offboarding`, it always does.
         """
         call = Call(
             "GET",
@@ -4255,6 +4415,37 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"user": user},
+            query={"format": format, "strict": strict},
+            is_transfer=True,
+        )
+        return self._send(call).content
+
+    def get_offboarding(
+        self,
+        user: str,
+        *,
+        strict: bool | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.Offboarding:
+        """Shows whether a user's access has ended in each application.
+
+        It lists each application that the user has used or was provisioned to, once for each channel, and those
+        that were allowed but never opened. It works by ID for 90 days after the user was deleted. Permission:
+        `iam:users:read`.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+
+        `strict`: `true`: `complete` also waits for the applications that were never opened. With the setting
+        `strict_offboarding`, it always does.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/{user}/offboarding",
+            ReadOptions,
+            options,
+            path_values={"user": user},
+            query={"strict": strict},
         )
         return cast("types.Offboarding", self._json(call))
 
@@ -4346,6 +4537,56 @@ class Client(BaseClient):
         call = Call("POST", "/v1/accounts/{account}/password-strength", ReadOptions, options, json=body)
         return cast("types.PasswordStrength", self._json(call))
 
+    def confirm_provisioned_user(
+        self,
+        client: str,
+        user: str,
+        body: types.LinkConfirmation,
+        **options: Unpack[WriteOptions],
+    ) -> None:
+        """Confirms the held account of a user.
+
+        The account is then linked, and activated or deactivated as the user's access requires. Permission:
+        `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/clients/{client}/provisioning/users/{user}/confirm",
+            WriteOptions,
+            options,
+            path_values={"client": client, "user": user},
+            json=body,
+        )
+        self._send(call)
+
+    def deactivate_orphaned_accounts(
+        self,
+        client: str,
+        body: types.OrphanSelection,
+        **options: Unpack[WriteOptions],
+    ) -> types.OrphanQueue:
+        """Queues the deactivation of orphaned accounts.
+
+        Take care: the application's own owner is usually among the orphaned accounts. Permission:
+        `iam:clients:write`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/clients/{client}/provisioning/deactivations",
+            WriteOptions,
+            options,
+            path_values={"client": client},
+            json=body,
+        )
+        return cast("types.OrphanQueue", self._json(call))
+
     def delete_provisioning(self, client: str, **options: Unpack[ConditionalOptions]) -> None:
         """Ends the provisioning of an application, and forgets its links.
 
@@ -4362,6 +4603,31 @@ class Client(BaseClient):
             path_values={"client": client},
         )
         self._send(call)
+
+    def export_orphaned_accounts(
+        self,
+        client: str,
+        *,
+        format: Literal["csv"],
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Lists the active accounts of an application that belong to no allowed user, as CSV.
+
+        It reads the application, also while provisioning is paused, and requires the rights to change
+        provisioning. Follow `next`, and check `complete` in the last part. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/orphans",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"format": format},
+            is_transfer=True,
+        )
+        return self._send(call).content
 
     def forget_provisioned_user(self, client: str, user: str, **options: Unpack[WriteOptions]) -> None:
         """Forgets the link of a user to an account in the application.
@@ -4383,6 +4649,32 @@ class Client(BaseClient):
         )
         self._send(call)
 
+    def get_orphaned_accounts(
+        self,
+        client: str,
+        *,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrphanPage:
+        """Lists the active accounts of an application that belong to no allowed user.
+
+        It reads the application, also while provisioning is paused, and requires the rights to change
+        provisioning. Follow `next`, and check `complete` in the last part. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `cursor`: `next` from the previous part.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/orphans",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"cursor": cursor},
+        )
+        return cast("types.OrphanPage", self._json(call))
+
     def get_provisioning(self, client: str, **options: Unpack[ReadOptions]) -> types.Provisioning:
         """Shows the provisioning settings of an application, and their status.
 
@@ -4398,6 +4690,53 @@ class Client(BaseClient):
             path_values={"client": client},
         )
         return cast("types.Provisioning", self._json(call))
+
+    def list_orphan_deactivations(
+        self,
+        client: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrphanDeactivationPage:
+        """Lists the requested deactivations of orphaned accounts, with their results.
+
+        The caller also needs `iam:users:read`. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/deactivations",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return cast("types.OrphanDeactivationPage", self._json(call))
+
+    def iter_orphan_deactivations(
+        self,
+        client: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> Iterator[types.OrphanDeactivation]:
+        """Yields the items of all pages of `list_orphan_deactivations`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/provisioning/deactivations",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
 
     def list_provisioned_groups(
         self,
@@ -4462,7 +4801,7 @@ class Client(BaseClient):
 
         `client`: The client's ID (`client_id` in OpenID Connect).
 
-        `state`: Only users in this state: `active`, `deactivated`, `pending` or `failed`.
+        `state`: Only users in this state: `active`, `deactivated`, `pending`, `failed`, `held` or `unverified`.
 
         `limit`: The page size: 1 to 200, by default 50.
 

@@ -1774,6 +1774,10 @@ class IdentityProvider(TypedDict):
     """For LDAP: the DN below which users are."""
     users_filter: NotRequired[str]
     """For LDAP: the filter that users match."""
+    warnings: NotRequired[list[str]]
+    """The certificates in the SAML metadata that were left out, each with the reason. Only the response to that
+    write has them.
+    """
 
 
 class IdentityProviderFailure(TypedDict):
@@ -2081,6 +2085,8 @@ class Invitation(TypedDict):
     """The username of the new user, if the invitation sets one."""
     roles: list[str]
     """The roles that are assigned when the invitation is accepted."""
+    user_expires_at: NotRequired[str]
+    """The end date of the new user (RFC 3339), if the invitation sets one."""
 
 
 class InvitationPage(TypedDict):
@@ -2295,6 +2301,13 @@ class LdapSyncCounts(TypedDict):
     """The active users whose entries were not found."""
     users_updated: int
     """The users that were changed, enabled, or given this provider as their source."""
+
+
+class LinkConfirmation(TypedDict):
+    """The account to confirm."""
+
+    remote_id: str
+    """`remote_id` of the user's `hold`."""
 
 
 class ListServiceAccountPermissionsResponse(TypedDict):
@@ -3193,6 +3206,10 @@ class NewInvitations(TypedDict):
     """
     roles: NotRequired[list[str]]
     """The roles that are assigned when the invitation is accepted."""
+    user_expires_at: NotRequired[str | None]
+    """The end date of each new user: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC.
+    The link does not work after it. By default, it is that of the invitation that this one replaces.
+    """
 
 
 class NewJoinToken(TypedDict):
@@ -3463,7 +3480,7 @@ class Offboarding(TypedDict):
     """The access of a user to each application."""
 
     complete: bool
-    """Whether the user is disabled or deleted, and all items have ended."""
+    """Whether the user is disabled or deleted, and all items have ended. Their `evidence` says how that is known."""
     ended_at: str | None
     """When the user was disabled or deleted (RFC 3339). `null` for an active user, and for one who never had access."""
     items: list[OffboardingItem]
@@ -3476,6 +3493,10 @@ class Offboarding(TypedDict):
     """
     status: str
     """`active`, `disabled` or `deleted`."""
+    strict: bool
+    """Whether `complete` also waits for `unopened`."""
+    unopened: list[OffboardingItem]
+    """The applications that allowed the user, but where no sign-in or account is known. Ordered by client ID."""
     user: str
     """The user's ID."""
 
@@ -3484,7 +3505,7 @@ class OffboardingItem(TypedDict):
     """One application, and one channel through which access ends there."""
 
     assumed: bool
-    """Whether no use is known: the application admitted the user before uses were recorded."""
+    """Whether no use is known: the application admitted the user before uses were recorded, or before a restore."""
     at: NotRequired[str]
     """When it ended or failed (RFC 3339)."""
     by: str
@@ -3495,16 +3516,31 @@ class OffboardingItem(TypedDict):
     """The client ID."""
     confirmed_by: NotRequired[Principal]
     """Who has ended it by hand."""
+    confirmed_by_login: NotRequired[str]
+    """Their login at that time. A deleted user has one only with `keep_deleted_logins`. The name of a service
+    account requires `iam:service-accounts:read`.
+    """
+    covers: NotRequired[str]
+    """Only if the application has several items: what this one is about, for people. Its wording may change."""
     error: NotRequired[str]
     """What went wrong. It quotes the application only for callers with `iam:clients:read`."""
+    evidence: NotRequired[str]
+    """How an ended item is known to have ended. `verified`: the application has shown the account as inactive or
+    gone, or Conclave rejects the user itself. `told`: it has only accepted the request. `confirmed`: somebody has
+    ended it by hand.
+    """
     name: str
     """The name of the application."""
     reason: NotRequired[str]
     """Why it is pending: `queued`, `paused`, `client_disabled`, `application_unavailable`, `unlinked` (the SCIM link
-    or the provisioning settings were deleted first) or `no_channel`.
+    or the provisioning settings were deleted first), `no_channel`, `held` (a link waits for confirmation),
+    `no_match` (no account was found), `active_not_shown`, `own_account` (the user may have an account that is not
+    linked) or `never_opened`.
     """
     state: str
     """`active` for an active user. Otherwise `pending`, `failed` or `ended`."""
+    verified_at: NotRequired[str]
+    """When it was verified (RFC 3339)."""
 
 
 class OffboardingPage(TypedDict):
@@ -3647,6 +3683,88 @@ class Organization(TypedDict):
     """The URL at which browsers and applications reach the cluster. Default: `public_url`. If the cluster already
     has a URL, it stays, and another one is rejected.
     """
+
+
+class OrphanDeactivation(TypedDict):
+    """The requested deactivation of an orphaned account."""
+
+    at: str
+    """When it was sent, or else requested."""
+    error: NotRequired[str]
+    """Why it has failed."""
+    remote_id: str
+    """The account's ID in the application."""
+    state: str
+    """`queued`, `verified`, `told`, `unverified`, `failed` or `skipped`."""
+
+
+class OrphanDeactivationPage(TypedDict):
+    """A page of a list."""
+
+    items: list[OrphanDeactivation]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class OrphanPage(TypedDict):
+    """One part of the list of orphaned accounts."""
+
+    accounts: list[OrphanedAccount]
+    """The accounts. A part may have none, and still a `next`."""
+    checked: int
+    """How many accounts this part and earlier ones have read."""
+    complete: bool
+    """Whether this is the last part, and the application has listed all its accounts."""
+    connection_id: str
+    """Identifies the SCIM URL that was read."""
+    error: NotRequired[str]
+    """Why the list ends early. You can repeat the request later."""
+    next: NotRequired[str]
+    """The cursor of the next part."""
+    retry_after_s: NotRequired[int]
+    """The seconds to wait before the next part."""
+
+
+class OrphanQueue(TypedDict):
+    """The deactivations that have not been sent yet."""
+
+    paused: bool
+    """Whether they wait, because provisioning is paused or the application is disabled."""
+    queued: int
+    """Their number."""
+
+
+class OrphanSelection(TypedDict):
+    """The accounts to deactivate."""
+
+    connection_id: NotRequired[str | None]
+    """From the list. With it, the request is rejected if the SCIM URL has changed since."""
+    remote_ids: list[str]
+    """Their IDs in the application: 1 to 100."""
+
+
+class OrphanedAccount(TypedDict):
+    """An account in an application that belongs to no allowed user."""
+
+    active: NotRequired[bool]
+    """Missing if the application does not show it. Then the account may be active."""
+    deactivation: NotRequired[OrphanDeactivation]
+    """The last request to deactivate it."""
+    display_name: NotRequired[str]
+    """Its name for display."""
+    email: NotRequired[str]
+    """Its first email address."""
+    login: NotRequired[str]
+    """That user's username or email address."""
+    reason: str
+    """`leaver`, `no_access`, `unknown_user`, `not_linked` or `no_match`."""
+    remote_id: str
+    """Its ID in the application."""
+    user_id: NotRequired[str]
+    """The user whom it matches, or the unknown ID."""
+    user_name: NotRequired[str]
+    """Its `userName`."""
 
 
 class PasskeyOptions(TypedDict):
@@ -4019,6 +4137,8 @@ class ProvisionedUser(TypedDict):
     """When it failed (RFC 3339)."""
     has_access: bool
     """Whether the user should be active in the application."""
+    hold: NotRequired[ProvisioningHold]
+    """The account that waits for confirmation."""
     id: str
     """The user's ID."""
     login: NotRequired[str]
@@ -4026,7 +4146,9 @@ class ProvisionedUser(TypedDict):
     remote_id: NotRequired[str]
     """The user's ID in the application."""
     state: str
-    """`active`, `deactivated`, `pending` (something must still be sent), or `failed` (it is retried hourly)."""
+    """`active`, `deactivated`, `pending` (something must still be sent), `failed` (it is retried hourly), `held`, or
+    `unverified` (nothing shows that an account was deactivated).
+    """
     user_name: NotRequired[str]
     """The `userName` that was sent."""
 
@@ -4088,6 +4210,17 @@ ProvisioningAttribute = TypedDict(
 """
 
 
+class ProvisioningHold(TypedDict):
+    """An account that is left alone until an administrator confirms it."""
+
+    reason: str
+    """`match` (it may be somebody else's), or `reactivation` (a restore may have brought a leaver back)."""
+    remote_id: str
+    """The account's ID in the application."""
+    since: str
+    """Since when it has been waiting (RFC 3339)."""
+
+
 class ProvisioningPatch(TypedDict):
     """The changes."""
 
@@ -4110,20 +4243,32 @@ class ProvisioningPatch(TypedDict):
 class ProvisioningPreview(TypedDict):
     """What an application would be sent if its provisioning were active."""
 
+    complete: bool
+    """Whether all accounts of the application were read."""
     connected: bool
     """Whether the application has accepted the token and answered a search."""
     deactivated: ProvisioningTally
     """Linked users who have lost access."""
     error: NotRequired[str]
     """Why it has not."""
+    held_matches: ProvisioningTally
+    """Users whose link to an existing account would wait for confirmation."""
+    held_reactivations: ProvisioningTally
+    """Users whom a restore may have brought back. Their accounts stay inactive until you confirm them."""
     missing_values: list[MissingProvisioningValue]
     """Users who cannot be sent, by the attribute for which they have no value."""
+    orphans: int
+    """The number of active accounts that belong to no allowed user."""
     reactivated: ProvisioningTally
     """Deactivated users who have access again."""
     sent: ProvisioningTally
     """Users who would be created there, or linked to an account with their name."""
     unchanged: int
     """The number of linked users for whom nothing would be sent."""
+    unknown_users: ProvisioningTally
+    """Accounts that stay active, and whose `externalId` is the ID of no user."""
+    unlinked_leavers: ProvisioningTally
+    """Users without access whose accounts are not linked, and so stay active."""
     updated: ProvisioningTally
     """Linked users whose attributes would be sent again."""
     warnings: list[str]
@@ -4845,6 +4990,10 @@ class Settings(TypedDict):
     """Whether assigning any role or group, or taking over or disabling a user who has it, requires having it,
     managing it, or `*`. If not, the permissions of the role are enough.
     """
+    strict_offboarding: bool
+    """Whether an offboarding stays open until each application is confirmed that the user was allowed but never
+    opened.
+    """
     strict_users: bool
     """Only for accounts of a client key: whether users need an API key of their own to be assigned a role."""
     users_change_email: bool
@@ -4915,6 +5064,10 @@ class SettingsPatch(TypedDict):
     strict_delegation: NotRequired[bool | None]
     """Whether assigning any role or group, or taking over or disabling a user who has it, requires having it,
     managing it, or `*`. Disabling this setting requires `*`.
+    """
+    strict_offboarding: NotRequired[bool | None]
+    """Whether an offboarding stays open until each application is confirmed that the user was allowed but never
+    opened.
     """
     strict_users: NotRequired[bool | None]
     """Only for accounts of a client key: whether users need an API key of their own to be assigned a role."""
@@ -5585,6 +5738,10 @@ class UserRecovery(TypedDict):
 class UserWithAccess(TypedDict):
     """A user, with the paths by which the user has access."""
 
+    last_used_at: NotRequired[str]
+    """In the list of an application: the user's last sign-in to it (RFC 3339). Only the day (UTC) is exact. Missing
+    if none is known.
+    """
     paths: list[AccessPath]
     """Each way in which the user has the access, the shortest first. The access ends only when all of them are gone."""
     truncated: NotRequired[bool]

@@ -1730,8 +1730,8 @@ export abstract class Operations {
   /**
    * Accepts an invitation and creates its user
    *
-   * The user has the email address, roles, groups and attributes of the invitation. If the invitation has a
-   * username that is still free, it replaces `name`. If the password violates the policy, the error
+   * The user has the email address, roles, groups, attributes and end date of the invitation. If the invitation
+   * has a username that is still free, it replaces `name`. If the password violates the policy, the error
    * `weak_password` lists the rules in `breaches`, and the link still works.
    */
   acceptInvitation(body: t.Invitee, options?: c.WriteOptions): c.Call<t.User> {
@@ -2051,20 +2051,33 @@ export abstract class Operations {
    * Records that a user's access to an application was ended by hand
    *
    * It ends all open items of the application, and requires the right to disable the user. The user must be
-   * disabled or deleted. Pending requests to the application are still sent. Permission: `iam:users:write`.
+   * disabled or deleted. Pending requests to the application are still sent. The application's name can stand for
+   * its client ID. Permission: `iam:users:write`.
    */
   confirmOffboarding(user: string, client: string, options?: c.WriteOptions): c.Call<t.Offboarding> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/users/${user}/offboarding/${client}/confirm`, response: "json", keyed: true }, options);
   }
 
   /**
+   * Shows whether a user's access has ended in each application, as CSV
+   *
+   * It lists each application that the user has used or was provisioned to, once for each channel, and those that
+   * were allowed but never opened. It works by ID for 90 days after the user was deleted. Permission:
+   * `iam:users:read`.
+   */
+  exportOffboarding(user: string, query: t.ExportOffboardingQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/offboarding`, query, response: "bytes" }, options);
+  }
+
+  /**
    * Shows whether a user's access has ended in each application
    *
-   * It lists each application that the user has used or was provisioned to, once for each channel. It works by ID
-   * for 90 days after the user was deleted. Permission: `iam:users:read`.
+   * It lists each application that the user has used or was provisioned to, once for each channel, and those that
+   * were allowed but never opened. It works by ID for 90 days after the user was deleted. Permission:
+   * `iam:users:read`.
    */
-  getOffboarding(user: string, options?: c.ReadOptions): c.Call<t.Offboarding> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/offboarding`, response: "json" }, options);
+  getOffboarding(user: string, query?: t.GetOffboardingQuery, options?: c.ReadOptions): c.Call<t.Offboarding> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/offboarding`, query, response: "json" }, options);
   }
 
   /**
@@ -2130,12 +2143,42 @@ export abstract class Operations {
   }
 
   /**
+   * Confirms the held account of a user
+   *
+   * The account is then linked, and activated or deactivated as the user's access requires. Permission:
+   * `iam:clients:write`.
+   */
+  confirmProvisionedUser(client: string, user: string, body: t.LinkConfirmation, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/users/${user}/confirm`, json: body, keyed: true }, options);
+  }
+
+  /**
+   * Queues the deactivation of orphaned accounts
+   *
+   * Take care: the application's own owner is usually among the orphaned accounts. Permission:
+   * `iam:clients:write`.
+   */
+  deactivateOrphanedAccounts(client: string, body: t.OrphanSelection, options?: c.WriteOptions): c.Call<t.OrphanQueue> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/deactivations`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Ends the provisioning of an application, and forgets its links
    *
    * Nothing is sent: users who are active in the application stay active there. Permission: `iam:clients:write`.
    */
   deleteProvisioning(client: string, options?: c.ConditionalOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning`, keyed: true }, options);
+  }
+
+  /**
+   * Lists the active accounts of an application that belong to no allowed user, as CSV
+   *
+   * It reads the application, also while provisioning is paused, and requires the rights to change provisioning.
+   * Follow `next`, and check `complete` in the last part. Permission: `iam:clients:read`.
+   */
+  exportOrphanedAccounts(client: string, query: t.ExportOrphanedAccountsQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/orphans`, query, response: "bytes" }, options);
   }
 
   /**
@@ -2149,12 +2192,36 @@ export abstract class Operations {
   }
 
   /**
+   * Lists the active accounts of an application that belong to no allowed user
+   *
+   * It reads the application, also while provisioning is paused, and requires the rights to change provisioning.
+   * Follow `next`, and check `complete` in the last part. Permission: `iam:clients:read`.
+   */
+  getOrphanedAccounts(client: string, query?: t.GetOrphanedAccountsQuery, options?: c.ReadOptions): c.Call<t.OrphanPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/orphans`, query, response: "json" }, options);
+  }
+
+  /**
    * Shows the provisioning settings of an application, and their status
    *
    * The caller also needs `iam:users:read`. Permission: `iam:clients:read`.
    */
   getProvisioning(client: string, options?: c.ReadOptions): c.Call<t.Provisioning> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the requested deactivations of orphaned accounts, with their results
+   *
+   * The caller also needs `iam:users:read`. Permission: `iam:clients:read`.
+   */
+  listOrphanDeactivations(client: string, query?: t.ListOrphanDeactivationsQuery, options?: c.ReadOptions): c.Call<t.OrphanDeactivationPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/deactivations`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listOrphanDeactivations`. `limit` is the page size. */
+  iterOrphanDeactivations(client: string, query?: t.ListOrphanDeactivationsQuery, options?: c.ReadOptions): AsyncGenerator<t.OrphanDeactivation, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/deactivations`, query, response: "json" }, options);
   }
 
   /**

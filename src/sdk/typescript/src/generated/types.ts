@@ -1750,6 +1750,11 @@ export interface IdentityProvider {
   users_base?: string;
   /** For LDAP: the filter that users match. */
   users_filter?: string;
+  /**
+   * The certificates in the SAML metadata that were left out, each with the reason. Only the response to that
+   * write has them.
+   */
+  warnings?: string[];
 }
 
 /** A sign-in at a provider that failed. */
@@ -2061,6 +2066,8 @@ export interface Invitation {
   name?: string;
   /** The roles that are assigned when the invitation is accepted. */
   roles: string[];
+  /** The end date of the new user (RFC 3339), if the invitation sets one. */
+  user_expires_at?: string;
 }
 
 /** A page of a list. */
@@ -2271,6 +2278,12 @@ export interface LdapSyncCounts {
   users_missing: number;
   /** The users that were changed, enabled, or given this provider as their source. */
   users_updated: number;
+}
+
+/** The account to confirm. */
+export interface LinkConfirmation {
+  /** `remote_id` of the user's `hold`. */
+  remote_id: string;
 }
 
 export interface ListServiceAccountPermissionsResponse {
@@ -3164,6 +3177,11 @@ export interface NewInvitations {
   name?: string | null;
   /** The roles that are assigned when the invitation is accepted. */
   roles?: string[];
+  /**
+   * The end date of each new user: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC.
+   * The link does not work after it. By default, it is that of the invitation that this one replaces.
+   */
+  user_expires_at?: string | null;
 }
 
 export interface NewJoinToken {
@@ -3424,7 +3442,7 @@ export type NonceRequest = "off" | "required";
 
 /** The access of a user to each application. */
 export interface Offboarding {
-  /** Whether the user is disabled or deleted, and all items have ended. */
+  /** Whether the user is disabled or deleted, and all items have ended. Their `evidence` says how that is known. */
   complete: boolean;
   /** When the user was disabled or deleted (RFC 3339). `null` for an active user, and for one who never had access. */
   ended_at: string | null;
@@ -3439,13 +3457,17 @@ export interface Offboarding {
   offline_tokens_until: string | null;
   /** `active`, `disabled` or `deleted`. */
   status: string;
+  /** Whether `complete` also waits for `unopened`. */
+  strict: boolean;
+  /** The applications that allowed the user, but where no sign-in or account is known. Ordered by client ID. */
+  unopened: OffboardingItem[];
   /** The user's ID. */
   user: string;
 }
 
 /** One application, and one channel through which access ends there. */
 export interface OffboardingItem {
-  /** Whether no use is known: the application admitted the user before uses were recorded. */
+  /** Whether no use is known: the application admitted the user before uses were recorded, or before a restore. */
   assumed: boolean;
   /** When it ended or failed (RFC 3339). */
   at?: string;
@@ -3458,17 +3480,34 @@ export interface OffboardingItem {
   client: string;
   /** Who has ended it by hand. */
   confirmed_by?: Principal;
+  /**
+   * Their login at that time. A deleted user has one only with `keep_deleted_logins`. The name of a service
+   * account requires `iam:service-accounts:read`.
+   */
+  confirmed_by_login?: string;
+  /** Only if the application has several items: what this one is about, for people. Its wording may change. */
+  covers?: string;
   /** What went wrong. It quotes the application only for callers with `iam:clients:read`. */
   error?: string;
+  /**
+   * How an ended item is known to have ended. `verified`: the application has shown the account as inactive or
+   * gone, or Conclave rejects the user itself. `told`: it has only accepted the request. `confirmed`: somebody has
+   * ended it by hand.
+   */
+  evidence?: string;
   /** The name of the application. */
   name: string;
   /**
    * Why it is pending: `queued`, `paused`, `client_disabled`, `application_unavailable`, `unlinked` (the SCIM link
-   * or the provisioning settings were deleted first) or `no_channel`.
+   * or the provisioning settings were deleted first), `no_channel`, `held` (a link waits for confirmation),
+   * `no_match` (no account was found), `active_not_shown`, `own_account` (the user may have an account that is not
+   * linked) or `never_opened`.
    */
   reason?: string;
   /** `active` for an active user. Otherwise `pending`, `failed` or `ended`. */
   state: string;
+  /** When it was verified (RFC 3339). */
+  verified_at?: string;
 }
 
 /** A page of a list. */
@@ -3613,6 +3652,82 @@ export interface Organization {
    * has a URL, it stays, and another one is rejected.
    */
   url?: string | null;
+}
+
+/** The requested deactivation of an orphaned account. */
+export interface OrphanDeactivation {
+  /** When it was sent, or else requested. */
+  at: string;
+  /** Why it has failed. */
+  error?: string;
+  /** The account's ID in the application. */
+  remote_id: string;
+  /** `queued`, `verified`, `told`, `unverified`, `failed` or `skipped`. */
+  state: string;
+}
+
+/** A page of a list. */
+export interface OrphanDeactivationPage {
+  /** The items on this page. */
+  items: OrphanDeactivation[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** One part of the list of orphaned accounts. */
+export interface OrphanPage {
+  /** The accounts. A part may have none, and still a `next`. */
+  accounts: OrphanedAccount[];
+  /** How many accounts this part and earlier ones have read. */
+  checked: number;
+  /** Whether this is the last part, and the application has listed all its accounts. */
+  complete: boolean;
+  /** Identifies the SCIM URL that was read. */
+  connection_id: string;
+  /** Why the list ends early. You can repeat the request later. */
+  error?: string;
+  /** The cursor of the next part. */
+  next?: string;
+  /** The seconds to wait before the next part. */
+  retry_after_s?: number;
+}
+
+/** The deactivations that have not been sent yet. */
+export interface OrphanQueue {
+  /** Whether they wait, because provisioning is paused or the application is disabled. */
+  paused: boolean;
+  /** Their number. */
+  queued: number;
+}
+
+/** The accounts to deactivate. */
+export interface OrphanSelection {
+  /** From the list. With it, the request is rejected if the SCIM URL has changed since. */
+  connection_id?: string | null;
+  /** Their IDs in the application: 1 to 100. */
+  remote_ids: string[];
+}
+
+/** An account in an application that belongs to no allowed user. */
+export interface OrphanedAccount {
+  /** Missing if the application does not show it. Then the account may be active. */
+  active?: boolean;
+  /** The last request to deactivate it. */
+  deactivation?: OrphanDeactivation;
+  /** Its name for display. */
+  display_name?: string;
+  /** Its first email address. */
+  email?: string;
+  /** That user's username or email address. */
+  login?: string;
+  /** `leaver`, `no_access`, `unknown_user`, `not_linked` or `no_match`. */
+  reason: string;
+  /** Its ID in the application. */
+  remote_id: string;
+  /** The user whom it matches, or the unknown ID. */
+  user_id?: string;
+  /** Its `userName`. */
+  user_name?: string;
 }
 
 /** WebAuthn options. */
@@ -3977,13 +4092,18 @@ export interface ProvisionedUser {
   error_at?: string;
   /** Whether the user should be active in the application. */
   has_access: boolean;
+  /** The account that waits for confirmation. */
+  hold?: ProvisioningHold;
   /** The user's ID. */
   id: string;
   /** The username, else the email address. A deleted user has none. */
   login?: string;
   /** The user's ID in the application. */
   remote_id?: string;
-  /** `active`, `deactivated`, `pending` (something must still be sent), or `failed` (it is retried hourly). */
+  /**
+   * `active`, `deactivated`, `pending` (something must still be sent), `failed` (it is retried hourly), `held`, or
+   * `unverified` (nothing shows that an account was deactivated).
+   */
   state: string;
   /** The `userName` that was sent. */
   user_name?: string;
@@ -4035,6 +4155,16 @@ export interface ProvisioningAttribute {
   value?: unknown;
 }
 
+/** An account that is left alone until an administrator confirms it. */
+export interface ProvisioningHold {
+  /** `match` (it may be somebody else's), or `reactivation` (a restore may have brought a leaver back). */
+  reason: string;
+  /** The account's ID in the application. */
+  remote_id: string;
+  /** Since when it has been waiting (RFC 3339). */
+  since: string;
+}
+
 /** The changes. */
 export interface ProvisioningPatch {
   /** Replaces the attribute mappings. */
@@ -4056,20 +4186,32 @@ export interface ProvisioningPatch {
 
 /** What an application would be sent if its provisioning were active. */
 export interface ProvisioningPreview {
+  /** Whether all accounts of the application were read. */
+  complete: boolean;
   /** Whether the application has accepted the token and answered a search. */
   connected: boolean;
   /** Linked users who have lost access. */
   deactivated: ProvisioningTally;
   /** Why it has not. */
   error?: string;
+  /** Users whose link to an existing account would wait for confirmation. */
+  held_matches: ProvisioningTally;
+  /** Users whom a restore may have brought back. Their accounts stay inactive until you confirm them. */
+  held_reactivations: ProvisioningTally;
   /** Users who cannot be sent, by the attribute for which they have no value. */
   missing_values: MissingProvisioningValue[];
+  /** The number of active accounts that belong to no allowed user. */
+  orphans: number;
   /** Deactivated users who have access again. */
   reactivated: ProvisioningTally;
   /** Users who would be created there, or linked to an account with their name. */
   sent: ProvisioningTally;
   /** The number of linked users for whom nothing would be sent. */
   unchanged: number;
+  /** Accounts that stay active, and whose `externalId` is the ID of no user. */
+  unknown_users: ProvisioningTally;
+  /** Users without access whose accounts are not linked, and so stay active. */
+  unlinked_leavers: ProvisioningTally;
   /** Linked users whose attributes would be sent again. */
   updated: ProvisioningTally;
   /** Sentences for people, such as that `userName` is not the SAML `NameID`. */
@@ -4792,6 +4934,11 @@ export interface Settings {
    * managing it, or `*`. If not, the permissions of the role are enough.
    */
   strict_delegation: boolean;
+  /**
+   * Whether an offboarding stays open until each application is confirmed that the user was allowed but never
+   * opened.
+   */
+  strict_offboarding: boolean;
   /** Only for accounts of a client key: whether users need an API key of their own to be assigned a role. */
   strict_users: boolean;
   /**
@@ -4872,6 +5019,11 @@ export interface SettingsPatch {
    * managing it, or `*`. Disabling this setting requires `*`.
    */
   strict_delegation?: boolean | null;
+  /**
+   * Whether an offboarding stays open until each application is confirmed that the user was allowed but never
+   * opened.
+   */
+  strict_offboarding?: boolean | null;
   /** Only for accounts of a client key: whether users need an API key of their own to be assigned a role. */
   strict_users?: boolean | null;
   /**
@@ -5524,6 +5676,11 @@ export interface UserRecovery {
 
 /** A user, with the paths by which the user has access. */
 export interface UserWithAccess {
+  /**
+   * In the list of an application: the user's last sign-in to it (RFC 3339). Only the day (UTC) is exact. Missing
+   * if none is known.
+   */
+  last_used_at?: string;
   /** Each way in which the user has the access, the shortest first. The access ends only when all of them are gone. */
   paths: AccessPath[];
   /** Only if the paths are too many for a response: then one is listed. The CSV file has all. */
@@ -5893,6 +6050,10 @@ export interface ExportAdministratorsQuery {
    * approval.
    */
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /** Only users who have this role on `*`, directly or through a group. */
+  role?: string;
+  /** For an application: only users without a known sign-in to it in so many days. */
+  unused_days?: number;
 }
 
 export interface ExportClientUsersQuery {
@@ -5909,6 +6070,10 @@ export interface ExportClientUsersQuery {
    * approval.
    */
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /** Only users who have this role on `*`, directly or through a group. */
+  role?: string;
+  /** For an application: only users without a known sign-in to it in so many days. */
+  unused_days?: number;
 }
 
 export interface ExportGroupUsersQuery {
@@ -5925,6 +6090,10 @@ export interface ExportGroupUsersQuery {
    * approval.
    */
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /** Only users who have this role on `*`, directly or through a group. */
+  role?: string;
+  /** For an application: only users without a known sign-in to it in so many days. */
+  unused_days?: number;
 }
 
 export interface ExportRoleUsersQuery {
@@ -5941,6 +6110,10 @@ export interface ExportRoleUsersQuery {
    * approval.
    */
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /** Only users who have this role on `*`, directly or through a group. */
+  role?: string;
+  /** For an application: only users without a known sign-in to it in so many days. */
+  unused_days?: number;
 }
 
 export interface ExportUserAccessQuery {
@@ -5960,6 +6133,10 @@ export interface ListAdministratorsQuery {
    * approval.
    */
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /** Only users who have this role on `*`, directly or through a group. */
+  role?: string;
+  /** For an application: only users without a known sign-in to it in so many days. */
+  unused_days?: number;
   /**
    * The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a limited number
    * of users: it can be short or empty and still have a `next`.
@@ -5982,6 +6159,10 @@ export interface ListClientUsersQuery {
    * approval.
    */
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /** Only users who have this role on `*`, directly or through a group. */
+  role?: string;
+  /** For an application: only users without a known sign-in to it in so many days. */
+  unused_days?: number;
   /**
    * The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a limited number
    * of users: it can be short or empty and still have a `next`.
@@ -6004,6 +6185,10 @@ export interface ListGroupUsersQuery {
    * approval.
    */
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /** Only users who have this role on `*`, directly or through a group. */
+  role?: string;
+  /** For an application: only users without a known sign-in to it in so many days. */
+  unused_days?: number;
   /**
    * The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a limited number
    * of users: it can be short or empty and still have a `next`.
@@ -6026,6 +6211,10 @@ export interface ListRoleUsersQuery {
    * approval.
    */
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /** Only users who have this role on `*`, directly or through a group. */
+  role?: string;
+  /** For an application: only users without a known sign-in to it in so many days. */
+  unused_days?: number;
   /**
    * The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a limited number
    * of users: it can be short or empty and still have a `next`.
@@ -6161,7 +6350,40 @@ export interface ListUserRolesQuery {
   transitive?: boolean;
 }
 
+export interface ExportOffboardingQuery {
+  format: "csv";
+  /**
+   * `true`: `complete` also waits for the applications that were never opened. With the setting
+   * `strict_offboarding`, it always does.
+   */
+  strict?: boolean;
+}
+
+export interface GetOffboardingQuery {
+  /**
+   * `true`: `complete` also waits for the applications that were never opened. With the setting
+   * `strict_offboarding`, it always does.
+   */
+  strict?: boolean;
+}
+
 export interface ListOffboardingsQuery {
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ExportOrphanedAccountsQuery {
+  format: "csv";
+}
+
+export interface GetOrphanedAccountsQuery {
+  /** `next` from the previous part. */
+  cursor?: string;
+}
+
+export interface ListOrphanDeactivationsQuery {
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
   /** `next` from the previous page. */
@@ -6176,7 +6398,7 @@ export interface ListProvisionedGroupsQuery {
 }
 
 export interface ListProvisionedUsersQuery {
-  /** Only users in this state: `active`, `deactivated`, `pending` or `failed`. */
+  /** Only users in this state: `active`, `deactivated`, `pending`, `failed`, `held` or `unverified`. */
   state?: string;
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
