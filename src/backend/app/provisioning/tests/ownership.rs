@@ -106,7 +106,7 @@ async fn selected_orphans_are_deactivated_unless_they_are_linked_first() {
     world.application.reject_user(&email(2), Some(400));
 
     // The first is linked while it waits for its retry. The last is not selected.
-    world.application.queue_faults([Some(Fault::status(408))]);
+    world.application.queue_faults([None, Some(Fault::status(408))]);
     let queue = |remote_ids: &[String]| {
         Action::Provisioning(ProvisioningCommand::DeactivateOrphans {
             client: client(),
