@@ -89,7 +89,10 @@ class {prefix}Client({prefix}BaseClient):
 
 def method(operation: model.Operation, *, is_async: bool, is_pager: bool) -> str:
     name = re.sub("(?=[A-Z])", "_", operation.id.replace("OpenId", "Openid")).lower()
+    # Lists share their filters, so that of a role's users has `role` twice.
+    in_path = {field.name for field in operation.path_parameters}
     query = [field for field in operation.query if (operation.id, field.name) not in OMITTED]
+    query = [field for field in query if field.name not in in_path]
     about = [f"{operation.summary}.", operation.description, *map(described, [*operation.path_parameters, *query])]
     define, send = ("async def", "(await self._send(call))") if is_async else ("def", "self._send(call)")
     match operation.response:

@@ -2064,7 +2064,6 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
-        role: str | None = None,
         unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -2083,8 +2082,6 @@ class AsyncClient(AsyncBaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
-        `role`: Only users who have this role on `*`, directly or through a group.
-
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
@@ -2098,7 +2095,6 @@ class AsyncClient(AsyncBaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
-                "role": role,
                 "unused_days": unused_days,
             },
             is_transfer=True,
@@ -2404,7 +2400,6 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
-        role: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2425,8 +2420,6 @@ class AsyncClient(AsyncBaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
-        `role`: Only users who have this role on `*`, directly or through a group.
-
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
 
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
@@ -2444,7 +2437,6 @@ class AsyncClient(AsyncBaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
-                "role": role,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2459,7 +2451,6 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
-        role: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2476,7 +2467,6 @@ class AsyncClient(AsyncBaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
-                "role": role,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,

@@ -2021,7 +2021,6 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
-        role: str | None = None,
         unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -2040,8 +2039,6 @@ class Client(BaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
-        `role`: Only users who have this role on `*`, directly or through a group.
-
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
@@ -2055,7 +2052,6 @@ class Client(BaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
-                "role": role,
                 "unused_days": unused_days,
             },
             is_transfer=True,
@@ -2361,7 +2357,6 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
-        role: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2382,8 +2377,6 @@ class Client(BaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
-        `role`: Only users who have this role on `*`, directly or through a group.
-
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
 
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
@@ -2401,7 +2394,6 @@ class Client(BaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
-                "role": role,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2416,7 +2408,6 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
-        role: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2433,7 +2424,6 @@ class Client(BaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
-                "role": role,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
