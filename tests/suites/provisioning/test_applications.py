@@ -21,15 +21,16 @@ class UserStories:
         self.tenant.call("PATCH", "users/bo", {"last_name": "Married"})
         self.expect_active("amara", "bo")
 
-    def test_a_user_deleted_there_counts_as_deactivated(self):
+    def test_a_user_deleted_there_needs_a_confirmation(self):
+        """The token of another workspace would get the same 404."""
         self.tenant.create_users(["amara"], "Staff")
         self.provision()
         self.expect_links(active=1)
 
         self.app.delete_user("amara")
         self.tenant.call("POST", "users/amara/disable")
-        self.expect_links(deactivated=1)
-        self.expect_items("amara", is_complete=True, scim="verified")
+        self.expect_links(unverified=1)
+        self.expect_items("amara", is_complete=False, manual="no_match")
         self.assertEqual(self.app.list_all("/Users"), [])
 
     def test_reconciliation_deactivates_only_the_selected_account(self):
