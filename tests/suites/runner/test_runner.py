@@ -131,7 +131,7 @@ class Processes(unittest.TestCase):
 
         first = self.call_runner("--ci")
         self.assertEqual(first.returncode, 1)
-        self.assertIn("called with quick", first.stdout)
+        self.assertIn("bad.log\ncalled with quick\n\n== results", first.stdout)
         self.assertIn("test result: ok", first.stdout)
         self.assertNotIn("hidden", first.stdout)
         self.assertTrue(first.stdout.endswith("1 passed, 1 failed\n"))
