@@ -222,7 +222,15 @@ async fn without_a_leader_a_node_shows_what_it_knows() {
     let account = admin(&one, &operator).await;
     let (mut visitor, page) = enter(&one, &account, None).await;
     page.says("3 voters online, 2 needed").says("Add node");
-    assert!(!visitor.get("/users").await.text.contains("Degraded"));
+    // One slow sync on a busy disk counts as degraded until the next write.
+    let mut writes = 0;
+    eventually("no badge in the sidebar", async || {
+        writes += 1;
+        let name = format!("user-{writes}");
+        visitor.post("/new-user", &[("name", name.as_str()), ("password", PASSWORD)]).await.says(&name);
+        (!visitor.get("/users").await.text.contains("Degraded")).then_some(())
+    })
+    .await;
     own.nodes.pop().unwrap().stop().await;
     eventually("the badge in the sidebar", async || {
         visitor.get("/users").await.text.contains(">Degraded<").then_some(())

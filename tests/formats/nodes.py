@@ -118,10 +118,14 @@ def must(reply: Reply) -> Any:
     return reply.data
 
 
+# Each is used once, because a port looks free until its node has started. Other suites take theirs below 31,000.
+PORTS = iter(random.sample(range(31_000, 32_768), 1_000))
+
+
 def free_port() -> int:
     """One below those that the system gives to clients, so that none takes it while its node is stopped."""
     while True:
-        port = random.randrange(21_000, 31_000)
+        port = next(PORTS)
         with socket.socket() as listener:
             try:
                 listener.bind((HOST, port))
