@@ -45,7 +45,7 @@ pub use end_dates::ImportedEndDates;
 pub use grants::may_copy_role;
 pub use marks::arrived_at;
 pub(crate) use marks::{UserMark, forget_user};
-pub use recognition::{is_known_only_without_id, is_renumbered, needs_password};
+pub use recognition::{is_known_only_by_id, is_known_only_without_id, is_renumbered, needs_password};
 pub use record::{
     DetailedRecord, Digests, EmailState, Entry, ImportedGrantee, ImportedUser, Record, Unstated,
 };

@@ -5,7 +5,7 @@ use super::step::Step;
 use super::{EmailState, ImportedUser, Mode, Plan, Source};
 use crate::openid::{email, legacy_id};
 use crate::user::{self, User};
-use crate::{AccountId, Email, Read, Rejection, UserName, level};
+use crate::{AccountId, Email, Read, Rejection, UserId, UserName, level};
 
 /// Why a record with a known ID may be about somebody else.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -48,11 +48,47 @@ pub fn is_renumbered(
     mode: Mode,
     user: &ImportedUser,
 ) -> Result<bool, Rejection> {
+    if is_known_only_by_id(rows, account, source, user)? && find_main_holder(rows, account, user)?.is_some() {
+        return Ok(true);
+    }
+
     let Some(by_login) = find_mark_by_login(rows, account, source, mode, user)? else { return Ok(false) };
     if let Some((_, by_id)) = find_mark_in(rows, account, source, mode, user)? {
         return Ok(by_id.user != by_login.user);
     }
     Ok(!by_login.is_matched && legacy_id::of(rows, account, by_login.user)?.is_some())
+}
+
+/// Whether the ID names a user with another login. The record is then a rename, or about another person.
+pub fn is_known_only_by_id(
+    rows: &dyn Read,
+    account: AccountId,
+    source: &Source,
+    user: &ImportedUser,
+) -> Result<bool, Rejection> {
+    let has_login = user.name.is_some() || user.email.is_some();
+    let Some(id) = user.source_id.as_ref().filter(|_| has_login) else { return Ok(false) };
+    let Some((_, mark)) = marks::resolve_user(rows, account, marks::id_key(source, id))? else {
+        return Ok(false);
+    };
+
+    // Two people may share a mailbox, so usernames decide first.
+    let has_same_login = if mark.digests.name != 0 && user.digests.name != 0 {
+        mark.digests.name == user.digests.name
+    } else {
+        is_kept(mark.digests.email, user.digests.email)
+    };
+    Ok(!has_same_login && find_main_holder(rows, account, user)? != Some(mark.user))
+}
+
+/// Who has the record's username, or without one its email address.
+fn find_main_holder(
+    rows: &dyn Read,
+    account: AccountId,
+    new: &ImportedUser,
+) -> Result<Option<UserId>, Rejection> {
+    let login = new.name.as_ref().map_or_else(|| new.login(), UserName::as_str);
+    user::find_as_written(rows, account, login)
 }
 
 fn find_mark_by_login(
@@ -129,8 +165,7 @@ fn find_numbered_mark(
         return Ok(None);
     }
 
-    let login = new.name.as_ref().map_or_else(|| new.login(), UserName::as_str);
-    let Some(holder) = user::find_as_written(rows, account, login)? else { return Ok(None) };
+    let Some(holder) = find_main_holder(rows, account, new)? else { return Ok(None) };
     let Some(id) = legacy_id::of(rows, account, holder)? else { return Ok(None) };
     let Some(row) = user::find(rows, account, holder)? else { return Ok(None) };
     // A stranger may have registered the address at the source.

@@ -153,7 +153,15 @@ impl Table<'_> {
 
             let field = field_at(header, index, rows);
             let choices = if keys.insert(header::key(heading)) {
-                list_choices(field, field_at(&by_heading, index, rows))
+                let usual = field_at(&by_heading, index, rows);
+                let mut choices = list_choices(field, usual);
+                if usual == Field::Id
+                    && by_heading.reads_any_id
+                    && rows.iter().any(|row| logins::may_be_row_number(Cells::new(&by_heading, row)))
+                {
+                    offer_assigned_id(&mut choices, header.column_at(index));
+                }
+                choices
             } else {
                 vec![FieldChoice { label: field.names().1, field: None, is_selected: true }]
             };
@@ -211,6 +219,20 @@ fn list_choices(selected: Field, by_heading: Field) -> Vec<FieldChoice> {
         FieldChoice { label, field: (field != by_heading).then_some(name), is_selected: field == selected }
     };
     fields.into_iter().map(choice).collect()
+}
+
+/// The heading alone gives an ID that renames nobody.
+fn offer_assigned_id(choices: &mut Vec<FieldChoice>, column: Option<&header::Column>) {
+    let is_selected =
+        column.is_some_and(|column| column.field == Field::Id && column.origin == Origin::Assigned);
+    for choice in &mut *choices {
+        choice.is_selected &= !is_selected;
+    }
+    choices.push(FieldChoice {
+        label: "ID (can rename users)",
+        field: Some(Field::Id.names().0),
+        is_selected,
+    });
 }
 
 const SHOWN_ROWS: usize = 5;

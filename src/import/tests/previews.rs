@@ -103,3 +103,16 @@ fn only_tables_have_a_preview() {
     }
     assert!(preview("a@x.io,KettleOnShelf9\nb@x.io,KettleOnShelf8\n", &[]).is_none());
 }
+
+#[test]
+fn the_id_of_a_named_source_is_assigned_only_on_request() {
+    let files = [File { name: "f", bytes: b"ID,Email\n7,m@x.io\n" }];
+
+    for columns in [vec![], vec![("ID".to_owned(), "id".to_owned())]] {
+        let is_assigned = !columns.is_empty();
+        let shown = crate::preview(&files, &Options { columns, is_source_named: true, ..options() }).unwrap();
+
+        assert!(shown.columns[0].choices.iter().any(|choice| choice.field == Some("id")));
+        assert_eq!(fields(&shown)[0].ends_with("=id"), is_assigned);
+    }
+}

@@ -25,7 +25,7 @@ async fn the_id_decides_in_a_named_source_and_earlier_users_are_recognized() {
 
     for (file, expected) in [
         ("id,email,status\n7,ada@example.com,active\n", [1, 0, 0, 0]),
-        ("id,email,status\n7,byron@example.com,disabled\n", [0, 1, 0, 0]),
+        ("id,email,status\n7,byron@example.com,disabled\n", [0, 1, 0, 1]),
         // As an earlier release has read it.
         ("username,email\nolu,olu@example.com\n", [1, 0, 0, 0]),
         ("id,username,email\n8,olu,adeyemi@example.com\n", [0, 1, 0, 0]),
@@ -33,6 +33,8 @@ async fn the_id_decides_in_a_named_source_and_earlier_users_are_recognized() {
         let import = account.import(&world, "source=hr&update=true").file("hr.csv", file).run().await;
         assert_eq!(counts(&import), expected, "{file}");
     }
+    let ada = account.ask(&world, 1, "GET", "/users/ada@example.com").await.is(200);
+    assert_eq!(ada.text("status"), "disabled");
 }
 
 #[tokio::test]
@@ -68,4 +70,27 @@ async fn a_second_row_with_another_number_disables_the_leaver() {
 
     account.import(&world, "source=hr").file("hr.csv", file).run().await;
     assert_eq!(account.ask(&world, 1, "GET", "/users/ada").await.is(200).text("status"), "disabled");
+}
+
+#[tokio::test]
+async fn only_an_assigned_id_renames_a_user() {
+    let world = World::new();
+
+    for row in ["R-11,olu,olu@example.com,", "R-11,olu,shop@example.com,"] {
+        let account = world.account().await;
+        let upload = |row: &str| {
+            account
+                .import(&world, "source=hr&update=true")
+                .file("hr.csv", format!("ID,username,email,groups\n{row}\n"))
+        };
+        upload("R-11,ada,shop@example.com,Sales").run().await;
+        let ada = account.ask(&world, 1, "GET", "/users/ada").await.is(200).text("id");
+
+        let import = upload(row).run().await;
+        assert_eq!(counts(&import), [0, 0, 0, 1], "{row}");
+        assert!(account.report(&world, &import).await[0].starts_with("2 id_reused"));
+
+        upload(row).field("columns", "ID=id").run().await;
+        assert_eq!(account.ask(&world, 1, "GET", "/users/olu").await.is(200).text("id"), ada);
+    }
 }

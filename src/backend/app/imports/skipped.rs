@@ -8,7 +8,7 @@ use super::repetitions::Kind;
 use super::screen::{Screen, record};
 use super::user::{MAX_ID_BYTES, email_state, parse_logins, unstated_parts};
 use crate::auth::mint::Mint;
-use crate::domain::import::{DetailedRecord, Digests, ImportedUser};
+use crate::domain::import::{DetailedRecord, Digests, Entry, ImportedUser, Unstated};
 use crate::domain::{Email, UserId, UserName, group, level};
 
 impl Screen<'_> {
@@ -106,6 +106,15 @@ impl Screen<'_> {
         let mut unstated = unstated_parts(user);
         let detail =
             |entry, unstated| DetailedRecord { unstated, is_skipped: true, ..record(user.position, entry) };
+        if self.may_be_another_person(user, &skipped)? {
+            // A renamed leaver must not stay active. If it was somebody else, the next import enables them again.
+            if user.is_disabled {
+                let only_status = Unstated { groups: true, roles: true, ..unstated };
+                self.users.push(&detail(Entry::User(Box::new(skipped)), only_status), None);
+            }
+            return Ok(());
+        }
+
         let entry = self.user_entry(user, skipped.clone())?;
         if self.users.push(&detail(entry, unstated), None) {
             return Ok(());

@@ -76,6 +76,11 @@ impl Screen<'_> {
         };
         new.digests = self.digests(&new, user.password.as_ref())?;
         self.review_list_id(user, &mut new)?;
+        if self.may_be_another_person(user, &new)? {
+            self.skip(position, "id_reused", &login, OTHER_LOGIN.to_owned());
+            return self.push_skipped(user, new.name, new.email);
+        }
+
         let (form, is_claimed) =
             (user.password.as_ref().map(hash::form_name), new.email_state == EmailState::Claimed);
         self.repetitions.note_user(position, &new, user.password.as_ref());
@@ -116,8 +121,7 @@ impl Screen<'_> {
             return Ok(());
         }
 
-        let source =
-            Source { format: Label::parse(file::Format::Csv.name())?, name: self.new.source_name.clone() };
+        let source = self.list_source()?;
         let view = self.app.cluster.view();
 
         self.is_renumbered |= import::is_renumbered(&view, self.account, &source, self.new.mode, new)?;
@@ -125,6 +129,21 @@ impl Screen<'_> {
             new.source_id = None;
         }
         Ok(())
+    }
+
+    /// No value shows that an ID is more than a row number. So unless its column is assigned, it renames nobody.
+    pub(super) fn may_be_another_person(&self, user: &User, new: &ImportedUser) -> Result<bool, Failure> {
+        Ok(user.has_list_id
+            && import::is_known_only_by_id(
+                &self.app.cluster.view(),
+                self.account,
+                &self.list_source()?,
+                new,
+            )?)
+    }
+
+    fn list_source(&self) -> Result<Source, Rejection> {
+        Ok(Source { format: Label::parse(file::Format::Csv.name())?, name: self.new.source_name.clone() })
     }
 
     fn count_unstated(&mut self, unstated: Unstated) {
@@ -322,5 +341,8 @@ fn language(tag: &str) -> Option<Label> {
 pub(super) const MAX_ID_BYTES: usize = 1024;
 const NEEDS_UPGRADE: &str =
     "The user has an end date. Finish the upgrade of the cluster, and import the file again.";
+const OTHER_LOGIN: &str = "An earlier import had this ID with another username or email address, so this may be another \
+                           person. If the IDs identify the users, assign their column, as in --column \"ID=id\". If they \
+                           only number the rows, use --column \"ID=ignore\".";
 const BAD_EMAIL: &str = "The email address does not have the form name@example.com. Correct it in the file.";
 const BAD_NAME: &str = "A username has 1 to 128 ASCII letters, digits and _ - . @ + : |, and is neither a UUID nor a reserved word such as `me`.";
