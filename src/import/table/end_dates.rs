@@ -22,13 +22,14 @@ pub(super) fn read(cells: Cells<'_>, user: &mut User, out: &mut Output<'_>) -> R
 
         let Some(end) = parse(column.field, cells.value(column)) else { continue };
         user.end_dates.add(end);
-        if let End::Either(earlier, _) = end
+        if let End::Either(earlier, later) = end
             && !user.is_disabled
         {
             let detail = format!(
-                "The date in {} can mean two days, so the earlier one counts: {}. Write it as 2030-12-31.",
+                "The date in {} can mean {} or {}, so the earlier one counts. Write it as 2030-12-31.",
                 column.describe(),
-                export::time(earlier)
+                export::time(earlier),
+                export::time(later)
             );
             out.warn(user.position, "end_date_ambiguous", user.login(), detail)?;
         }

@@ -75,3 +75,11 @@ fn another_column_of_dates_is_offered_as_end_dates() {
         "{problem:?}"
     );
 }
+
+#[test]
+fn the_warning_of_an_ambiguous_date_names_both_days() {
+    let read = read_all(&["email,End date\na@x.io,03/04/2036\n"]);
+    let [problem] = read.problems()[..] else { panic!("{:?}", read.lines()) };
+
+    assert!(problem.detail.contains("2036-03-04") && problem.detail.contains("2036-04-03"), "{problem:?}");
+}
