@@ -28,7 +28,9 @@ use crate::openid::email;
 use crate::openid::mapping::Source;
 use crate::rows::{encode, from_bytes, tables};
 use crate::user::{self, User, UserStatus, attributes};
-use crate::{AccountId, Context, Principal, Read, Rejection, UserId, directory, is_same_address, level};
+use crate::{
+    AccountId, Context, Principal, Read, Rejection, UserId, directory, import, is_same_address, level,
+};
 
 /// Some values of one user.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -214,19 +216,36 @@ fn find_untrusted(rows: &dyn Read, account: AccountId, user: &User) -> Result<Us
         return Ok(row.value);
     }
 
-    if let Some(authors) = origin::authors_of(rows, account, user.id)?.filter(Authors::may_read_email) {
-        let mut is_trusted = !authors.has_unknown;
-        for principal in &authors.principals {
-            is_trusted = is_trusted && may_provision(rows, account, principal, None)?;
-        }
-        if !is_trusted {
-            // An import dates its confirmation before the user's creation.
-            let has_confirmation =
-                mail::confirmed_email(rows, account, user)?.is_some_and(|one| one.at < authors.since);
-            return Ok(UserValues { has_confirmation, ..list_all(rows, account, user.id)? });
-        }
+    let own = UserValues { has_email: email::is_own(rows, account, user)?, ..UserValues::default() };
+    let Some(authors) = origin::authors_of(rows, account, user.id)? else { return Ok(own) };
+    let mut is_trusted = !authors.has_unknown;
+    for principal in &authors.principals {
+        is_trusted = is_trusted && may_provision(rows, account, principal, None)?;
     }
-    Ok(UserValues { has_email: email::is_own(rows, account, user)?, ..UserValues::default() })
+    if is_trusted {
+        return Ok(own);
+    }
+
+    let has_id = may_have_imported(rows, account, &authors, user)?;
+    if !authors.may_read_email() {
+        return Ok(UserValues { has_id, ..own });
+    }
+
+    // An import dates its confirmation before the user's creation.
+    let has_confirmation =
+        mail::confirmed_email(rows, account, user)?.is_some_and(|one| one.at < authors.since);
+    Ok(UserValues { has_id, has_confirmation, ..list_all(rows, account, user.id)? })
+}
+
+/// No row leads from a user to its import. So in an account with imports, every user whom these authors have created counts.
+fn may_have_imported(
+    rows: &dyn Read,
+    account: AccountId,
+    authors: &Authors,
+    user: &User,
+) -> Result<bool, Rejection> {
+    let arrival = import::arrived_at(rows, account, user.id)?.unwrap_or(user.created_at);
+    Ok(authors.since <= arrival && tables::IMPORTED_USER.count(rows, account, &[], 1) > 0)
 }
 
 fn is_caller_trusted(context: &Context<'_>) -> Result<bool, Rejection> {

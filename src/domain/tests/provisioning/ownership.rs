@@ -4,6 +4,7 @@ use super::*;
 use crate::credential::Cause;
 use crate::credential::table::ProvisionedAccounts;
 use crate::effective::Grantor;
+use crate::import::{Digests, UserMark};
 use crate::provisioning::orphans::{self, DEACTIVATE_ORPHAN, OrphanResult};
 use crate::provisioning::{Evidence, Finding, HOLD_USER, Hold, HoldReason, LINK_USER, Outcome};
 use crate::user::attributes::Attributes;
@@ -108,6 +109,27 @@ fn an_imported_id_is_trusted_only_if_its_author_is() {
                 guard::run(context, &import, |context| user::store_new(context, &new, None))
             })
             .unwrap();
+        assert_eq!(
+            provisioning::is_match_trusted(&stage.rows, stage.account, id, &Source::Id),
+            Ok(is_trusted)
+        );
+
+        // The last release has left only the authors and a mark.
+        let mark = UserMark {
+            user: id,
+            is_matched: false,
+            epoch: 0,
+            password_set_at: None,
+            is_disabled: false,
+            is_verified: false,
+            digests: Digests::default(),
+            groups: Vec::new(),
+            roles: Vec::new(),
+        };
+        let key = *id.uuid().as_bytes();
+        tables::UNTRUSTED_VALUES.set(&mut stage.rows, stage.account, &key, None).unwrap();
+        tables::IMPORT_ARRIVAL.put(&mut stage.rows, stage.account, &key, &stage.at).unwrap();
+        tables::IMPORTED_USER.put(&mut stage.rows, stage.account, &key, &mark).unwrap();
         assert_eq!(
             provisioning::is_match_trusted(&stage.rows, stage.account, id, &Source::Id),
             Ok(is_trusted)
