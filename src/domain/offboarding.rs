@@ -7,7 +7,8 @@
 //! | [`remote_accounts`] | remembers the accounts that an earlier client or provisioning has left active |
 //! | [`assumed`] | stands in for the uses from before the upgrade, and for those that a restore has lost |
 //! | [`allowed`] | finds the applications that admitted a leaver |
-//! | [`notes`] | stores these, and the logins of those who confirm |
+//! | [`notes`] | stores these |
+//! | [`logins`] | keeps and erases the logins of those who confirm |
 //! | [`last_use`] | the day of the last sign-in to each application |
 //! | [`items`] | derives the state of each application from the rows |
 //! | [`record`] | stores what cannot be derived: when access ended, and who confirmed what |
@@ -29,6 +30,7 @@ mod command;
 pub mod items;
 pub mod last_use;
 mod links;
+pub mod logins;
 pub mod logouts;
 pub mod notes;
 pub mod record;

@@ -31,13 +31,25 @@ pub enum DirectGrant {
     Role(RoleName),
 }
 
-/// All applications, each with the time of its creation and its rule. They are read once, when the first user needs them.
+/// The applications, each with the time of its creation and its rule. They are read once, when the first user needs them.
 #[derive(Default)]
 pub(super) struct Rules(Option<Vec<(ClientId, Timestamp, Access)>>);
 
 /// How long a lost group or role counts.
 pub const LOSSES_KEPT: Lifetime = Lifetime::from_secs(7 * 86_400);
 const MAX_LOSSES: usize = 200;
+
+/// The most applications that are judged and stored for each of a command's leavers.
+pub(crate) const MAX_APPLICATIONS: usize = 1_000;
+/// One entry stands for all further ones. It admits everyone, so a strict offboarding stays open until it is confirmed.
+pub(crate) const FURTHER_ID: &str = "conclave-further-applications";
+pub(super) const FURTHER_NAME: &str = "Further applications (too many to list)";
+
+impl LostGrant {
+    fn counts_at(&self, at: Timestamp) -> bool {
+        at < self.at.plus(LOSSES_KEPT)
+    }
+}
 
 impl Rules {
     /// The applications that existed at that time, and admit the user now or did shortly before it.
@@ -97,13 +109,12 @@ pub(super) fn note_losses(
 
     let at = context.at;
     notes::edit(context, id, |notes| {
-        notes.lost.retain(|lost| at < lost.at.plus(LOSSES_KEPT) && !grants.contains(&lost.grant));
+        notes.lost.retain(|lost| lost.counts_at(at) && !grants.contains(&lost.grant));
         notes.lost.extend(grants.into_iter().map(|grant| LostGrant { grant, at }));
 
         let excess = notes.lost.len().saturating_sub(MAX_LOSSES);
         notes.lost.drain(..excess);
-    })?;
-    Ok(())
+    })
 }
 
 /// All groups and roles that the recent losses gave.
@@ -115,8 +126,7 @@ fn expand_losses(
 ) -> Result<(nested::Reached, BTreeSet<RoleName>), Rejection> {
     let mut groups = Vec::new();
     let mut roles = BTreeSet::new();
-    for lost in notes::of(rows, account, user)?.lost.into_iter().filter(|lost| at < lost.at.plus(LOSSES_KEPT))
-    {
+    for lost in notes::of(rows, account, user)?.lost.into_iter().filter(|lost| lost.counts_at(at)) {
         match lost.grant {
             DirectGrant::Group(group) => groups.push(group),
             DirectGrant::Role(role) => {
@@ -136,10 +146,16 @@ fn list_rules(rows: &dyn Read, account: AccountId) -> Result<Vec<(ClientId, Time
     for client in client::list(rows, account, None, usize::MAX)?.into_iter().map(|row| row.value) {
         let has_users = !assumed::ways_into(rows, account, &client)?.is_empty()
             || provisioning::is_provisioned(rows, account, &client.id);
-        if has_users && uses::is_application(&client.id) {
-            let rule = access::of(rows, account, &client.id)?.unwrap_or_else(Access::open);
-            rules.push((client.id, client.created_at, rule));
+        if !has_users || !uses::is_application(&client.id) {
+            continue;
         }
+        if rules.len() == MAX_APPLICATIONS {
+            rules.push((ClientId::parse(FURTHER_ID)?, Timestamp(0), Access::open()));
+            break;
+        }
+
+        let rule = access::of(rows, account, &client.id)?.unwrap_or_else(Access::open);
+        rules.push((client.id, client.created_at, rule));
     }
     Ok(rules)
 }

@@ -7,7 +7,7 @@ use super::assumed::{AssumedUse, Candidates};
 use super::links::{self, LinkChange};
 use super::notes::{self, OffboardingNotes};
 use super::record::{self, Offboarding};
-use super::remote_accounts;
+use super::{logins, remote_accounts};
 use crate::guard::{Change, Diff};
 use crate::openid::client::ClientId;
 use crate::rows::tables;
@@ -71,9 +71,10 @@ impl StatusChanges {
             allowed::note_losses(context, user, grants)?;
         }
         for Leaver { user, assumed, allowed } in self.leavers {
-            notes::edit(context, user, |notes| {
-                *notes = OffboardingNotes { allowed, ..OffboardingNotes::default() };
-            })?;
+            notes::edit(context, user, |notes| *notes = OffboardingNotes { lost: Vec::new(), allowed })?;
+            // A restore may have enabled the user, and left an earlier offboarding.
+            logins::erase_all(context, user)?;
+
             let offboarding = Offboarding::new(context.rows, context.account, user, context.at, assumed)?;
             record::save(context, user, &offboarding)?;
         }

@@ -3,13 +3,13 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::allowed::Rules;
+use super::allowed::{FURTHER_ID, FURTHER_NAME, Rules};
 use super::assumed::AssumedUse;
 use super::logouts::{self, LastLogout, LogoutFailure};
 use super::record::Offboarding;
 use super::remote_accounts::{self, RemoteAccounts};
 use super::uses::{self, RemoteUser, Use, Way};
-use super::{links, notes};
+use super::{links, logins, notes};
 use crate::openid::client::{self, Client, ClientId};
 use crate::openid::logout;
 use crate::{AccountId, Label, Principal, Read, Rejection, Timestamp, UserId, level};
@@ -202,17 +202,19 @@ pub(super) fn list_unopened(
     let at = offboarding.map_or(now, |offboarding| offboarding.ended_at);
     let noted = notes::of(rows, account, user)?.allowed.filter(|_| offboarding.is_some());
     let mut allowed = noted.map_or_else(|| clients.rules.select_for(rows, account, user, at), Ok)?;
-    for item in items {
+    // A client that has taken this ID must not hide the further applications.
+    for item in items.iter().filter(|item| item.client.as_str() != FURTHER_ID) {
         allowed.remove(&item.client);
     }
 
     let channel = Channel::Manual;
     let mut unopened = Vec::new();
     for id in allowed {
-        let name = clients
-            .find(rows, account, &id, at)?
-            .map_or(id.as_str(), |client| client.name.as_str())
-            .to_owned();
+        let name = match clients.find(rows, account, &id, at)? {
+            _ if id.as_str() == FURTHER_ID => FURTHER_NAME.to_owned(),
+            Some(client) => client.name.to_string(),
+            None => id.to_string(),
+        };
         let state = apply_confirmation(offboarding, &id, at, State::Pending(Delay::NeverOpened));
         let proof = find_proof(rows, account, user, (channel, &state), None)?;
         unopened.push(Item { client: id, name, channel, state, is_assumed: false, proof });
@@ -327,7 +329,7 @@ fn find_proof(
 ) -> Result<Option<Proof>, Rejection> {
     let State::Ended { at, confirmed_by } = *state else { return Ok(None) };
     Ok(Some(match (confirmed_by, channel) {
-        (Some(by), _) => Proof::Confirmed { login: notes::find_login(rows, account, user, by)? },
+        (Some(by), _) => Proof::Confirmed { login: logins::find(rows, account, user, by)? },
         (None, Channel::Conclave) => Proof::Verified { at },
         (None, Channel::Scim) => verified_at.map_or(Proof::Told, |at| Proof::Verified { at }),
         (None, Channel::BackchannelLogout | Channel::Manual) => Proof::Told,

@@ -11,7 +11,7 @@ use uuid::Uuid;
 use super::allowed::Rules;
 use super::assumed::{self, AssumedUse, Candidates};
 use super::items::{self, Clients, Item};
-use super::{logouts, notes, tokens, uses};
+use super::{logins, logouts, notes, tokens, uses};
 use crate::openid::client::ClientId;
 use crate::rows::tables;
 use crate::user::{self, User, UserStatus};
@@ -244,7 +244,7 @@ pub(super) fn reconcile(context: &mut Context<'_>, users: &BTreeSet<UserId>) -> 
             Phase::Active(_) => reset(context, user)?,
             Phase::Stored(_, stored) => {
                 let items = stored.list_items(context.rows, context.account, user, clients)?;
-                let is_erased = notes::erase_logins(context, user)?;
+                let is_erased = logins::erase_expired(context, user)?;
                 update(context, user, stored, items, clients)? || is_erased
             }
             Phase::Draft(found) => {
@@ -295,7 +295,7 @@ fn keep_allowed(context: &mut Context<'_>, user: UserId, ended_at: Timestamp) ->
     }
 
     let allowed = Rules::default().select_for(context.rows, context.account, user, ended_at)?;
-    notes::edit(context, user, |notes| notes.allowed = Some(allowed)).map(drop)
+    notes::edit(context, user, |notes| notes.allowed = Some(allowed))
 }
 
 /// Ends the open items of one application. The guard does the rest, so that `user.offboarded` follows the record of this command.
@@ -327,7 +327,7 @@ pub(super) fn confirm(
     }
 
     keep_allowed(context, user, offboarding.ended_at)?;
-    notes::keep_login(context, user, confirmation.by)?;
+    logins::keep(context, user, confirmation.by)?;
     offboarding.confirmations.retain(|earlier| earlier.client != confirmation.client);
     offboarding.confirmations.push(confirmation);
     save(context, user, &offboarding)?;
@@ -343,6 +343,7 @@ pub(super) fn reset(context: &mut Context<'_>, user: UserId) -> Result<bool, Rej
     tables::USER_OFFBOARDING.delete(context.rows, context.account, user.uuid().as_bytes());
     set_open(context, user, false)?;
     notes::clear(context, user)?;
+    logins::erase_all(context, user)?;
     logouts::forget_failures(context, user)?;
     Ok(true)
 }
@@ -413,5 +414,6 @@ fn erase(context: &mut Context<'_>, user: UserId) -> Result<bool, Rejection> {
     let has_uses = uses::has_any(context.rows, context.account, user);
     uses::erase_all(context, user)?;
     tokens::erase_dropped(context, user);
+    notes::erase(context, user);
     Ok(reset(context, user)? || has_uses)
 }

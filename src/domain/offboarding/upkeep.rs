@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::items::Clients;
 use super::record::{self, Phase};
-use super::{notes, uses};
+use super::{logins, uses};
 use crate::rows::tables;
 use crate::{AccountId, Read, Rejection, Timestamp, UserId, user};
 
@@ -54,7 +54,7 @@ fn is_outdated(
         Phase::Active(_) => record::is_stored(rows, account, user),
         Phase::Stored(..) => {
             find_report()?.is_some_and(|report| report.is_complete() == record::is_open(rows, account, user))
-                || !notes::list_erased(rows, account, user)?.is_empty()
+                || !logins::list_expired(rows, account, user)?.is_empty()
         }
         Phase::Draft(_) => find_report()?.is_some_and(|report| !report.items.is_empty()),
         Phase::Removed | Phase::Expired => true,

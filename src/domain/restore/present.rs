@@ -276,7 +276,7 @@ has_times! {
     Finding { at } but { outcome };
     Hold { since } but { reason, remote_id };
     RemoteAccounts { verified_at } but { latest, has_unlinked, was_linked, has_own_account };
-    OffboardingNotes { lost } but { allowed, logins };
+    OffboardingNotes { lost } but { allowed };
     LostGrant { at } but { grant };
     UserMark { password_set_at } but { user, is_matched, epoch, is_disabled, is_verified, digests, groups, roles };
 }

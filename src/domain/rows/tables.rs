@@ -53,6 +53,7 @@ use crate::mail::outbox::Mail;
 use crate::mail::server::{MailServer, OAuthClient};
 use crate::mail::text::MailText;
 use crate::membership::Membership;
+use crate::offboarding::logins::ConfirmerLogin;
 use crate::offboarding::notes::OffboardingNotes;
 use crate::offboarding::record::Offboarding;
 use crate::offboarding::remote_accounts::RemoteAccounts;
@@ -476,6 +477,8 @@ tables! {
     OFFBOARDING_NOTES: OffboardingNotes = 0x5f, since EVIDENCE, restore KeepCurrent, times shift;
     /// By user id, then client id: only beside an `APPLICATION_USE`.
     LAST_USE: Timestamp = 0x66, since EVIDENCE, restore KeepCurrent, times shift;
+    /// By user id, then who has confirmed: only beside a `USER_OFFBOARDING`.
+    CONFIRMER_LOGIN: ConfirmerLogin = 0x6e, since EVIDENCE, restore KeepCurrent, times none;
     /// The setting `strict_offboarding`.
     STRICT_OFFBOARDING: bool = 0x67, since EVIDENCE, restore FromBackup, times none;
     /// By group id, then the id of a group inside it.

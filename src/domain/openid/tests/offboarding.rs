@@ -1,5 +1,6 @@
 //! Tests what an offboarding says about each application, and when it is complete.
 
+mod erasure;
 mod evidence;
 
 use super::logouts::signed_in;

@@ -5,6 +5,7 @@ use super::variants_of;
 use crate::offboarding::OffboardingCommand;
 use crate::offboarding::allowed::{DirectGrant, LostGrant};
 use crate::offboarding::assumed::AssumedUse;
+use crate::offboarding::logins::ConfirmerLogin;
 use crate::offboarding::logouts::{Delivery, LastLogout, LogoutFailure};
 use crate::offboarding::notes::OffboardingNotes;
 use crate::offboarding::record::{Confirmation, Offboarding};
@@ -62,8 +63,11 @@ pub(super) fn notes() -> OffboardingNotes {
     OffboardingNotes {
         lost: vec![LostGrant { grant: DirectGrant::Group(group()), at: at() }],
         allowed: Some([client()].into()),
-        logins: [(Principal::User(user()), "alice".to_owned())].into(),
     }
+}
+
+pub(super) fn confirmer_login() -> ConfirmerLogin {
+    ConfirmerLogin { by: Principal::User(user()), login: "alice".to_owned() }
 }
 
 pub(super) fn lines(text: &mut String) {

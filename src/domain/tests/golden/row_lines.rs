@@ -233,6 +233,7 @@ pub(super) fn lines(text: &mut String) {
         DROPPED_TOKENS(b"id") = offboarding::stored().ended_at;
         USER_OFFBOARDING(b"id") = offboarding::stored();
         OFFBOARDING_NOTES(b"id") = offboarding::notes();
+        CONFIRMER_LOGIN(b"path") = offboarding::confirmer_login();
         LAST_USE(b"path") = offboarding::stored().ended_at;
         LINK_EVIDENCE(&[7; 32]) = provisioning::evidence();
         ORPHAN(b"path") = provisioning::orphan();

@@ -1,9 +1,10 @@
 //! Tests that only evidence ends an item, and which applications are listed without a use.
 
 use super::*;
-use crate::offboarding::allowed::LOSSES_KEPT;
+use crate::offboarding::allowed::{FURTHER_ID, LOSSES_KEPT, MAX_APPLICATIONS};
 use crate::offboarding::items::Proof as ItemProof;
-use crate::offboarding::{last_use, notes};
+use crate::offboarding::last_use;
+use crate::openid::access::Access;
 use crate::provisioning::{Evidence, Finding, Hold, HoldReason, LinkOrigin, Outcome};
 use crate::restore::{Renewal, renew};
 use crate::sign_in::SignInSetting;
@@ -29,6 +30,17 @@ fn to_do(delay: Delay) -> (Channel, State) {
 }
 
 impl World {
+    /// Copies of `orders`, whose IDs come before it.
+    fn add_applications(&mut self, count: usize, rule: &Access) {
+        let original = client::find(&self.rows, account(), &orders()).unwrap().unwrap().value;
+        for number in 0..count {
+            let id = format!("app-{number:05}");
+            let copy = Client { id: ClientId::parse(&id).unwrap(), ..original.clone() };
+            tables::OPENID_CLIENT.put(&mut self.rows, account(), id.as_bytes(), &copy).unwrap();
+            tables::CLIENT_ACCESS.put(&mut self.rows, account(), id.as_bytes(), rule).unwrap();
+        }
+    }
+
     fn store_link(&mut self, remote_id: Option<&str>, progress: Progress, evidence: Evidence) {
         let link = UserLink {
             remote_id: remote_id.map(str::to_owned),
@@ -144,6 +156,41 @@ fn an_unopened_application_is_always_listed_but_counts_only_if_strict() {
 }
 
 #[test]
+fn the_growth_of_an_offboarding_with_the_applications_is_bounded() {
+    let count_bytes = |world: &World| world.rows.rows.values().map(|row| row.value.len()).sum::<usize>();
+    let [few, many] = [MAX_APPLICATIONS, 2 * MAX_APPLICATIONS].map(|count| {
+        let mut world = admitted();
+        world.add_applications(count, &Access::open());
+
+        let before = count_bytes(&world);
+        world.switch(DISABLE);
+        count_bytes(&world) - before
+    });
+    assert_eq!(few, many);
+}
+
+#[test]
+fn applications_beyond_the_bound_keep_a_strict_offboarding_open() {
+    for (others, listed) in [(MAX_APPLICATIONS - 1, "orders"), (MAX_APPLICATIONS, FURTHER_ID)] {
+        let mut world = admitted();
+        world.act(Action::ChangeSignIn(vec![SignInSetting::StrictOffboarding(true)]));
+        world.add_applications(others, &Access::default());
+        world.switch(DISABLE);
+        world.system(OpenIdCommand::DeleteClient { client: orders() }).unwrap();
+
+        let client = world.find_report().unwrap().unopened.remove(0).client;
+        assert_eq!((client.as_str(), world.is_listed()), (listed, true));
+
+        world.sign_in(1, 1);
+        let by = Actor::SignedIn { principal: Principal::User(user(1)), session: session(1) };
+        world
+            .execute(by, Action::Offboarding(OffboardingCommand::Confirm { user: user(2), client }))
+            .unwrap();
+        assert!(!world.is_listed());
+    }
+}
+
+#[test]
 fn a_group_that_was_removed_shortly_before_counts() {
     for (later_ms, count) in [(DAY_MS, 1), (LOSSES_KEPT.0, 0)] {
         let mut world = admitted();
@@ -176,7 +223,7 @@ fn the_login_of_a_confirmation_outlasts_a_new_name_but_not_its_erasure() {
     world.act(Action::DeleteUser { user: user(3) });
     assert_eq!(world.find_report().unwrap().items[0].proof, Some(ItemProof::Confirmed { login: None }));
     world.run_upkeep();
-    assert!(notes::of(&world.rows, account(), user(2)).unwrap().logins.is_empty());
+    assert_eq!(tables::CONFIRMER_LOGIN.count(&world.rows, account(), &[], 1), 0);
 }
 
 #[test]
