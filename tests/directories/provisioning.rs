@@ -3,6 +3,7 @@
 mod access_views;
 mod large_groups;
 mod listener;
+mod mappings;
 mod quirks;
 mod reconciliation;
 
