@@ -7,14 +7,16 @@
 //! |---|---|---|
 //! | compare | finds who needs a request, stores waiting deactivations and the status | `compare`, `status` |
 //! | deactivate | sends deactivations | `deactivate` |
-//! | update | sends all other requests | `users`, `linking`, `restore`, `members`, `groups`, `orphans` |
+//! | update | sends all other requests | `users`, `linking`, `creation`, `restore`, `members`, `groups`, `orphans` |
 //!
 //! # Why deactivations have a lane of their own
 //! Going first in one queue is not enough: the request that is on its way may take 15 seconds, and listing a large group takes
 //! many requests. So an application gets up to two requests at a time, but never two about the same user's account.
 
+mod account_index;
 mod agenda;
 mod compare;
+mod creation;
 mod deactivate;
 mod draft;
 mod groups;

@@ -73,5 +73,8 @@ fn read_hold(user: &Value, field: &str) -> String {
 }
 
 fn describe_effect(user: &Value) -> &'static str {
+    if read_hold(user, "reason").ends_with("_creation") {
+        return "created, or overwritten and activated if it exists";
+    }
     if text(user, "has_access") == "true" { "updated and activated" } else { "deactivated" }
 }

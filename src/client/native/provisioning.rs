@@ -147,7 +147,8 @@ pub struct ProvisionedUser {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub struct ProvisioningHold {
-    /// `match` (it may be somebody else's), or `reactivation` (a restore may have brought a leaver back).
+    /// `match` (it may be somebody else's), `reactivation` (a restore may have brought a leaver back), `unchecked_creation`
+    /// (a creation may overwrite an account), or `restored_creation` (it may reactivate a hidden one).
     pub reason: String,
     /// The account's ID in the application.
     pub remote_id: String,
@@ -168,6 +169,8 @@ pub struct ProvisionedGroup {
     pub remote_id: Option<String>,
     /// `active`, `pending` or `failed`.
     pub state: String,
+    /// A sentence for people, if removals from this group may be unverified.
+    pub warning: Option<String>,
     /// Why the last attempt failed.
     pub error: Option<String>,
     /// When it failed.

@@ -19,6 +19,8 @@ pub struct Evidence {
     pub hold: Option<Hold>,
     /// The restore that cannot reactivate this account by mistake: see [`find_unchecked_restore`](super::find_unchecked_restore).
     pub checked_restore: Option<Timestamp>,
+    /// The [`Hold::remote_id`] of a creation that may be sent unchecked. Only until an account is linked.
+    pub confirmed_creation: Option<String>,
 }
 
 /// Where a linked account comes from. New variants go at the end.
@@ -97,6 +99,8 @@ impl Evidence {
         if link.remote_id.is_none() {
             self.origin = None;
             self.has_shown_active = false;
+        } else {
+            self.confirmed_creation = None;
         }
         self
     }

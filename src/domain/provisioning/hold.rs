@@ -16,6 +16,7 @@ use crate::{Context, Noun, Rejection, Reply, Timestamp, UserId, audit};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hold {
     pub reason: HoldReason,
+    /// For a creation, a text that stands for the identifiers to send.
     pub remote_id: String,
     pub since: Timestamp,
 }
@@ -27,15 +28,26 @@ pub enum HoldReason {
     Match,
     /// The account is inactive or gone, and a restore may have brought a leaver back. The link is [`Progress::Deactivated`].
     Reactivation,
+    /// No account was found, but one may have the user's untrusted identifiers, and a creation may overwrite it.
+    UncheckedCreation,
+    /// No account was found after a restore, but a creation may reactivate a hidden one.
+    RestoredCreation,
 }
 
 impl Evidence {
+    /// Whether the hold may end once the user's values are trusted.
+    pub fn is_held_for_trust(&self) -> bool {
+        self.hold
+            .as_ref()
+            .is_some_and(|hold| matches!(hold.reason, HoldReason::Match | HoldReason::UncheckedCreation))
+    }
+
     pub fn is_match_held(&self) -> bool {
         self.hold.as_ref().is_some_and(|hold| hold.reason == HoldReason::Match)
     }
 }
 
-/// Links the held account. The leader then activates or deactivates it, as the user's access requires.
+/// Links the held account, or allows its creation. The leader then activates or deactivates it, as the user's access requires.
 pub(super) fn confirm(
     context: &mut Context<'_>,
     client: &ClientId,
@@ -55,6 +67,21 @@ pub(super) fn confirm(
     if before.hold.as_ref().is_none_or(|hold| hold.remote_id != remote_id) {
         return Err(Rejection::invalid("remote_id", "is not the account that waits for confirmation"));
     }
+
+    let released = Evidence { hold: None, ..before.clone() };
+    let creatable = match before.hold.as_ref().map(|hold| hold.reason) {
+        Some(HoldReason::UncheckedCreation) => {
+            Some(Evidence { confirmed_creation: Some(remote_id.to_owned()), ..released })
+        }
+        Some(HoldReason::RestoredCreation) => {
+            Some(Evidence { checked_restore: restore::find_last(rows, account)?, ..released })
+        }
+        Some(HoldReason::Match | HoldReason::Reactivation) | None => None,
+    };
+    if let Some(after) = creatable {
+        return evidence::set(context, settings.id, user, &after).map(Reply::Changed);
+    }
+
     if user_of_remote_id(rows, account, settings.id, remote_id)?.is_some_and(|owner| owner != user) {
         return Err(Rejection::invalid("remote_id", "is linked to another user"));
     }
@@ -65,6 +92,7 @@ pub(super) fn confirm(
         deactivation: None,
         hold: None,
         checked_restore: restore::find_last(rows, account)?,
+        confirmed_creation: None,
     };
     let progress = Progress::Sending { since: context.at };
     let link = UserLink { remote_id: Some(remote_id.to_owned()), progress, error: None, ..link };

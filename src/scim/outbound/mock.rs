@@ -69,6 +69,12 @@ pub enum Quirk {
     PatchNotAllowed,
     /// A search by email address gets 400.
     NoEmailFilter,
+    /// A search by email address finds nothing.
+    FindsNoEmails,
+    /// A creation overwrites the user who has its email address.
+    UpsertsByEmail,
+    /// Searches and lists omit inactive users.
+    HidesInactive,
     /// Once a user has `title` or `roles`, no request changes them.
     KeepsGrants,
     IgnoresStartIndex,

@@ -36,6 +36,21 @@ def require_unique_email(request: Request, forward: Send) -> Response:
     return forward(request)
 
 
+def upsert_by_email(request: Request, forward: Send) -> Response:
+    if request.route == "POST /Users":
+        query = {"filter": f'emails.value eq "{request.body["emails"][0]["value"]}"'}
+        if found := list_resources(forward(Request("GET", "/Users", None, query, request.headers))):
+            return forward(replace(request, method="PUT", path=f"/Users/{found[0]['id']}"))
+    return forward(request)
+
+
+def hide_inactive(request: Request, forward: Send) -> Response:
+    if request.route != "GET /Users":
+        return forward(request)
+    conditions = filter(None, [request.query.get("filter"), "active eq true"])
+    return forward(replace(request, query=request.query | {"filter": " and ".join(conditions)}))
+
+
 def reject_email_search(request: Request, forward: Send) -> Response:
     is_by_email = request.query.get("filter", "").startswith("emails")
     return scim_error(400, "Unsupported filter") if is_by_email else forward(request)

@@ -2,7 +2,7 @@
 
 import quirks
 from application import DOMAIN
-from story import Story
+from story import SETTINGS, Story
 from wire import wait_for
 
 
@@ -26,6 +26,21 @@ class Guards(Story):
         self.confirm_hold("owner", "match")
         self.expect_items("owner", is_complete=True, scim="verified")
         self.assertNotIn("owner", self.app.list_active())
+
+    def test_a_creation_does_not_overwrite_the_owner(self):
+        self.set_quirks(quirks.reject_email_search, quirks.upsert_by_email)
+        self.app.create_at_sign_in("owner")
+        before = self.app.find_user("owner")
+        self.tenant.call("POST", "roles", {"name": "help-desk", "permissions": ["iam:users:read", "iam:users:write"]})
+        self.tenant.create_user_with_password("desk", roles=["help-desk"])
+        self.tenant.act_as("desk").create_users(["owner", "amara"])
+        self.admit(users=["owner", "amara"])
+        self.provision(state="paused")
+        self.assertEqual(self.preview("held_matches", "sent"), [["owner"], ["amara"]])
+
+        self.tenant.call("PATCH", SETTINGS, {"state": "active"})
+        self.expect_links(active=1, held=1)
+        self.assertEqual(self.app.find_user("owner"), before)
 
     def test_a_rejected_creation_claims_no_later_account(self):
         self.set_quirks(quirks.reject_new_users)

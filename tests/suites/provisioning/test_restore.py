@@ -4,6 +4,7 @@ import os
 import shutil
 
 import nodes
+import quirks
 import servers
 from story import SETTINGS, Story
 
@@ -64,6 +65,18 @@ class Restore(Story):
         self.confirm_hold("lea", "reactivation")
         self.expect_active("hugo", "lea", "sam")
         self.expect_groups(Staff=["hugo", "lea", "sam"])
+
+    def test_a_hidden_leaver_without_a_link_is_not_created_again(self):
+        self.set_quirks(quirks.hide_inactive, quirks.upsert_by_email)
+        self.tenant.call("DELETE", f"{SETTINGS}/users/lea")
+        self.assertEqual(self.preview("held_reactivations", "sent"), [["lea"], []])
+
+        self.start_provisioning()
+        self.expect_links(active=1, held=1)
+        self.assertEqual(self.app.list_active(), ["hugo", "sam"])
+
+        self.confirm_hold("lea", "restored_creation")
+        self.expect_active("hugo", "lea", "sam")
 
     def test_a_lost_sign_in_is_assumed(self):
         self.tenant.call("POST", "users/sam/disable")

@@ -19,6 +19,8 @@ use crate::native::{Api, Operation, find_user, route};
 use crate::reply::{Page, PageQuery};
 use crate::signed::{Reader, WriteClients, Writer};
 
+const HIDDEN_MEMBERS: &str = "Removals are unverified if the application hides the members.";
+
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/clients/{client}/provisioning/users" => list_users, client)
@@ -99,9 +101,10 @@ struct UserView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = ProvisioningHold)]
 struct HoldView {
-    /// `match` (it may be somebody else's), or `reactivation` (a restore may have brought a leaver back).
+    /// `match` (it may be somebody else's), `reactivation` (a restore may have brought a leaver back), `unchecked_creation`
+    /// (a creation may overwrite an account), or `restored_creation` (it may reactivate a hidden one).
     reason: &'static str,
-    /// The account's ID in the application.
+    /// The account's ID in the application. For a creation, a text that begins with `new:`.
     remote_id: String,
     /// Since when it has been waiting (RFC 3339).
     since: Rfc3339,
@@ -131,6 +134,10 @@ struct GroupView {
     remote_id: Option<String>,
     /// `active`, `pending` or `failed`. Changes of members count in the state of each user.
     state: &'static str,
+    /// A sentence for people, if removals from this group may be unverified.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    warning: Option<String>,
     /// Why the last attempt failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -163,6 +170,8 @@ impl From<Hold> for HoldView {
         let reason = match hold.reason {
             HoldReason::Match => "match",
             HoldReason::Reactivation => "reactivation",
+            HoldReason::UncheckedCreation => "unchecked_creation",
+            HoldReason::RestoredCreation => "restored_creation",
         };
         Self { reason, remote_id: hold.remote_id, since: Rfc3339::from(hold.since) }
     }
@@ -175,6 +184,7 @@ impl From<ProvisionedGroup> for GroupView {
             name: group.name.map(String::from),
             remote_id: group.remote_id,
             state: group.state.name(),
+            warning: group.may_hide_members.then(|| HIDDEN_MEMBERS.to_owned()),
             error_at: group.error.as_ref().map(|error| Rfc3339::from(error.at)),
             error: group.error.map(|error| error.detail.into()),
         }

@@ -7,6 +7,7 @@ use conclave_cluster::state::View;
 use tokio::time::Instant;
 use uuid::Uuid;
 
+use super::account_index::AccountIndex;
 use super::pace::Pace;
 use super::plan::MemberChange;
 use super::schedule::{Backoff, Priority, Schedule};
@@ -64,8 +65,9 @@ pub(super) struct Agenda {
     pub(super) stalled_group: Option<(MemberChange, GroupId)>,
     /// The users about whom a request is on its way. Another one could overtake it.
     pub(super) claimed: BTreeSet<UserId>,
-    /// The users whom a search has just not found, and who can be created without another one.
-    pub(super) absent: BTreeSet<UserId>,
+    /// The users whom a search has just not found, and who can be created without another one, with its `creation_id`.
+    pub(super) absent: BTreeMap<UserId, String>,
+    pub(super) account_index: Option<AccountIndex>,
     /// The users whose link announces a creation, although none can have arrived.
     pub(super) uncreated: BTreeSet<UserId>,
     /// By `userName`, the remote ID of another link that a creation has returned. Repeating it would activate that account again.
@@ -123,7 +125,8 @@ impl SharedAgenda {
             stalled_users: BTreeSet::new(),
             stalled_group: None,
             claimed: BTreeSet::new(),
-            absent: BTreeSet::new(),
+            absent: BTreeMap::new(),
+            account_index: None,
             uncreated: BTreeSet::new(),
             returned_ids: BTreeMap::new(),
             sync: None,
@@ -162,6 +165,7 @@ impl Agenda {
     /// Takes the rows of a new search.
     pub(super) fn follow(&mut self, rows: &View) {
         self.rows = rows.clone();
+        self.account_index.take_if(|index| index.is_expired());
         if self.compare_from.take_if(|revision| *revision <= rows.revision()).is_some() {
             self.compare_all();
         }
@@ -188,6 +192,7 @@ impl Agenda {
         self.backoffs.clear();
         self.pace.end_delay();
         self.absent.clear();
+        self.account_index = None;
         self.returned_ids.clear();
         self.leavers.retry_all();
         self.users.retry_all();

@@ -79,7 +79,11 @@ impl Draft {
     /// Sets another remote user, whose memberships are unknown.
     pub(super) fn set_remote_id(&mut self, remote_id: Option<String>) {
         self.link.remote_id = remote_id;
-        self.evidence = Evidence { checked_restore: self.evidence.checked_restore, ..Evidence::default() };
+        self.evidence = Evidence {
+            checked_restore: self.evidence.checked_restore,
+            confirmed_creation: self.evidence.confirmed_creation.take(),
+            ..Evidence::default()
+        };
         self.member_changes.clear();
         for member in &mut self.link.groups {
             member.is_confirmed = false;

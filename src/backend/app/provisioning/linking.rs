@@ -6,12 +6,12 @@
 
 use conclave_scim::outbound::{EmailSearch, Field, RemoteUser, User};
 
+use super::creation::{Clearance, creation_id};
 use super::draft::{Draft, Next};
 use super::ownership::Ownership;
 use super::plan::has_name;
 use super::worker::{Halt, Host, Scim, Worker};
 use crate::domain::UserId;
-use crate::domain::offboarding::last_use;
 use crate::domain::provisioning::{HoldReason, LinkOrigin, Progress, UserLink};
 
 /// An account that belongs to no other link.
@@ -37,7 +37,8 @@ impl<H: Host> Worker<H> {
         let is_announced = matches!(link.progress, Progress::Sending { .. });
         let may_exist =
             is_announced || matches!(link.progress, Progress::Deactivated { is_read_back: false, .. });
-        let is_absent = self.agenda.with(|agenda| agenda.absent.remove(&draft.user));
+        let is_absent =
+            self.agenda.with(|agenda| agenda.absent.remove(&draft.user)) == Some(creation_id(intended));
         if is_announced && !is_renamed && is_absent {
             return self.create_user(scim, draft, intended).await;
         }
@@ -95,7 +96,11 @@ impl<H: Host> Worker<H> {
         let EmailSearch::Found(accounts) = self.observe(draft.user.uuid(), searched)? else {
             return Ok(None);
         };
+        self.choose_match(draft, accounts)
+    }
 
+    /// `None` if all accounts belong to other links.
+    fn choose_match(&self, draft: &Draft, accounts: Vec<RemoteUser>) -> Result<Option<Match>, Halt> {
         let mut matches = Vec::new();
         for account in accounts {
             matches.extend(self.judge_match(draft.user, account)?);
@@ -143,10 +148,30 @@ impl<H: Host> Worker<H> {
 
     async fn search_user(&self, scim: &mut Scim<H>, draft: &mut Draft, intended: &User) -> Result<(), Halt> {
         let searched = scim.find_user(intended.user_name(), intended.match_email()).await;
-        let found = if let Some(account) = self.observe(draft.user.uuid(), searched)? {
+        let named = self.observe(draft.user.uuid(), searched)?;
+        let doubts = self.target.find_doubts(&self.host.view(), draft.user, intended)?;
+        let may_have_own_account = self.target.may_have_own_account(&self.host.view(), draft.user)?;
+
+        let found = if let Some(account) = named {
             draft.set_name(intended);
             Some(self.judge_match(draft.user, account)?.ok_or_else(|| reject_match(draft, TAKEN))?)
-        } else if self.may_have_own_account(draft)? {
+        } else if doubts.is_any() {
+            let clearance = Box::pin(self.clear_creation(scim, draft.user, intended, doubts)).await?;
+            let id = creation_id(intended);
+            let is_confirmed = draft.evidence.confirmed_creation.as_ref() == Some(&id);
+
+            draft.set_name(intended);
+            match clearance {
+                Clearance::Found(accounts) => {
+                    Some(self.choose_match(draft, accounts)?.ok_or_else(|| reject_match(draft, TAKEN))?)
+                }
+                Clearance::Held(reason) if reason == HoldReason::RestoredCreation || !is_confirmed => {
+                    draft.hold(reason, &id, self.host.now());
+                    return Ok(());
+                }
+                Clearance::Held(_) | Clearance::Granted => None,
+            }
+        } else if may_have_own_account {
             self.search_email(scim, draft).await?
         } else {
             None
@@ -159,30 +184,15 @@ impl<H: Host> Worker<H> {
             }
             Some(found) => self.adopt_for_update(draft, &found),
             None if self.is_name_taken(draft.user, intended)? => return Err(reject_match(draft, TAKEN)),
-            None => self.announce_creation(draft),
+            None => self.announce_creation(draft, intended),
         }
         draft.next = Next::AtOnce;
         Ok(())
     }
 
-    /// Whether a sign-in, a rejection or an earlier match points to an account with another name. A search by email address for
-    /// everybody would add half to the requests of a first sync.
-    ///
-    /// An untrusted address is always searched, because a creation may overwrite the account that has it.
-    fn may_have_own_account(&self, draft: &Draft) -> Result<bool, Halt> {
-        let rows = self.host.view();
-        if !self.target.template.trusts_field(&rows, draft.user, &Field::EMAIL)? {
-            return Ok(true);
-        }
-
-        let may_have_signed_in =
-            last_use::may_have_signed_in(&rows, self.target.account, draft.user, &self.target.client)?;
-        Ok(may_have_signed_in || draft.link.error.is_some() || draft.evidence.is_match_held())
-    }
-
-    fn announce_creation(&self, draft: &mut Draft) {
+    fn announce_creation(&self, draft: &mut Draft, intended: &User) {
         self.agenda.with(|agenda| {
-            agenda.absent.insert(draft.user);
+            agenda.absent.insert(draft.user, creation_id(intended));
             if draft.link.progress == Progress::Unsent {
                 agenda.uncreated.insert(draft.user);
             }
@@ -205,6 +215,11 @@ impl<H: Host> Worker<H> {
             draft.unlink();
         }
         let account = result?;
+        self.agenda.with(|agenda| {
+            if let Some(index) = &mut agenda.account_index {
+                index.add(&account);
+            }
+        });
 
         // Some applications respond with an account that they had before. Others only drop `externalId`.
         let has_other_name = match intended.match_email() {

@@ -57,6 +57,8 @@ pub struct ProvisionedGroup {
     pub remote_id: Option<String>,
     pub state: LinkState,
     pub error: Option<Fault>,
+    /// Whether the application may ignore a removal unnoticed: a group that hides its members looks empty.
+    pub may_hide_members: bool,
 }
 
 /// The number of users in each state.
@@ -157,7 +159,9 @@ pub fn count_holds(rows: &View, account: AccountId, id: ProvisioningId) -> Resul
         let Some((last, _)) = page.last() else { return Ok(count) };
         after = Some(*last);
 
-        for (user, _) in page.iter().filter(|(_, row)| !row.value.may_be_active()) {
+        for (user, _) in
+            page.iter().filter(|(_, row)| !row.value.may_be_active() || row.value.remote_id.is_none())
+        {
             count += usize::from(provisioning::evidence_of(rows, account, id, *user)?.hold.is_some());
         }
     }
@@ -311,6 +315,7 @@ impl Listing {
                 remote_id: None,
                 state: LinkState::Pending,
                 error: None,
+                may_hide_members: false,
             });
         };
         let GroupLink { name: sent_name, remote_id, is_confirmed, error } = row.value;
@@ -325,6 +330,8 @@ impl Listing {
         } else {
             LinkState::Pending
         };
-        Ok(ProvisionedGroup { id, name: name.or(Some(sent_name)), remote_id, state, error })
+        // AWS lists them by a search for users.
+        let may_hide_members = remote_id.is_some() && self.settings.profile != Profile::Aws;
+        Ok(ProvisionedGroup { id, name: name.or(Some(sent_name)), remote_id, state, error, may_hide_members })
     }
 }

@@ -143,7 +143,7 @@ impl<H: Host> Worker<H> {
     }
 
     /// Ends a round that has waited, if something else must go first by now.
-    fn check_precedence(&self) -> Result<(), Halt> {
+    pub(super) fn check_precedence(&self) -> Result<(), Halt> {
         let is_overtaken = self.agenda.with(|agenda| {
             agenda.pace.overtaken.contains(&self.lane)
                 || (self.lane == Lane::Update && agenda.users.urgency() < agenda.round_urgency)

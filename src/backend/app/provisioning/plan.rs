@@ -6,6 +6,7 @@
 use conclave_cluster::state::View;
 use conclave_scim::outbound::{MissingValue, User};
 
+use super::creation::creation_id;
 use super::resource::digest;
 use super::schedule::{Fingerprint, Priority};
 use super::target::{RemoteGroups, Target};
@@ -88,6 +89,7 @@ enum Gate {
     UncheckedRestore,
     HeldReactivation,
     HeldMatch,
+    HeldCreation,
 }
 
 /// If a deactivation takes longer, the user leaves the groups meanwhile.
@@ -119,12 +121,15 @@ impl Planner<'_> {
         if link.is_some() && matches!(intent, Intent::Unwanted) {
             // Whoever gives access back from now on means it.
             evidence.checked_restore = restore.or(known.checked_restore);
-            evidence.hold.take_if(|hold| hold.reason == HoldReason::Reactivation);
+            evidence.hold.take_if(|hold| hold.reason != HoldReason::Match);
         }
         let has_account = link.is_some_and(|link| link.remote_id.is_some());
         let gate = match known.hold.as_ref().map(|hold| hold.reason) {
             Some(HoldReason::Match) => Gate::HeldMatch,
             Some(HoldReason::Reactivation) => Gate::HeldReactivation,
+            Some(HoldReason::UncheckedCreation | HoldReason::RestoredCreation) => {
+                choose_creation_gate(&intent, link, &known)
+            }
             None if restore.is_some() && has_account => Gate::UncheckedRestore,
             None => Gate::Open,
         };
@@ -283,7 +288,7 @@ impl Planner<'_> {
 
         let is_settled = matches!(step, Step::Done)
             && member_changes.is_empty()
-            && (gate == Gate::HeldMatch
+            && (matches!(gate, Gate::HeldMatch | Gate::HeldCreation)
                 || matches!(link.progress, Progress::Active { .. } | Progress::Deactivated { .. }));
         if is_settled && link.error.is_some() && self.find_missing_value(intent).is_none() {
             return (Step::Store(Some(UserLink { error: None, ..link.clone() })), member_changes);
@@ -302,6 +307,7 @@ impl Planner<'_> {
         let Intent::Wanted { user, .. } = intent else { return None };
         match gate {
             Gate::Open => None,
+            Gate::HeldCreation => (!is_unchecked).then_some(Step::Done),
             Gate::HeldMatch => (!is_unchecked && has_name(link, user.as_ref()?)).then_some(Step::Done),
             Gate::HeldReactivation if !is_unchecked => Some(Step::Done),
             Gate::HeldReactivation | Gate::UncheckedRestore => {
@@ -365,6 +371,14 @@ impl Planner<'_> {
         };
         link.groups.iter().filter(|member| !member.is_confirmed).filter_map(choose).collect()
     }
+}
+
+/// An open gate only leads to another search, which decides anew.
+fn choose_creation_gate(intent: &Intent, link: Option<&UserLink>, evidence: &Evidence) -> Gate {
+    let Intent::Wanted { user: Some(user), .. } = intent else { return Gate::Open };
+    let is_current = evidence.hold.as_ref().is_some_and(|hold| hold.remote_id == creation_id(user));
+    let is_leaving = link.is_some_and(|link| link.waiting_since().is_some());
+    if is_current && !is_leaving { Gate::HeldCreation } else { Gate::Open }
 }
 
 /// An error that repeats keeps its time, so that nothing has to be stored.

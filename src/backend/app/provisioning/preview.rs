@@ -4,20 +4,21 @@ use std::collections::BTreeMap;
 
 use conclave_cluster::state::View;
 use conclave_scim::ResourceType;
-use conclave_scim::outbound::{Bookmark, Field, MissingValue};
+use conclave_scim::outbound::{Bookmark, Field, MissingValue, User};
 use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::reconciliation::owners::Verdict;
 use super::reconciliation::reader::{AccountReader, test_search};
 use super::reconciliation::{OrphanReason, OrphanedAccount};
-use super::resource::{Template, dialect_of, digest};
+use super::resource::{dialect_of, digest};
+use super::target::Target;
 use crate::app::{App, Caller, Failure};
 use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::{self, HoldReason, Profile, Progress, Provisioning};
 use crate::domain::saml::application::{self, NameIdFormat};
 use crate::domain::saml::session::NameId;
-use crate::domain::{AccountId, Principal, Rejection, SessionId, UserId, user};
+use crate::domain::{AccountId, Noun, Principal, Rejection, SessionId, UserId, user};
 
 /// The users are counted from the links, and from as many accounts as the application lists in time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -46,6 +47,8 @@ pub struct ProvisioningPreview {
     pub orphans: usize,
     /// Whether all accounts of the application were read.
     pub is_whole: bool,
+    /// Whether one of those that were read is inactive.
+    pub shows_inactive: bool,
     /// Sentences for the administrator.
     pub warnings: Vec<String>,
 }
@@ -140,13 +143,29 @@ impl ProvisioningPreview {
         mut reader: AccountReader,
     ) -> Result<BTreeMap<UserId, Sighting>, Failure> {
         let mut sightings = BTreeMap::new();
+        let mut by_email = BTreeMap::new();
         while let Some(verdicts) = reader.read_page().await? {
             for verdict in verdicts {
+                self.shows_inactive |= matches!(
+                    verdict,
+                    Verdict::Inactive
+                        | Verdict::Owned { is_inactive: true, .. }
+                        | Verdict::Held { orphan: None, .. }
+                        | Verdict::Similar { orphan: None, .. }
+                );
+                if let Verdict::Similar { user, is_trusted, orphan } = &verdict {
+                    let sighting = match (*is_trusted && !by_email.contains_key(user), orphan) {
+                        (false, _) => Sighting::UntrustedMatch,
+                        (true, Some(_)) => Sighting::Active,
+                        (true, None) => Sighting::Inactive,
+                    };
+                    by_email.insert(*user, sighting);
+                }
                 sightings.extend(match &verdict {
                     Verdict::Owned { user, is_inactive: true } => Some((*user, Sighting::Inactive)),
                     Verdict::Owned { user, is_inactive: false } => Some((*user, Sighting::Active)),
                     Verdict::Held { user, .. } => Some((*user, Sighting::UntrustedMatch)),
-                    Verdict::Orphaned(_) | Verdict::Inactive => None,
+                    Verdict::Similar { .. } | Verdict::Orphaned(_) | Verdict::Inactive => None,
                 });
                 if let Some(orphan) = verdict.into_orphan() {
                     self.count_orphan(&orphan);
@@ -162,7 +181,10 @@ impl ProvisioningPreview {
                 "The list of the application's accounts is incomplete ({count} read), so more may be orphaned or held.{cause}"
             ));
         }
-        Ok(sightings)
+
+        // A match by name goes first.
+        by_email.extend(sightings);
+        Ok(by_email)
     }
 
     fn count_orphan(&mut self, orphan: &OrphanedAccount) {
@@ -186,7 +208,8 @@ impl Census {
     }
 
     fn count_wanted(&self, preview: &mut ProvisioningPreview) -> Result<(), Failure> {
-        let template = Template::new(self.account, &self.client, &self.settings);
+        let target = Target::load(&self.rows, self.account, &self.client)?
+            .ok_or(Rejection::NotFound(Noun::Provisioning))?;
         let saml = application::of(&self.rows, self.account, &self.client)?;
         // An application that rewrites `userName` does not compare it with the NameID.
         let compares_names = !dialect_of(self.settings.profile).matches_by_email();
@@ -205,7 +228,7 @@ impl Census {
                     continue;
                 }
                 let example = || Example { id: user.id, name: user.login() };
-                let intended = match template.intended_user(&self.rows, user.id)? {
+                let intended = match target.template.intended_user(&self.rows, user.id)? {
                     Ok(intended) => intended,
                     Err(MissingValue(field)) => {
                         preview.missing_values.entry(field.name()).or_default().add(example);
@@ -213,13 +236,17 @@ impl Census {
                     }
                 };
 
-                match self.forecast(user.id, digest(&intended), preview.is_whole)? {
+                match self.forecast(&target, user.id, &intended, preview)? {
                     Forecast::Unchanged => preview.unchanged += 1,
                     Forecast::Sent => preview.sent.add(example),
                     Forecast::Updated => preview.updated.add(example),
                     Forecast::Reactivated => preview.reactivated.add(example),
-                    Forecast::Held(HoldReason::Match) => preview.held_matches.add(example),
-                    Forecast::Held(HoldReason::Reactivation) => preview.held_reactivations.add(example),
+                    Forecast::Held(HoldReason::Match | HoldReason::UncheckedCreation) => {
+                        preview.held_matches.add(example)
+                    }
+                    Forecast::Held(HoldReason::Reactivation | HoldReason::RestoredCreation) => {
+                        preview.held_reactivations.add(example)
+                    }
                 }
 
                 let has_names = intended.value(&Field::GIVEN_NAME).is_some()
@@ -240,7 +267,13 @@ impl Census {
         Ok(())
     }
 
-    fn forecast(&self, user: UserId, intended: [u8; 16], is_whole: bool) -> Result<Forecast, Rejection> {
+    fn forecast(
+        &self,
+        target: &Target,
+        user: UserId,
+        intended: &User,
+        preview: &ProvisioningPreview,
+    ) -> Result<Forecast, Failure> {
         let Self { rows, account, settings, .. } = self;
         let evidence = provisioning::evidence_of(rows, *account, settings.id, user)?;
         if let Some(hold) = &evidence.hold {
@@ -257,8 +290,17 @@ impl Census {
         let was_deactivated =
             matches!(progress, Progress::Deactivating { .. } | Progress::Deactivated { .. });
 
+        // A start has more time for its list. If this one is not whole, a warning says so.
+        if sighting.is_none()
+            && !is_linked
+            && let Some(reason) =
+                target.find_doubts(rows, user, intended)?.judge_list(true, preview.shows_inactive)
+        {
+            return Ok(Forecast::Held(reason));
+        }
+
         // Some applications delete or hide inactive accounts.
-        let is_missing = sighting.is_none() && is_linked && (is_whole || was_deactivated);
+        let is_missing = sighting.is_none() && is_linked && (preview.is_whole || was_deactivated);
         let is_inactive = is_missing || sighting == Some(Sighting::Inactive);
         if is_inactive && provisioning::find_unchecked_restore(rows, *account, user, &evidence)?.is_some() {
             return Ok(Forecast::Held(HoldReason::Reactivation));
@@ -266,7 +308,7 @@ impl Census {
 
         Ok(if is_inactive || was_deactivated {
             Forecast::Reactivated
-        } else if matches!(progress, Progress::Active { digest: sent, .. } if sent == intended) {
+        } else if matches!(progress, Progress::Active { digest: sent, .. } if sent == digest(intended)) {
             Forecast::Unchanged
         } else if is_linked {
             Forecast::Updated

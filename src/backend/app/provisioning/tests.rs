@@ -2,6 +2,7 @@
 
 mod actors;
 mod attributes;
+mod creations;
 mod evidence;
 mod failures;
 mod ownership;

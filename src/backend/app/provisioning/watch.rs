@@ -177,7 +177,7 @@ impl Agenda {
                 let is_urgent = self.changed.count_recent() < MAX_RECENT
                     || self.target.find_link(views.after, *user)?.is_some();
                 self.changed.push(*user, if is_urgent { Priority::Recent } else { Priority::Backlog });
-                if self.target.evidence_of(views.after, *user)?.is_match_held() {
+                if self.target.evidence_of(views.after, *user)?.is_held_for_trust() {
                     // The email address may be another one now, or confirmed.
                     self.check_user(*user);
                 }

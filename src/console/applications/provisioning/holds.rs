@@ -26,12 +26,22 @@ impl HeldAccount {
             HoldReason::Reactivation => {
                 "is inactive or gone, so the user may have left since the restored backup."
             }
+            HoldReason::UncheckedCreation => {
+                "may exist as somebody else’s: the application cannot be searched for its address."
+            }
+            HoldReason::RestoredCreation => {
+                "may be inactive and hidden, so the user may have left since the restored backup."
+            }
         };
+        let is_creation = matches!(hold.reason, HoldReason::UncheckedCreation | HoldReason::RestoredCreation);
+
         Some(Self {
             value: format!("{}:{}", user.id, hold.remote_id),
             name: user.user_name.clone().unwrap_or_default(),
             reason,
-            effect: if user.is_wanted {
+            effect: if is_creation {
+                "Confirming creates it, or may overwrite and activate it."
+            } else if user.is_wanted {
                 "Confirming updates and activates it."
             } else {
                 "Confirming deactivates it."

@@ -101,6 +101,7 @@ pub(super) fn evidence() -> Evidence {
         deactivation: Some(finding()),
         hold: Some(Hold { reason: HoldReason::Reactivation, remote_id: "42".to_owned(), since: at() }),
         checked_restore: Some(at()),
+        confirmed_creation: Some("new".to_owned()),
     }
 }
 
@@ -146,7 +147,16 @@ pub(super) fn lines(text: &mut String) {
     let results = [OrphanResult::Sent(finding()), OrphanResult::Failed(fault()), OrphanResult::Skipped];
     variants_of("LinkOrigin", &[LinkOrigin::Created, LinkOrigin::Matched], text);
     variants_of("DeactivationOutcome", &outcomes, text);
-    variants_of("HoldReason", &[HoldReason::Match, HoldReason::Reactivation], text);
+    variants_of(
+        "HoldReason",
+        &[
+            HoldReason::Match,
+            HoldReason::Reactivation,
+            HoldReason::UncheckedCreation,
+            HoldReason::RestoredCreation,
+        ],
+        text,
+    );
     variants_of("OrphanResult", &results, text);
 }
 

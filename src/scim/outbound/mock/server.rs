@@ -101,7 +101,10 @@ impl Server {
         }
 
         let filter = query.filter(of)?.filter(|_| !self.has(Quirk::IgnoresFilters));
-        let found = self.list_matches(of, filter.as_ref());
+        let is_blind = self.has(Quirk::FindsNoEmails) && parameters.starts_with("filter=email");
+        let mut found = self.list_matches(of, filter.as_ref());
+        found.retain(|resource| !is_blind && (is_active(resource) || !self.has(Quirk::HidesInactive)));
+
         let total = found.len();
         let skipped =
             cursor.unwrap_or(if self.has(Quirk::IgnoresStartIndex) { 0 } else { query.start_index - 1 });
@@ -150,6 +153,14 @@ impl Server {
 
     fn create_user(&mut self, body: &str) -> Handled {
         let (user, _) = resource::parse(ResourceType::User, body.as_bytes())?;
+        if self.has(Quirk::UpsertsByEmail) {
+            let emails = Field::EMAIL.read(&user);
+            let existing = self.users.iter().find(|(_, other)| Field::EMAIL.read(other) == emails);
+            if let Some(id) = existing.map(|(id, _)| id.clone()) {
+                return self.handle_user(Method::Put, &id, body);
+            }
+        }
+
         let mut user = self.accept_user(None, extras::apply(user, body))?;
         let id = self.insert_user(user.clone());
         user.insert("id".to_owned(), id.into());

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use conclave_cluster::state::View;
-use conclave_scim::outbound::RemoteUser;
+use conclave_scim::outbound::{Field, RemoteUser};
 
 use super::{OrphanDeactivation, OrphanReason, OrphanedAccount};
 use crate::app::Failure;
@@ -35,6 +35,12 @@ pub(in crate::app::provisioning) enum Verdict {
         user: UserId,
         orphan: Option<Box<OrphanedAccount>>,
     },
+    /// It has the user's email address and another name, so it counts only if no account has the user's name.
+    Similar {
+        user: UserId,
+        is_trusted: bool,
+        orphan: Option<Box<OrphanedAccount>>,
+    },
     Orphaned(Box<OrphanedAccount>),
     Inactive,
 }
@@ -44,6 +50,7 @@ pub(in crate::app::provisioning) enum Verdict {
 enum Claim {
     Links,
     Holds,
+    FindsByEmail { is_trusted: bool },
     Ignores,
 }
 
@@ -54,8 +61,9 @@ const MAX_EMAILS: usize = 10;
 impl Verdict {
     pub(in crate::app::provisioning) fn into_orphan(self) -> Option<OrphanedAccount> {
         match self {
-            Self::Orphaned(orphan) | Self::Held { orphan: Some(orphan), .. } => Some(*orphan),
-            Self::Owned { .. } | Self::Held { orphan: None, .. } | Self::Inactive => None,
+            Self::Orphaned(orphan) => Some(*orphan),
+            Self::Held { orphan, .. } | Self::Similar { orphan, .. } => orphan.map(|orphan| *orphan),
+            Self::Owned { .. } | Self::Inactive => None,
         }
     }
 }
@@ -101,6 +109,7 @@ impl Owners {
         Ok(match (user, claim) {
             (Some(user), Claim::Links) => Verdict::Owned { user, is_inactive },
             (Some(user), Claim::Holds) => Verdict::Held { user, orphan },
+            (Some(user), Claim::FindsByEmail { is_trusted }) => Verdict::Similar { user, is_trusted, orphan },
             (None, _) | (_, Claim::Ignores) => orphan.map_or(Verdict::Inactive, Verdict::Orphaned),
         })
     }
@@ -150,14 +159,22 @@ impl Owners {
 
     fn predict_claim(&self, user: UserId, remote: &RemoteUser) -> Result<Claim, Failure> {
         let Self { rows, target, .. } = self;
-        if self.find_searcher(remote) != Some(user)
-            || target.template.intended_user(rows, user)?.is_err()
-            || target.is_taken(rows, user, remote)?
-        {
+        let Ok(intended) = target.template.intended_user(rows, user)? else { return Ok(Claim::Ignores) };
+        let is_by_email = self.find_searcher(remote) != Some(user);
+        let is_found = !is_by_email
+            || (intended.value(&Field::EMAIL).is_some_and(|email| remote.has_email(email))
+                && target.find_link(rows, user)?.is_none_or(|row| row.value.remote_id.is_none())
+                && (target.find_doubts(rows, user, &intended)?.is_any()
+                    || target.may_have_own_account(rows, user)?));
+        if !is_found || target.is_taken(rows, user, remote)? {
             return Ok(Claim::Ignores);
         }
 
         Ok(match target.judge_account(rows, user, remote)? {
+            Ownership::Created | Ownership::Trusted if is_by_email => {
+                Claim::FindsByEmail { is_trusted: true }
+            }
+            Ownership::Doubtful if is_by_email => Claim::FindsByEmail { is_trusted: false },
             Ownership::Created | Ownership::Trusted => Claim::Links,
             Ownership::Doubtful => Claim::Holds,
             Ownership::Unproven => Claim::Ignores,
