@@ -165,6 +165,7 @@ const GROUP_COLUMNS: Columns = &[
     ("STATE", |group| text(group, "state")),
     ("REMOTE ID", |group| text(group, "remote_id")),
     ("ERROR", |group| text(group, "error")),
+    ("WARNING", |group| text(group, "warning")),
 ];
 
 const TIMES: [&str; 5] =
