@@ -272,7 +272,7 @@ has_times! {
     UserLink { progress, error } but { user_name, match_email, remote_id, groups, was_active };
     GroupLink { error } but { name, remote_id, is_confirmed };
     Fault { at } but { detail };
-    Evidence { deactivation, hold, checked_restore } but { origin, has_shown_active };
+    Evidence { deactivation, hold, checked_restore } but { origin, has_shown_active, confirmed_creation };
     Finding { at } but { outcome };
     Hold { since } but { reason, remote_id };
     RemoteAccounts { verified_at } but { latest, has_unlinked, was_linked, has_own_account };

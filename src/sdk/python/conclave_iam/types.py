@@ -4115,6 +4115,8 @@ class ProvisionedGroup(TypedDict):
     """The group's ID in the application."""
     state: str
     """`active`, `pending` or `failed`. Changes of members count in the state of each user."""
+    warning: NotRequired[str]
+    """A sentence for people, if removals from this group may be unverified."""
 
 
 class ProvisionedGroupPage(TypedDict):
@@ -4214,9 +4216,12 @@ class ProvisioningHold(TypedDict):
     """An account that is left alone until an administrator confirms it."""
 
     reason: str
-    """`match` (it may be somebody else's), or `reactivation` (a restore may have brought a leaver back)."""
+    """`match` (it may be somebody else's), `reactivation` (a restore may have brought a leaver back),
+    `unchecked_creation` (a creation may overwrite an account), or `restored_creation` (it may reactivate a hidden
+    one).
+    """
     remote_id: str
-    """The account's ID in the application."""
+    """The account's ID in the application. For a creation, a text that begins with `new:`."""
     since: str
     """Since when it has been waiting (RFC 3339)."""
 

@@ -4072,6 +4072,8 @@ export interface ProvisionedGroup {
   remote_id?: string;
   /** `active`, `pending` or `failed`. Changes of members count in the state of each user. */
   state: string;
+  /** A sentence for people, if removals from this group may be unverified. */
+  warning?: string;
 }
 
 /** A page of a list. */
@@ -4157,9 +4159,13 @@ export interface ProvisioningAttribute {
 
 /** An account that is left alone until an administrator confirms it. */
 export interface ProvisioningHold {
-  /** `match` (it may be somebody else's), or `reactivation` (a restore may have brought a leaver back). */
+  /**
+   * `match` (it may be somebody else's), `reactivation` (a restore may have brought a leaver back),
+   * `unchecked_creation` (a creation may overwrite an account), or `restored_creation` (it may reactivate a hidden
+   * one).
+   */
   reason: string;
-  /** The account's ID in the application. */
+  /** The account's ID in the application. For a creation, a text that begins with `new:`. */
   remote_id: string;
   /** Since when it has been waiting (RFC 3339). */
   since: string;
