@@ -33,7 +33,7 @@ class ScimApplication:
         with self.lock:
             resources = self.resources[found[1]]
             if found[2] is None and method == "GET":
-                return search(resources, dict(parse_qsl(parts.query)).get("filter", ""))
+                return search(resources, dict(parse_qsl(parts.query)))
             if found[2] is None:
                 return self.create(found[1], body)
             if found[2] not in resources:
@@ -87,10 +87,12 @@ class ScimServer(Server):
         self.url = f"http://{HOST}:{self.server_address[1]}"
 
 
-def search(resources: dict[str, Resource], condition: str) -> tuple[int, Any]:
+def search(resources: dict[str, Resource], query: dict[str, str]) -> tuple[int, Any]:
+    condition = query.get("filter", "")
     name, _, value = condition.partition(" eq ")
     matches = [each for each in resources.values() if not condition or each.get(name) == json.loads(value)]
-    return 200, {"totalResults": len(matches), "Resources": json.loads(json.dumps(matches))}
+    page = matches[int(query.get("startIndex", 1)) - 1 :]
+    return 200, {"totalResults": len(matches), "Resources": json.loads(json.dumps(page))}
 
 
 def apply_operation(resource: Resource, verb: str, path: str, value: Any) -> None:
