@@ -52,7 +52,7 @@ pub use link::{
 };
 pub(crate) use link::{erase_user, parse_user_link_key, purge_links};
 pub use record::{ACTIVATE_USER, DEACTIVATE_USER, Entry, HOLD_USER, LINK_USER, MAX_ENTRIES, Record};
-pub use restore::find_unchecked_restore;
+pub use restore::{find_unchecked_restore, is_paused_since_restore};
 pub use settings::{ProvisioningChanges, Token};
 pub(crate) use settings::{forget_client, forget_group, note_work};
 pub use status::{FinishedSync, OVERDUE_AFTER, Report, Status, is_overdue, status};

@@ -31,6 +31,16 @@ pub fn find_unchecked_restore(
     Ok(last.filter(|at| found.is_some_and(|row| row.value.created_at <= *at)))
 }
 
+/// Whether the settings are paused, and nobody has changed them since the last restore. The original cluster may be sending.
+pub fn is_paused_since_restore(
+    rows: &dyn Read,
+    account: AccountId,
+    settings: &Provisioning,
+) -> Result<bool, Rejection> {
+    Ok(settings.state == State::Paused
+        && find_last(rows, account)?.is_some_and(|at| settings.updated_at <= at))
+}
+
 /// A cluster from the backup of an earlier release cannot store the row.
 pub(super) fn find_last(rows: &dyn Read, account: AccountId) -> Result<Option<Timestamp>, Rejection> {
     if let Some(row) = tables::RESTORED_AT.get(rows, account, &[])? {

@@ -321,6 +321,14 @@ fn only_a_cluster_from_a_backup_is_paused() {
 
         let pending = restore::find_pending(&stage.rows, stage.at).unwrap();
         assert_eq!(pending.stopped_provisioning, u64::from(state == State::Paused));
+
+        let mut settings = stage.settings();
+        assert_eq!(
+            provisioning::is_paused_since_restore(&stage.rows, stage.account, &settings),
+            Ok(state == State::Paused)
+        );
+        settings.updated_at.0 = stage.at.0 + 1;
+        assert_eq!(provisioning::is_paused_since_restore(&stage.rows, stage.account, &settings), Ok(false));
     }
 }
 

@@ -70,7 +70,9 @@ impl<H: Host> Worker<H> {
         let (status, is_overdue) = {
             let rows = self.current_rows()?;
             let status = provisioning::status(&rows, target.account, &target.client)?;
-            (status, provisioning::is_overdue(&rows, target.account, target.settings.id, now)?)
+            let is_overdue = provisioning::is_overdue(&rows, target.account, target.settings.id, now)?
+                && !provisioning::is_paused_since_restore(&rows, target.account, &target.settings)?;
+            (status, is_overdue)
         };
 
         let report = self.agenda.with(|agenda| {
