@@ -169,6 +169,8 @@ pub const LIST_IDS: u32 = 8;
 pub const INVITATION_END_DATES: u32 = 8;
 /// Who granted operator rights.
 pub const OPERATOR_GRANTORS: u32 = 8;
+/// An account that is restored into another cluster can keep its API keys.
+pub const RESTORED_API_KEYS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -31,7 +31,7 @@
 //! | times later than the present | moved back, see [`move_back`] | as in the backup |
 //!
 //! The account `default` of an unrelated cluster is restored like an account that the cluster does not have, except that the
-//! cluster keeps its audit trails.
+//! cluster keeps its audit trails. The operator can keep the API keys of both. [`rewind()`] applies the right column offline.
 //!
 //! # Why
 //!
@@ -57,6 +57,7 @@ mod pending;
 pub(crate) mod present;
 mod report;
 mod revoked;
+mod rewind;
 mod staged;
 mod steps;
 mod terms;
@@ -95,6 +96,7 @@ use merge::{Merge, Mode};
 pub use pending::{Pending, find_pending};
 pub use present::{MovedTrail, move_back};
 pub use report::{Item, Items, MAX_ITEMS, Report, preview, report, takes_everything};
+pub use rewind::{Rewind, Rewound, rewind};
 use staged::{Backup, part_key};
 pub(crate) use steps::{Progress, passes_gate};
 pub use steps::{RestoreCommand, Running, find_running};
@@ -176,6 +178,16 @@ pub const ROWS_AT_ONCE: u64 = 20_000;
 /// After this time, an unfinished restore is deleted.
 pub const KEPT_UNFINISHED: Lifetime = Lifetime::from_secs(3_600);
 
+/// The credentials that work without a person. An operator keeps or deletes them together.
+const API_KEY_TABLES: [u8; 5] = [
+    tables::API_KEY.tag(),
+    tables::SUBJECT_KEY.tag(),
+    tables::APP_PASSWORD.tag(),
+    tables::CLIENT_SECRET.tag(),
+    tables::FEDERATED_CREDENTIAL.tag(),
+];
+const API_KEY_INDEXES: [u8; 2] = [tables::API_KEY_HASH.tag(), tables::SUBJECT_KEY_HASH.tag()];
+
 /// Deletes the rows that must not exist in a new cluster, and records the restore in the audit trail.
 pub fn renew(
     rows: &mut dyn Rows,
@@ -215,14 +227,7 @@ pub fn renew(
         clear(rows, account, tables::PRINCIPAL_END_DATE.tag());
         end_date::index_all(rows, account)?;
         if !keep_api_keys {
-            dropped.api_keys += clear(rows, account, tables::API_KEY.tag());
-            dropped.api_keys += clear(rows, account, tables::SUBJECT_KEY.tag());
-            dropped.api_keys += clear(rows, account, tables::APP_PASSWORD.tag());
-            dropped.api_keys += clear(rows, account, tables::CLIENT_SECRET.tag());
-            dropped.api_keys += clear(rows, account, tables::FEDERATED_CREDENTIAL.tag());
-            clear(rows, account, tables::API_KEY_HASH.tag());
-            clear(rows, account, tables::SUBJECT_KEY_HASH.tag());
-            tidy(rows, account)?;
+            dropped.api_keys += drop_api_keys(rows, account)?;
         }
         if matches!(why, Renewal::Restored { .. }) {
             drop_recovery_codes(rows, account)?;
@@ -436,18 +441,19 @@ fn finish_with(
     check_size(restore.rows, MAX_ROWS)?;
 
     let backup = Backup::of_parts(context.rows, context.account, restore.parts)?;
-    let mode = merge_at_once(context, &backup, options)?;
+    let mode = merge_at_once(context, &backup, options, None)?;
     forget(context.rows, context.account, &restore)?;
     Ok(mode)
 }
 
 fn merge_at_once(
     context: &mut Context<'_>,
-    backup: &Backup,
+    backup: &dyn Read,
     options: &RestoreOptions,
+    replaced: Option<&Mode>,
 ) -> Result<Mode, Rejection> {
     let (account, at) = (context.account, context.at);
-    let plan = Merge { now: context.rows, at, account, backup }.plan(options, None)?;
+    let plan = Merge { now: context.rows, at, account, backup }.plan(options, replaced)?;
     plan.prepare(context.rows, account)?;
 
     merge::all_pages(context.rows, at, account, backup, &plan.mode)?;
@@ -552,6 +558,17 @@ fn forget(rows: &mut dyn Rows, account: AccountId, restore: &Restore) -> Result<
         tables::RESTORE_PART.delete(rows, &part_key(account, number));
     }
     Ok(())
+}
+
+/// Returns their number.
+fn drop_api_keys(rows: &mut dyn Rows, account: AccountId) -> Result<u64, Rejection> {
+    let dropped = API_KEY_TABLES.into_iter().map(|table| clear(rows, account, table)).sum();
+    for index in API_KEY_INDEXES {
+        clear(rows, account, index);
+    }
+
+    tidy(rows, account)?;
+    Ok(dropped)
 }
 
 /// Deletes subjects without roles and keys.

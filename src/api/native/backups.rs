@@ -58,6 +58,9 @@ struct RestoreQuery {
     dry_run: Option<bool>,
     /// Users and service accounts that are disabled or deleted now are disabled afterwards.
     keep_disabled: Option<bool>,
+    /// If the account is new to the cluster, keeps its API keys, client secrets, federated credentials and app passwords, including
+    /// those that were revoked after the backup.
+    keep_api_keys: Option<bool>,
     /// The IDs of deleted identity providers to restore with their identities, separated by commas.
     providers: Option<String>,
 }
@@ -176,6 +179,7 @@ async fn restore(
     let providers = query.providers.iter().flat_map(|list| list.split(',')).map(ProviderId::parse);
     let options = RestoreOptions {
         keeps_disabled: query.keep_disabled.unwrap_or_default(),
+        keeps_api_keys: query.keep_api_keys.unwrap_or_default(),
         providers: providers.collect::<Result<_, _>>()?,
     };
 

@@ -15,6 +15,7 @@ mod incoming;
 mod preview;
 mod schedule;
 mod steps;
+pub mod target;
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -28,7 +29,7 @@ use super::trails::COPY_TIMEOUT;
 use super::{App, Done, Failure, Request};
 use crate::auth::kek::KeyId;
 use crate::auth::seal::key_of;
-use crate::domain::level::{GUARDS, HISTORY, STEPPED_RESTORE};
+use crate::domain::level::{HISTORY, STEPPED_RESTORE};
 use crate::domain::restore::{self, NewPart, Report, RestoreCommand, RestoreOptions, WholeRestore};
 use crate::domain::rows::prefix_of;
 use crate::domain::{AccountId, Action, Actor, Command, Noun, Origin, Rejection, RestoreId, account};
@@ -44,6 +45,7 @@ pub(super) struct Backups {
     /// One place: a dry run of a restore holds the rows of its backup in memory.
     previews: Arc<Semaphore>,
     stats: schedule::Stats,
+    target: target::Shared,
 }
 
 impl Default for Backups {
@@ -52,6 +54,7 @@ impl Default for Backups {
             places: Arc::new(Semaphore::new(AT_ONCE)),
             previews: Arc::new(Semaphore::new(1)),
             stats: schedule::Stats::default(),
+            target: target::Shared::default(),
         }
     }
 }
@@ -232,7 +235,7 @@ impl App {
     ) -> Result<Restored, NotRestored> {
         let has_options = options != RestoreOptions::default();
         if has_options {
-            self.needs_level(GUARDS, Instant::now() + STEP).await?;
+            self.needs_level(options.level(), Instant::now() + STEP).await?;
         }
         let view = self.view(Consistency::Linearizable, Instant::now() + STEP).await?;
         let keeps_trails = restore::keeps_trails(&view, account).map_err(Failure::from)?;
@@ -280,7 +283,7 @@ impl App {
             read.rows > rows_at_once || before.count(&prefix_of(account), most.saturating_add(1)) > most;
         let rows_per_step = (has_steps && is_large).then_some(limits.rows_per_step);
         let action = match rows_per_step {
-            _ if has_options => Action::Restore(RestoreCommand::Complete { whole, options, rows_per_step }),
+            _ if has_options => Action::Restore(RestoreCommand::complete(whole, options, rows_per_step)),
             Some(rows_per_step) => Action::Restore(RestoreCommand::Commit { whole, rows_per_step }),
             None => Action::FinishRestore(whole),
         };

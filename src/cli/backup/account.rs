@@ -6,7 +6,7 @@ use std::path::Path;
 use clap::Args;
 use serde::Deserialize;
 
-use super::{Report, in_path, off_runtime};
+use super::{Report, describe_left_to_do, in_path, off_runtime};
 use crate::app::KeyRing;
 use crate::auth::key_file::KeySource;
 use crate::config::Config;
@@ -70,10 +70,11 @@ pub(super) async fn restore(
     file: &Path,
     account: &str,
     args: &AccountArgs,
+    keep_api_keys: bool,
     json: bool,
 ) -> Result<(), Failure> {
-    let path = format!("/v1/cluster/accounts/{}/restore{}", in_path(account)?, args.query()?);
-    if args.is_any_set() {
+    let path = format!("/v1/cluster/accounts/{}/restore{}", in_path(account)?, args.query(keep_api_keys)?);
+    if keep_api_keys || args.is_any_set() {
         check_has_options(config).await?;
     }
 
@@ -87,19 +88,22 @@ pub(super) async fn restore(
     if json {
         println!("{}", response.trim_end());
     } else {
-        print!("{}", describe(&serde_json::from_str(&response)?, file, args.dry_run));
+        print!("{}", describe(&serde_json::from_str(&response)?, file, args.dry_run, keep_api_keys));
     }
     Ok(())
 }
 
 impl AccountArgs {
-    fn query(&self) -> Result<String, Failure> {
+    fn query(&self, keep_api_keys: bool) -> Result<String, Failure> {
         let mut parameters = Vec::new();
         if self.dry_run {
             parameters.push("dry_run=true".to_owned());
         }
         if self.keep_disabled {
             parameters.push("keep_disabled=true".to_owned());
+        }
+        if keep_api_keys {
+            parameters.push("keep_api_keys=true".to_owned());
         }
         if !self.provider.is_empty() {
             for id in &self.provider {
@@ -128,7 +132,7 @@ async fn check_has_options(config: &Config) -> Result<(), Failure> {
     Ok(())
 }
 
-fn describe(done: &Restored, file: &Path, is_dry_run: bool) -> String {
+fn describe(done: &Restored, file: &Path, is_dry_run: bool, keep_api_keys: bool) -> String {
     let verb = if is_dry_run { "would be" } else { "is" };
     let mut text = format!("account {} {verb} restored to {}\n", done.account, file.display());
     let _ = writeln!(text, "backup    revision {} of {}", done.backup_revision, done.backup_created_at);
@@ -148,7 +152,8 @@ fn describe(done: &Restored, file: &Path, is_dry_run: bool) -> String {
             text.push_str("\nTo restore an identity provider too, run the command with --provider ID.\n");
         }
         if changes.new_account {
-            let _ = write!(text, "\nThe account is new to this cluster. {}", super::LEFT_TO_DO);
+            let _ =
+                write!(text, "\nThe account is new to this cluster. {}", describe_left_to_do(keep_api_keys));
         } else {
             text.push_str(
                 "\nOther passwords are those of the backup. Tell users who have changed theirs since.\n",

@@ -15,7 +15,7 @@ use uuid::Uuid;
 use super::end_dates::EndDates;
 use super::revoked::Revoked;
 use super::terms::{CopiedRows, RestoreOptions, Terms, copy_provider};
-use super::{below, is_needed, is_of_trail};
+use super::{API_KEY_INDEXES, API_KEY_TABLES, below, is_needed, is_of_trail};
 use crate::account::{self, Account, Owner};
 use crate::directory::restore::Sides;
 use crate::effective::grantor;
@@ -150,7 +150,9 @@ impl Merge<'_> {
             };
             mode.is_known &= !is_foreign && replaced.is_none_or(|replaced| replaced.is_known);
 
-            let mut terms = Terms { is_foreign, ..Terms::default() };
+            // A cluster that has the account knows which keys were revoked.
+            let keeps_api_keys = options.keeps_api_keys && !mode.is_known;
+            let mut terms = Terms { is_foreign, keeps_api_keys, ..Terms::default() };
             if mode.is_known {
                 let deleted = options.find_deleted(self.now, self.backup, self.account)?;
                 for provider in &deleted {
@@ -282,7 +284,11 @@ impl Merge<'_> {
             let is_ignored = mode.ignores_current(table.tag) || void::is_hidden(self.now, self.account, &key);
             let ignored = row.current.take_if(|_| is_ignored);
 
-            let mut value = self.value(table, (is_known, keeps_current), rest, &row)?;
+            let mut value = if mode.takes_saved_keys(table.tag) {
+                row.saved.clone()
+            } else {
+                self.value(table, (is_known, keeps_current), rest, &row)?
+            };
             if let Some(sides) = &directories {
                 value = sides.value((table.tag, rest), row.current.as_deref(), value)?;
                 writes.extend(sides.deletion(table.tag, value.as_deref(), self.at)?);
@@ -539,6 +545,11 @@ impl Page {
 impl Mode {
     pub(super) fn is_foreign(&self) -> bool {
         self.terms.as_ref().is_some_and(|terms| terms.is_foreign)
+    }
+
+    fn takes_saved_keys(&self, table: u8) -> bool {
+        self.terms.as_ref().is_some_and(|terms| terms.keeps_api_keys)
+            && (API_KEY_TABLES.contains(&table) || API_KEY_INDEXES.contains(&table))
     }
 
     /// Whether the merge takes no row of this table from the backup.

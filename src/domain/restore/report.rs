@@ -8,7 +8,7 @@ use super::merge::Merge;
 use super::revoked::{Revoked, group_in, user_in};
 use super::staged::{Backup, Staged};
 use super::terms::{RestoreOptions, Terms};
-use super::{RestoredRow, merge_at_once};
+use super::{API_KEY_TABLES, RestoredRow, below, merge_at_once};
 use crate::authority::Caller;
 use crate::binding::{BindingKey, Grantee};
 use crate::credential::tombstone;
@@ -89,7 +89,7 @@ pub fn preview(
         caller: &caller,
         origin: &origin,
     };
-    merge_at_once(&mut context, &backup, options)?;
+    merge_at_once(&mut context, &backup, options, None)?;
 
     compare(now, &after, &backup, account, at)
 }
@@ -128,7 +128,7 @@ fn plan_of(
     Ok((mode.is_known, mode.terms))
 }
 
-fn compare(
+pub(super) fn compare(
     before: &dyn Read,
     after: &dyn Read,
     backup: &dyn Read,
@@ -145,19 +145,22 @@ fn compare(
         sides.list_regained(&mut report.regained)?;
         sides.list_left_out(&mut report.left_out)?;
     } else {
-        list_cluster_data(account, terms.is_some_and(|terms| terms.is_foreign), &mut report.left_out);
+        list_cluster_data(after, account, terms.is_some_and(|terms| terms.is_foreign), &mut report.left_out);
     }
     Ok(report)
 }
 
 /// What an account that is new to the cluster does not get, whether the backup has it or not.
-fn list_cluster_data(account: AccountId, is_foreign: bool, left_out: &mut Items) {
+fn list_cluster_data(after: &dyn Read, account: AccountId, is_foreign: bool, left_out: &mut Items) {
+    let has_api_keys = API_KEY_TABLES.into_iter().any(|table| after.count(&below(account, table), 1) > 0);
+    let credentials = if has_api_keys {
+        "sessions and recovery codes"
+    } else {
+        "sessions, API keys, client secrets, federated credentials, app passwords and recovery codes"
+    };
+
     let mut add = |kind, name: &str, detail| left_out.add(Item::new(kind, &account, name).with(detail));
-    add(
-        "credentials",
-        "sessions, API keys, client secrets, federated credentials, app passwords and recovery codes",
-        "create new ones",
-    );
+    add("credentials", credentials, "create new ones");
     add(
         "cluster_settings",
         "slugs, the main account, sign-up, the cluster URL and the SMTP server",

@@ -39,6 +39,19 @@ pub enum RestoreCommand {
     Complete { whole: WholeRestore, options: RestoreOptions, rows_per_step: Option<u32> },
     /// Like [`Action::BeginRestore`], and halts a committed restore.
     Replace { id: RestoreId },
+    /// [`RestoreCommand::Complete`] with [`RestoreOptions::keeps_api_keys`].
+    CompleteWithApiKeys { whole: WholeRestore, options: RestoreOptions, rows_per_step: Option<u32> },
+}
+
+impl RestoreCommand {
+    /// The command that completes a restore with these options.
+    pub fn complete(whole: WholeRestore, options: RestoreOptions, rows_per_step: Option<u32>) -> Self {
+        if options.keeps_api_keys {
+            Self::CompleteWithApiKeys { whole, options, rows_per_step }
+        } else {
+            Self::Complete { whole, options, rows_per_step }
+        }
+    }
 }
 
 /// A committed restore.
@@ -74,6 +87,9 @@ impl Rule for RestoreCommand {
             Self::Stage(_) | Self::Commit { .. } | Self::Continue => {
                 Spec::new(level::STEPPED_RESTORE, Callers::System).standalone(RESTORE).unaudited()
             }
+            Self::CompleteWithApiKeys { .. } => {
+                Spec::new(level::RESTORED_API_KEYS, Callers::System).standalone(RESTORE).unaudited()
+            }
             Self::Complete { .. } | Self::Replace { .. } => {
                 Spec::new(level::GUARDS, Callers::System).standalone(RESTORE).unaudited()
             }
@@ -94,6 +110,7 @@ impl Rule for RestoreCommand {
             | Self::Commit { .. }
             | Self::Continue
             | Self::Complete { .. }
+            | Self::CompleteWithApiKeys { .. }
             | Self::Replace { .. } => vec![Effect::Restores],
         }
     }
@@ -109,12 +126,16 @@ impl Rule for RestoreCommand {
             Self::Commit { whole, rows_per_step } => {
                 commit(context, whole, *rows_per_step, &RestoreOptions::default())
             }
-            Self::Complete { whole, options, rows_per_step: Some(rows) } => {
-                commit(context, whole, *rows, options)
-            }
-            Self::Complete { whole, options, rows_per_step: None } => {
+            Self::Complete { whole, options, rows_per_step }
+            | Self::CompleteWithApiKeys { whole, options, rows_per_step } => {
+                let keeps_api_keys = matches!(self, Self::CompleteWithApiKeys { .. });
+                let options = RestoreOptions { keeps_api_keys, ..options.clone() };
+                if let Some(rows) = rows_per_step {
+                    return commit(context, whole, *rows, &options);
+                }
+
                 check_available(context.rows, context.account)?;
-                let mode = finish_with(context, whole, options)?;
+                let mode = finish_with(context, whole, &options)?;
                 record(context, whole.clone(), &mode).map(|()| Reply::Done)
             }
             Self::Replace { id } => replace(context, *id),
@@ -143,9 +164,10 @@ pub(crate) fn passes_gate(rows: &dyn Read, account: AccountId, action: &Action) 
     let Action::Restore(command) = action else { return Ok(false) };
     Ok(match command {
         RestoreCommand::Continue | RestoreCommand::Replace { .. } => true,
-        RestoreCommand::Stage(_) | RestoreCommand::Commit { .. } | RestoreCommand::Complete { .. } => {
-            halted_mode(rows, account)?.is_some()
-        }
+        RestoreCommand::Stage(_)
+        | RestoreCommand::Commit { .. }
+        | RestoreCommand::Complete { .. }
+        | RestoreCommand::CompleteWithApiKeys { .. } => halted_mode(rows, account)?.is_some(),
     })
 }
 
@@ -263,7 +285,7 @@ fn finish(
 }
 
 /// Writes the audit records of [`Action::FinishRestore`], with the options.
-fn record(context: &mut Context<'_>, whole: WholeRestore, mode: &Mode) -> Result<(), Rejection> {
+pub(super) fn record(context: &mut Context<'_>, whole: WholeRestore, mode: &Mode) -> Result<(), Rejection> {
     let action = Action::FinishRestore(whole);
     let detail = mode.terms.as_ref().map(Terms::describe).unwrap_or_default();
 

@@ -5,25 +5,30 @@ use serde::{Deserialize, Serialize};
 use super::{RestoredRow, below};
 use crate::federation::provider::MAX_PROVIDERS;
 use crate::federation::{Provider, ProviderId, ProviderRef};
-use crate::rows::{from_bytes, tables};
+use crate::rows::{added, from_bytes, tables};
 use crate::saml::key::{self, Owner, SamlKey};
-use crate::{AccountId, Read, Rejection};
+use crate::{AccountId, Read, Rejection, level};
 
 /// Values by their complete keys.
 pub(super) type CopiedRows = Vec<(Vec<u8>, Vec<u8>)>;
 
-/// The choices of an operator. They have no effect on an account that is new to the cluster.
+/// The choices of an operator. Only `keeps_api_keys` affects an account that is new to the cluster, and it affects no other.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RestoreOptions {
     /// Users and service accounts that are disabled or deleted in the cluster are disabled afterwards.
     pub keeps_disabled: bool,
     /// Identity providers that were deleted since the backup, and come back with their identities.
     pub providers: Vec<ProviderId>,
+    /// The API keys and client secrets of the backup stay valid, including those that were revoked after it.
+    /// The log has this in the variant that [`RestoreCommand::complete`](super::RestoreCommand::complete) selects.
+    #[serde(skip)]
+    pub keeps_api_keys: bool,
 }
 
-/// The decisions of a restore that has begun at [`GUARDS`](crate::level::GUARDS) or later. An earlier one has none, and keeps the
+/// The decisions of a restore that has begun at [`level::GUARDS`] or later. An earlier one has none, and keeps the
 /// rules of its release to its end.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "a stored type")]
 pub(crate) struct Terms {
     pub(crate) keeps_disabled: bool,
     /// The deleted providers that come back.
@@ -32,9 +37,17 @@ pub(crate) struct Terms {
     pub(crate) is_foreign: bool,
     /// Whether a restore in steps has stopped, and waits for the one that replaces it.
     pub(crate) is_halted: bool,
+    /// Stored only if set, so that older nodes write the same bytes.
+    #[serde(deserialize_with = "added", skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) keeps_api_keys: bool,
 }
 
 impl RestoreOptions {
+    /// The feature level that options other than the defaults require.
+    pub const fn level(&self) -> u32 {
+        if self.keeps_api_keys { level::RESTORED_API_KEYS } else { level::GUARDS }
+    }
+
     /// Whether the row belongs to a provider that comes back.
     pub fn brings_back(&self, row: &RestoredRow) -> bool {
         match row.key.split_first() {
@@ -88,6 +101,7 @@ impl Terms {
     pub(super) fn describe(&self) -> String {
         let mut parts = Vec::new();
         parts.extend(self.keeps_disabled.then(|| "keep disabled".to_owned()));
+        parts.extend(self.keeps_api_keys.then(|| "keep API keys".to_owned()));
         parts.extend(self.providers.iter().map(|provider| format!("identity-provider/{}", provider.id)));
         parts.join(", ")
     }

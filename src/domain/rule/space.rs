@@ -461,6 +461,7 @@ impl RestoreCommand {
             | Self::Commit { .. }
             | Self::Continue
             | Self::Complete { .. }
+            | Self::CompleteWithApiKeys { .. }
             | Self::Replace { .. } => false,
         }
     }

@@ -35,6 +35,7 @@ mod purges;
 mod repair;
 pub(super) mod resources;
 pub(super) mod restores;
+mod rewinds;
 mod sessions;
 mod status_lists;
 mod step_up;

@@ -70,6 +70,7 @@ async fn a_new_cluster_says_what_is_left_to_do_and_takes_another_default_whole()
     let client = cluster.client();
     let account = Account::open(&client).await;
     account.send(&client, 0, "POST", "/directories", json!({"name": "entra"})).await.is(201);
+    let robot = account.service(&client, "robot", &[]).await;
     let keys = client.get(0, JWKS).await.is(200).json;
 
     let folder = tempfile::tempdir().unwrap();
@@ -99,6 +100,19 @@ async fn a_new_cluster_says_what_is_left_to_do_and_takes_another_default_whole()
     assert_eq!(node.client.get(0, JWKS).await.is(200).json, keys);
     let operator = Kek::read_file(Path::new(&setting(&other, "key_file"))).unwrap();
     node.client.get(0, "/v1/cluster/operators").by(operator.operator_token().expose()).await.is(200);
+
+    let output = printed(&[
+        "backup",
+        "restore",
+        &file,
+        "--account",
+        &account.id,
+        "--keep-api-keys",
+        "--config",
+        &text(&other),
+    ]);
+    assert!(output.contains("credentials sessions and recovery codes"), "{output}");
+    assert_eq!(key_sign_in(&node.client, &account, &robot).await, 200);
 }
 
 #[tokio::test(flavor = "multi_thread")]

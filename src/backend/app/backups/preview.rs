@@ -10,7 +10,6 @@ use tokio::time::{Duration, Instant};
 
 use super::incoming::{Chunk, In, read_account};
 use super::{App, Failure, NotRestored, Restored, STEP};
-use crate::domain::level::GUARDS;
 use crate::domain::restore::{self, RestoreOptions};
 use crate::domain::{AccountId, Timestamp, account};
 use crate::replica::Consistency;
@@ -29,7 +28,7 @@ impl App {
         let busy = |_| Failure::Busy { retry_after: Duration::from_secs(5) };
         let place = Arc::clone(&self.backups.previews).try_acquire_owned().map_err(busy)?;
         if options != RestoreOptions::default() {
-            self.needs_level(GUARDS, Instant::now() + STEP).await?;
+            self.needs_level(options.level(), Instant::now() + STEP).await?;
         }
         let view = self.view(Consistency::Linearizable, Instant::now() + STEP).await?;
         let is_known = account::find(&view, account).map_err(Failure::from)?.is_some();

@@ -262,13 +262,18 @@ fn later_actions() -> Vec<Action> {
 
 pub(super) fn restore_commands() -> Vec<RestoreCommand> {
     let whole = WholeRestore { id: restore(), parts: 300, rows: 301, backup: 302 };
-    let options = RestoreOptions { keeps_disabled: true, providers: vec![super::federation::provider().id] };
+    let options = RestoreOptions {
+        keeps_disabled: true,
+        providers: vec![super::federation::provider().id],
+        keeps_api_keys: false,
+    };
     vec![
         RestoreCommand::Stage(NewPart { id: restore(), number: 300, rows: vec![restored_row()] }),
         RestoreCommand::Commit { whole: whole.clone(), rows_per_step: 303 },
         RestoreCommand::Continue,
-        RestoreCommand::Complete { whole, options, rows_per_step: Some(303) },
+        RestoreCommand::Complete { whole: whole.clone(), options: options.clone(), rows_per_step: Some(303) },
         RestoreCommand::Replace { id: restore() },
+        RestoreCommand::CompleteWithApiKeys { whole, options, rows_per_step: Some(303) },
     ]
 }
 

@@ -62,7 +62,7 @@ pub(in crate::tests) fn restore(
 }
 
 /// All credentials that the account accepts at this time.
-fn accepted(rows: &MemoryRows, account: AccountId, at: Timestamp) -> Vec<String> {
+pub(super) fn accepted(rows: &MemoryRows, account: AccountId, at: Timestamp) -> Vec<String> {
     let mut good = Vec::new();
     for id in (0..SESSIONS).map(super::pools::session) {
         if let Ok(live) = session::find_live(rows, account, id, at) {

@@ -22,7 +22,12 @@ use crate::{
 const CONTINUE: Action = Action::Restore(RestoreCommand::Continue);
 
 /// Stages the rows, and returns what finishes the restore.
-fn stage(rows: &mut MemoryRows, at: Timestamp, account: AccountId, saved: &[RestoredRow]) -> WholeRestore {
+pub(super) fn stage(
+    rows: &mut MemoryRows,
+    at: Timestamp,
+    account: AccountId,
+    saved: &[RestoredRow],
+) -> WholeRestore {
     let id = RestoreId::new(uuid::Uuid::from_u128(rows.revision.into()));
     rows.apply(at, &execute(account, Action::BeginRestore { id })).unwrap();
     let mut parts = 0;
@@ -34,12 +39,12 @@ fn stage(rows: &mut MemoryRows, at: Timestamp, account: AccountId, saved: &[Rest
     WholeRestore { id, parts, rows: saved.len() as u64, backup: 7 }
 }
 
-fn commit(account: AccountId, whole: &WholeRestore, rows_per_step: u32) -> Command {
+pub(super) fn commit(account: AccountId, whole: &WholeRestore, rows_per_step: u32) -> Command {
     execute(account, Action::Restore(RestoreCommand::Commit { whole: whole.clone(), rows_per_step }))
 }
 
 /// Does the leader's work.
-fn drain(rows: &mut MemoryRows, at: Timestamp, account: AccountId) {
+pub(super) fn drain(rows: &mut MemoryRows, at: Timestamp, account: AccountId) {
     while leader_work::accounts_with(rows, Work::Restore).unwrap().contains(&account) {
         rows.apply(at, &execute(account, CONTINUE)).unwrap();
     }
@@ -130,7 +135,7 @@ fn compare(mut world: World, of: AccountId, saved: &[RestoredRow], rows_per_step
 }
 
 /// A cluster without the account: its rows, and those of the global tables that lead to it.
-fn without(mut rows: MemoryRows, of: AccountId) -> MemoryRows {
+pub(super) fn without(mut rows: MemoryRows, of: AccountId) -> MemoryRows {
     let names_it = |bytes: &[u8]| bytes.windows(AccountId::DIGITS).any(|part| part == of.as_bytes());
     rows.rows.retain(|key, row| !(names_it(key) || key.starts_with(b"g") && names_it(&row.value)));
     rows

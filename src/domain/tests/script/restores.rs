@@ -164,8 +164,9 @@ fn a_restore_names_who_gets_access_back_and_can_keep_them_disabled() {
             [root r1] remove-from-group staff cyd -> Changed",
         );
 
-        let report =
-            runner.restore_with(&saved, &RestoreOptions { keeps_disabled, providers: Vec::new() }).unwrap();
+        let report = runner
+            .restore_with(&saved, &RestoreOptions { keeps_disabled, ..RestoreOptions::default() })
+            .unwrap();
 
         assert_eq!(lines(&report.regained), ["user ben role ops", "user cyd group staff"]);
         if keeps_disabled {
