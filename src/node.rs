@@ -20,6 +20,7 @@ use tokio::time::Instant;
 use crate::api::Api;
 use crate::api::limits::RequestLimits;
 use crate::api::routes::RouteConflict;
+use crate::app::backups::target::{ContinuousBackup, JOURNAL_BYTES};
 use crate::app::bootstrap::NotOpened;
 use crate::app::jobs::{self, Senders};
 use crate::app::nodes::{EnrolmentHandler, NodeRequestHandler, NotDiscovered, NotEnrolled};
@@ -54,6 +55,7 @@ pub struct Node {
     grace: Duration,
     jobs: JoinSet<()>,
     senders: Senders,
+    backup: ContinuousBackup,
     fatal: watch::Receiver<Option<String>>,
 }
 
@@ -111,6 +113,8 @@ const SETTLE: Duration = Duration::from_millis(6500);
 const STOP: Duration = Duration::from_millis(9500);
 /// Part of `STOP`: time to write pending audit records and to finish a mail. Both fail if there is no leader.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+/// Part of `STOP`: time to store the last changes in the backup target.
+const LAST_UPLOAD: Duration = Duration::from_secs(3);
 /// Timeout of one attempt to open the cluster's secrets, or to create the first administrator or a setup link.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -183,10 +187,11 @@ impl Node {
             ldap::Listeners::bind(config, &app, ldap_tls, sources.tls.clone(), server.connections()).await?;
         let (told, fatal) = watch::channel(None);
         let senders = Senders::start(&app);
+        let backup = ContinuousBackup::start(&app, config.backup_target.clone());
         let mut jobs = jobs::start(&app, config.backup.clone());
         jobs.spawn(reload::remind(sources.tls.clone()));
         jobs.spawn(watch_over(app, sources.cluster.clone(), admin, founds, told));
-        Ok(Self { sources, server, ldap, grace: config.shutdown_grace, jobs, senders, fatal })
+        Ok(Self { sources, server, ldap, grace: config.shutdown_grace, jobs, senders, backup, fatal })
     }
 
     /// The cluster this node belongs to.
@@ -238,6 +243,7 @@ impl Node {
         let (settled, stopped) = (until(SETTLE), until(STOP));
         self.sources.app.is_stopping.store(true, Ordering::Relaxed);
         self.jobs.abort_all();
+        self.backup.flush();
         // Load balancers need some time to notice that this node is not ready.
         tokio::time::sleep(self.grace).await;
         // Transfer the leadership before anything closes: requests that other nodes have sent here then go to the next
@@ -268,6 +274,7 @@ impl Node {
             tracing::warn!(lost, "the node stops before all audit records of permission checks are written");
         }
         self.sources.tenants.drain(settled).await;
+        self.backup.stop(until(LAST_UPLOAD).min(stopped - FLUSH_TIMEOUT)).await;
         if tokio::time::timeout_at(stopped, self.sources.cluster.shutdown()).await.is_err() {
             tracing::warn!("Raft did not stop in time; all acknowledged writes are in the Raft log");
         }
@@ -292,6 +299,7 @@ async fn watch_over(
                         None if founds => admin::offer(&app).await,
                         None => {}
                     }
+                    app.warn_of_test_copy();
                     app.warn_of_exposures();
                     return std::future::pending().await;
                 }
@@ -350,6 +358,7 @@ fn cluster_config(config: &Config, keys: Arc<KeyRing>) -> conclave_cluster::Conf
     };
     cluster.placement = Placement { zone: config.zone.clone(), leader_priority: config.leader_priority };
     cluster.snapshot_every = config.snapshot_every;
+    cluster.journal_bytes = if config.backup_target.is_some() { JOURNAL_BYTES } else { 0 };
     cluster.certificate_validity = config.nodes.certificate_lifetime;
     // From `OPERATIONS` on, `App::keep_nodes` promotes a learner that is to vote, after it has kept up for a while.
     cluster.promotes = LEVEL < OPERATIONS;
@@ -378,6 +387,7 @@ fn app_settings(
         nodes: config.nodes,
         outbound_allow: config.outbound_allow.clone(),
         outbound_proxy: config.outbound_proxy.clone(),
+        test_copy_allow: config.test_copy_allow.clone(),
         max_feeds: config.max_feeds,
         max_import_bytes: config.max_import_bytes,
         max_outbound_bytes: config.max_outbound_bytes,

@@ -10,6 +10,7 @@
 mod account;
 mod local;
 mod save;
+mod test_copy;
 
 use std::fs::File;
 use std::io;
@@ -64,13 +65,16 @@ pub(super) enum BackupCommand {
         /// Backup file.
         file: PathBuf,
         /// Account to restore in the running cluster.
-        #[arg(long, value_name = "ID", conflicts_with = "keep_api_keys")]
+        #[arg(long, value_name = "ID")]
         account: Option<String>,
-        /// In a new cluster, keep the API keys and client secrets, including those that were revoked after the backup.
+        /// Keep the API keys and client secrets, including those that were revoked after the backup. With --account, this
+        /// applies only if the cluster does not have the account.
         #[arg(long)]
         keep_api_keys: bool,
         #[command(flatten)]
         options: account::AccountArgs,
+        #[command(flatten)]
+        copy: test_copy::TestCopyArgs,
         /// Print JSON.
         #[arg(long)]
         json: bool,
@@ -109,11 +113,12 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
                 off_runtime(move || Report::of(&file, &KeyRing::given(KeySource::of(&config))?)).await?;
             print(&report, json, "is valid")
         }
-        BackupCommand::Restore { file, account: Some(account), options, json, .. } => {
-            account::restore(&config, &file, &account, &options, json).await
+        BackupCommand::Restore { file, account: Some(account), options, keep_api_keys, json, .. } => {
+            account::restore(&config, &file, &account, &options, keep_api_keys, json).await
         }
-        BackupCommand::Restore { file, account: None, keep_api_keys, json, .. } => {
-            off_runtime(move || local::restore(&config, &file, keep_api_keys, json)).await
+        BackupCommand::Restore { file, account: None, keep_api_keys, copy, json, .. } => {
+            let test_url = copy.url(&config)?;
+            off_runtime(move || local::restore(&config, &file, keep_api_keys, test_url.as_ref(), json)).await
         }
         BackupCommand::List { folder, json, .. } => {
             off_runtime(move || local::list(&config, folder, json)).await
@@ -122,10 +127,19 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
 }
 
 /// For a cluster or an account that knows only what the backup knows.
-const LEFT_TO_DO: &str = "The backup knows nothing of later changes. Left to do:
-  - Create new API keys, client secrets and federated credentials.
+fn describe_left_to_do(keep_api_keys: bool) -> String {
+    let keys = if keep_api_keys { WITH_KEPT_KEYS } else { WITHOUT_KEYS };
+    format!("The backup knows nothing of later changes. Left to do:\n{keys}{LEFT_TO_DO}")
+}
+
+const WITH_KEPT_KEYS: &str =
+    "  - Revoke again the API keys and client secrets that were revoked after the backup.
+  - Restart provisioning in SCIM directories: they send only changes.
+";
+const WITHOUT_KEYS: &str = "  - Create new API keys, client secrets and federated credentials.
   - Create new keys for SCIM directories, and restart provisioning there: they send only changes.
-  - Resume the webhooks.
+";
+const LEFT_TO_DO: &str = "  - Resume the webhooks.
   - Send open invitations again.
   - Disable and delete again whoever has left since the backup, and recover users who were taken over.
   - Then preview and start the provisioning of applications. Review its held users and orphaned accounts.

@@ -28,6 +28,7 @@ pub(super) struct Frame {
     pub(super) account: AccountId,
     pub(super) navigation: Navigation,
     pub(super) notice: Option<Notice>,
+    pub(super) is_test_copy: bool,
     /// What anybody can do, for `sign_up_warning.html`.
     pub(super) exposure: Option<String>,
     /// The configuration that has applied the object of this page.
@@ -87,6 +88,7 @@ impl Frame {
             account,
             navigation,
             notice: notice(page),
+            is_test_copy: page.app.is_test_copy(),
             exposure: super::cluster::exposure(page, section)?,
             configuration: super::configurations::owner(page)?,
             once: page.app.draw_id(&page.call.request_once())?.to_string(),

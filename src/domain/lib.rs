@@ -75,6 +75,7 @@ pub mod status_list;
 pub mod subject;
 pub mod subject_key;
 pub mod summaries;
+pub mod test_copy;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 #[cfg(test)]

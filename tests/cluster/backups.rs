@@ -3,6 +3,7 @@
 mod access;
 mod old_records;
 mod steps;
+mod test_copy;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -47,6 +47,8 @@ struct PendingView {
     paused_webhooks: u64,
     /// The number of applications with provisioned users that are disabled, paused, or sent only removals.
     stopped_provisioning: u64,
+    /// Whether the cluster is a test copy, in which nobody needs to act on these.
+    is_test_copy: bool,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -137,7 +139,18 @@ async fn find_pending(api: &Api) -> Option<PendingView> {
 
     let pending =
         api.app.scans.run(AccountId::CLUSTER, move || restore::find_pending(&view, now)).await.ok()?.ok()?;
-    let Pending { directories_without_key, first_directories, paused_webhooks, stopped_provisioning } =
-        pending;
-    Some(PendingView { directories_without_key, first_directories, paused_webhooks, stopped_provisioning })
+    let Pending {
+        directories_without_key,
+        first_directories,
+        paused_webhooks,
+        stopped_provisioning,
+        is_test_copy,
+    } = pending;
+    Some(PendingView {
+        directories_without_key,
+        first_directories,
+        paused_webhooks,
+        stopped_provisioning,
+        is_test_copy,
+    })
 }

@@ -8,7 +8,7 @@ use conclave_cluster::state::View;
 use super::cache::Cache;
 use super::{App, Failure};
 use crate::auth::keys::{KeyAlgorithm, KeySet, VerifyingKey};
-use crate::auth::seal::AssociatedData;
+use crate::auth::seal::{AssociatedData, Sealer};
 use crate::auth::signer::SigningKey;
 use crate::domain::{AccountId, Lifetime, Noun, Rejection, Timestamp, key};
 
@@ -104,17 +104,7 @@ impl App {
 
     /// A new key pair for the account, with an encrypted private key.
     pub(super) fn new_key(&self, account: AccountId, id: String) -> Result<key::NewSigningKey, Failure> {
-        let private = SigningKey::generate_ed25519()?;
-        let sealed = self
-            .keyring
-            .sealer()
-            .seal(&associated_data(&account, &id), private.expose())
-            .map_err(|_| Failure::Internal("the random number generator failed"))?;
-        let pair = SigningKey::new(&id, KeyAlgorithm::EdDsa, private)
-            .map_err(|_| Failure::Internal("a new signing key is malformed"))?;
-        let public = pair.verifying().public().map(|bytes| bytes.to_vec()).unwrap_or_default();
-        let private = crate::domain::Sealed::new(sealed);
-        Ok(key::NewSigningKey { id, algorithm: key::KeyAlgorithm::EdDsa, public, private })
+        generate_key(&self.keyring.sealer(), account, id)
     }
 
     /// The key that signs a token of the account.
@@ -124,7 +114,7 @@ impl App {
         issued_at: Timestamp,
         expires_at: Timestamp,
     ) -> Result<&'k SigningKey, Failure> {
-        self.shared_key.as_ref().map_or_else(|| keys.signing(issued_at, expires_at), Ok)
+        self.find_shared_key().map_or_else(|| keys.signing(issued_at, expires_at), Ok)
     }
 }
 
@@ -164,6 +154,22 @@ impl AccountKeys {
     pub(super) fn issuer(&self) -> &str {
         &self.issuer
     }
+}
+
+pub(super) fn generate_key(
+    sealer: &Sealer,
+    account: AccountId,
+    id: String,
+) -> Result<key::NewSigningKey, Failure> {
+    let private = SigningKey::generate_ed25519()?;
+    let encrypted = sealer
+        .seal(&associated_data(&account, &id), private.expose())
+        .map_err(|_| Failure::Internal("the random number generator failed"))?;
+    let pair = SigningKey::new(&id, KeyAlgorithm::EdDsa, private)
+        .map_err(|_| Failure::Internal("a new signing key is malformed"))?;
+    let public = pair.verifying().public().map(|bytes| bytes.to_vec()).unwrap_or_default();
+    let private = crate::domain::Sealed::new(encrypted);
+    Ok(key::NewSigningKey { id, algorithm: key::KeyAlgorithm::EdDsa, public, private })
 }
 
 /// Of the keys that are valid as long as the token: the newest that all clients know by now, or otherwise the oldest.

@@ -82,6 +82,7 @@ pub mod status_lists;
 mod sweeps;
 mod system;
 pub mod terms;
+pub mod test_copy;
 pub mod tokens;
 pub mod trails;
 pub mod upgrade;
@@ -106,7 +107,9 @@ use crate::auth::keys::{KeyAlgorithm, VerifyingKey};
 use crate::auth::mint::{Mint, MintKey};
 use crate::auth::signer::SigningKey;
 use crate::auth::verifier::Verifier;
-use crate::config::{Destination, Keystone, LdapPorts, Nodes, OutboundProxy, RateLimits, SignUpRules};
+use crate::config::{
+    Destination, Keystone, LdapPorts, ListedHost, Nodes, OutboundProxy, RateLimits, SignUpRules,
+};
 use crate::domain::{Actor, Command, Lifetime, Rejection, Reply, Timestamp, authority};
 use crate::leader::{Decided, Leader};
 use crate::replica::{self, Consistency};
@@ -149,6 +152,8 @@ pub struct Settings {
     pub outbound_allow: Vec<Destination>,
     /// The HTTP proxy for those requests.
     pub outbound_proxy: Option<OutboundProxy>,
+    /// The only hosts that a test copy contacts.
+    pub test_copy_allow: Vec<ListedHost>,
     /// The maximum number of open event feeds on this node.
     pub max_feeds: usize,
     /// The maximum size of the files of one import.
@@ -244,6 +249,7 @@ impl App {
             SigningKey::new(SHARED_KEY, KeyAlgorithm::Hs256, secret)
         });
         let outbound = outbound::Outbound::new(settings.outbound_allow.clone())
+            .with_isolation(test_copy::Isolation::of(cluster.clone(), &settings.test_copy_allow))
             .with_memory(settings.max_outbound_bytes)
             .with_proxy(settings.outbound_proxy.clone());
         Ok(Self {
@@ -427,9 +433,14 @@ impl App {
         }
     }
 
+    /// The key of `jwt_secret`. A test copy has none, because production's services may trust it.
+    fn find_shared_key(&self) -> Option<&SigningKey> {
+        self.shared_key.as_ref().filter(|_| !self.is_test_copy())
+    }
+
     /// The shared HS256 key, for the verification of tokens.
     pub(crate) fn shared_verifying_key(&self) -> Option<VerifyingKey> {
-        let key = self.shared_key.as_ref()?.verifying().clone();
+        let key = self.find_shared_key()?.verifying().clone();
         Some(match &self.settings.untrimmed_jwt_secret {
             Some(secret) => key.or_secret(secret.expose().as_bytes()),
             None => key,

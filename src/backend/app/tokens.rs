@@ -145,7 +145,7 @@ impl App {
             amr: shown.as_deref().map(methods),
             // Verifiers that have only the shared secret could not verify a list.
             status: status_lists::claim_of(view, account, Issuer::Native, session.id)?
-                .filter(|_| self.shared_key.is_none()),
+                .filter(|_| self.find_shared_key().is_none()),
         };
         claims.name(roles, is_keystone.then(|| scope.iter().map(ToString::to_string).collect()));
         if !all_scopes {

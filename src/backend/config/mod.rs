@@ -13,6 +13,7 @@
 //! - Secrets have no flag: every user of a machine can see command lines.
 
 mod address;
+mod listed_host;
 mod log_level;
 mod memory;
 mod network;
@@ -34,6 +35,7 @@ use crate::rate::Rate;
 use crate::secret::Secret;
 
 pub use address::host_of;
+pub use listed_host::ListedHost;
 pub use memory::MIN_OUTBOUND_BYTES;
 pub use network::{Destination, Network};
 pub use older::unused_variables;
@@ -79,6 +81,8 @@ pub struct Config {
     pub outbound_allow: Vec<Destination>,
     /// The HTTP proxy for those requests; without one, the node connects directly.
     pub outbound_proxy: Option<OutboundProxy>,
+    /// The only hosts that a test copy contacts.
+    pub test_copy_allow: Vec<ListedHost>,
     /// The certificate of the HTTP port; without one, the port serves plain HTTP.
     pub tls: Option<TlsFiles>,
     /// The file of the key-encryption key, never inside the data folder.

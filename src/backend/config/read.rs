@@ -50,6 +50,7 @@ pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, Con
         allowed_hosts: read.list("allowed_hosts", allowed_host)?,
         allowed_origins: read.list("allowed_origins", origin)?,
         trusted_proxies: read.list("trusted_proxies", said)?,
+        test_copy_allow: read.list("test_copy_allow", str::parse)?,
         outbound_allow: read.list("outbound_allow", str::parse)?,
         outbound_proxy: outbound_proxy(&mut read)?,
         tls: http_tls,

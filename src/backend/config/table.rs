@@ -61,7 +61,7 @@ const fn secret(name: &'static str, help: &'static str) -> Setting {
 }
 
 /// All settings.
-pub const SETTINGS: [Setting; 83] = [
+pub const SETTINGS: [Setting; 84] = [
     setting("data_dir", "conclave-data", "directory for the node's data"),
     setting(
         "http_listen",
@@ -138,6 +138,12 @@ pub const SETTINGS: [Setting; 83] = [
         "",
         "IP addresses or networks (10.0.0.0/8, ...) of reverse proxies; X-Forwarded-For is ignored in requests \
          from all others",
+    ),
+    setting(
+        "test_copy_allow",
+        "",
+        "the only hosts (localhost:1025, app.staging.example.com, ...) that a cluster from `backup restore --test-copy` \
+         contacts; other clusters ignore it; default: none",
     ),
     setting(
         "outbound_allow",

@@ -14,15 +14,15 @@ use conclave_cluster::state::{Limits, Transaction};
 use conclave_cluster::{Blobs, Clock, LogTime, Member, SystemClock};
 use serde_json::json;
 
-use super::{LEFT_TO_DO, Report, records_in};
+use super::{Report, describe_left_to_do, records_in, test_copy};
 use crate::Failure;
-use crate::app::KeyRing;
+use crate::app::{self, KeyRing};
 use crate::auth::key_file::KeySource;
 use crate::auth::seal::{Sealer, key_of};
 use crate::config::Config;
 use crate::domain::audit::{Block, Trail};
 use crate::domain::restore::{self, Dropped, MovedTrail, Renewal};
-use crate::domain::{AccountId, Read, Rejection, Timestamp, account, reseal};
+use crate::domain::{AccountId, Label, Read, Rejection, Timestamp, account, reseal};
 use crate::replica::Rules;
 
 /// Why a backup cannot be restored as a cluster.
@@ -34,22 +34,22 @@ enum Unusable {
     Files(#[from] io::Error),
     #[error("the rows of the backup: {0}")]
     Rows(#[from] Rejection),
+    #[error("the test copy cannot be created: {0}")]
+    TestCopy(#[from] app::Failure),
     #[error("{what} is encrypted with key {id}: add that key to the key file")]
     SealedOtherwise { what: String, id: String },
 }
 
-/// Creates a new cluster with one node.
-pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: bool) -> Result<(), Failure> {
+/// Creates a new cluster with one node; with `test_url`, a test copy.
+pub(super) fn restore(
+    config: &Config,
+    file: &Path,
+    keep_api_keys: bool,
+    test_url: Option<&Label>,
+    json: bool,
+) -> Result<(), Failure> {
     if offline::finish(&config.data_dir)?.is_some() {
-        let folder = config.data_dir.display().to_string();
-        if json {
-            println!("{}", json!({"finished": true, "data": folder}));
-        } else {
-            println!(
-                "An interrupted restore or recovery is now complete: {folder} is a node's data directory."
-            );
-        }
-        return Ok(());
+        return report_finished(config, test_url.is_some(), json);
     }
     let keys = Arc::new(KeyRing::given(KeySource::of(config))?);
     let failed = |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
@@ -87,6 +87,9 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
     if ahead_ms > 0 {
         let _ = write!(detail, "; its time was {} s ahead and is moved back", ahead_ms.div_ceil(1_000));
     }
+    if test_url.is_some() {
+        detail.push_str("; test copy");
+    }
     let change = |at: LogTime, revision: u64, rows: &mut Transaction<'_>| {
         check_sealed(rows, &sealer)?;
         for trail in moving.take().into_values() {
@@ -95,6 +98,9 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
         restore::move_back(rows, Timestamp(header.at.0), Timestamp(at.0))?;
         let why = Renewal::Restored { keep_api_keys };
         let dropped = restore::renew(rows, Timestamp(at.0), revision, why, &detail)?;
+        if let Some(url) = test_url {
+            app::test_copy::create(rows, Timestamp(at.0), revision, url, &sealer)?;
+        }
         Ok((dropped, restore::find_pending(rows, Timestamp(at.0))?))
     };
     let made = seed(&plan, put_files, rows, change);
@@ -106,7 +112,7 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
         let report = json!({
             "cluster": identity.cluster.to_string(), "node": identity.node.0, "data": config.data_dir,
             "revision": revision, "accounts": accounts, "dropped": dropped,
-            "moved_back_ms": ahead_ms,
+            "moved_back_ms": ahead_ms, "test_copy": pending.is_test_copy, "test_url": test_url.map(Label::as_str),
             "directories_without_key": pending.directories_without_key, "paused_webhooks": pending.paused_webhooks,
             "stopped_provisioning": pending.stopped_provisioning,
         });
@@ -135,10 +141,38 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
             ahead_ms / 1_000
         );
     }
+    print_next_steps(pending.is_test_copy, test_url, keep_api_keys);
+    Ok(())
+}
+
+fn print_next_steps(is_test_copy: bool, test_url: Option<&Label>, keep_api_keys: bool) {
+    if let Some(url) = test_url {
+        println!("url       {url}");
+    }
+    if is_test_copy {
+        print!("\n{}", test_copy::NOTES);
+        return;
+    }
+
     println!(
         "Start it with the same configuration; other nodes join as new nodes, with empty data directories."
     );
-    print!("\n{LEFT_TO_DO}");
+    print!("\n{}", describe_left_to_do(keep_api_keys));
+}
+
+/// The interrupted command had its own flags.
+fn report_finished(config: &Config, wants_test_copy: bool, json: bool) -> Result<(), Failure> {
+    let folder = config.data_dir.display().to_string();
+    if wants_test_copy {
+        let why = "has an earlier restore, which may not be a test copy: use an empty data directory";
+        return Err(format!("{folder} {why}").into());
+    }
+
+    if json {
+        println!("{}", json!({"finished": true, "data": folder}));
+    } else {
+        println!("An interrupted restore or recovery is now complete: {folder} is a node's data directory.");
+    }
     Ok(())
 }
 

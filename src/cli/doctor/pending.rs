@@ -13,9 +13,18 @@ pub(super) struct Pending {
     /// An older node does not send it.
     #[serde(default)]
     stopped_provisioning: u64,
+    #[serde(default)]
+    is_test_copy: bool,
 }
 
 pub(super) fn judge(pending: &Pending) -> Vec<Check> {
+    if pending.is_test_copy {
+        let figure =
+            "this cluster contacts only the hosts in test_copy_allow, and saves no scheduled backups";
+        let remedy = "for production, restore a backup of the original without --test-copy";
+        return vec![Check::is("test copy", Health::Warn, figure, remedy)];
+    }
+
     let mut checks = Vec::new();
     if let count @ 1.. = pending.directories_without_key {
         let names = crate::terminal::printable(&pending.first_directories.join(", "));

@@ -76,7 +76,7 @@ pub fn signed_until(keys: &[Key], key: &Key) -> Option<Timestamp> {
 
 /// Adds the first keys of an account. If two nodes propose keys at the same time, the first command in the log
 /// takes effect.
-pub(super) fn add(context: &mut Context<'_>, keys: &[NewKey]) -> Result<Reply, Rejection> {
+pub(crate) fn add(context: &mut Context<'_>, keys: &[NewKey]) -> Result<Reply, Rejection> {
     if !list(context.rows, context.account)?.is_empty() {
         return Ok(Reply::Changed(false));
     }

@@ -2,7 +2,7 @@
 
 use crate::rows::{check_available, next_account, tables};
 use crate::webhook::WebhookStatus;
-use crate::{AccountId, Read, Rejection, Timestamp, directory, provisioning, service};
+use crate::{AccountId, Read, Rejection, Timestamp, directory, provisioning, service, test_copy};
 
 /// Counts in the whole cluster. Closed accounts and those that are being restored do not count.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,6 +15,8 @@ pub struct Pending {
     pub paused_webhooks: u64,
     /// Applications that have linked users, but are not sent all changes.
     pub stopped_provisioning: u64,
+    /// In a test copy, nobody needs to act on these.
+    pub is_test_copy: bool,
 }
 
 const NAMED: usize = 5;
@@ -24,7 +26,7 @@ const NAMED: usize = 5;
 /// # Errors
 /// [`Rejection::Damaged`] if a row cannot be read.
 pub fn find_pending(rows: &dyn Read, now: Timestamp) -> Result<Pending, Rejection> {
-    let mut pending = Pending::default();
+    let mut pending = Pending { is_test_copy: test_copy::is_active(rows), ..Pending::default() };
     let mut after = None;
     while let Some(account) = next_account(rows, after) {
         after = Some(account);

@@ -78,6 +78,7 @@ impl System {
             limits: config.limits,
             nodes: config.nodes,
             outbound_allow: Vec::new(),
+            test_copy_allow: Vec::new(),
             outbound_proxy: None,
             max_feeds: config.max_feeds,
             max_import_bytes: config.max_import_bytes,

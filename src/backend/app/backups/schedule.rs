@@ -4,6 +4,7 @@
 //!
 //! - **Each node that has the setting saves backups, whether it is the leader or not.** If only the leader did, each election
 //!   would move the backups to another machine. For two copies, the operator sets it on two nodes.
+//! - **A test copy saves and removes nothing**: its folder may be that of production.
 //! - **The files in the folder show when the last backup was made**, so a restart neither skips nor repeats a backup.
 //! - **Old backups are removed after the new one was read back to its end.** A node that cannot save any more keeps the old
 //!   ones.
@@ -46,7 +47,7 @@ impl Stats {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn change(&self, how: impl FnOnce(&mut BackupStats)) {
+    pub(super) fn change(&self, how: impl FnOnce(&mut BackupStats)) {
         how(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner));
     }
 }
@@ -61,6 +62,10 @@ impl App {
             // Also waits before the first check: until other members have reported their clocks, only the clock of this node
             // counts.
             sleep(BETWEEN_LOOKS).await;
+            if self.is_test_copy() {
+                self.backups.stats.change(|stats| *stats = BackupStats::default());
+                return std::future::pending().await;
+            }
             if !is_due(self.backups.stats.now().last_success, schedule.every, self.cluster.wall_time()) {
                 continue;
             }
@@ -83,19 +88,27 @@ impl App {
         }
     }
 
-    /// Statistics of the scheduled backups of this node.
+    /// Statistics of the scheduled backups of this node. The newest backup may also be one in the backup target.
     pub fn backup_stats(&self) -> BackupStats {
-        self.backups.stats.now()
+        let stats = self.backups.stats.now();
+        let in_target = self.backup_target_status().and_then(|status| status.last_full_backup);
+        BackupStats { last_success: stats.last_success.max(in_target.map(|full| full.created)), ..stats }
     }
 
     async fn save_backup(&self, schedule: &BackupSchedule) -> Result<(PathBuf, SavedBackup), String> {
         let text = |error: &dyn std::fmt::Display| error.to_string();
         let outgoing = self.backup(None, Instant::now() + FIRST_LOOK).await.map_err(|error| text(&error))?;
+        // A node that is joining knows this only now.
+        if self.is_test_copy() {
+            return Err("this cluster is a test copy".to_owned());
+        }
+
         let (schedule, keys) = (schedule.clone(), std::sync::Arc::clone(&self.keyring));
         let (own, now) = (self.cluster.identity(), self.cluster.wall_time());
         let mut parts = outgoing.parts;
         let saving = move || {
             fs::create_dir_all(&schedule.folder)?;
+            remove_unfinished(&schedule.folder)?;
             let file = schedule.folder.join(name(now, outgoing.revision));
             let mut aside = Aside::create(&file)?;
             while let Some(part) = parts.blocking_recv() {
@@ -139,11 +152,22 @@ impl Kept {
 }
 
 /// Whether the next backup is due.
-fn is_due(last: Option<LogTime>, every: Duration, now: LogTime) -> bool {
+pub(super) fn is_due(last: Option<LogTime>, every: Duration, now: LogTime) -> bool {
     let Some(last) = last else { return true };
     // The age of a backup that a wrong clock dated is unknown.
     let is_ahead = last.0 > now.0.saturating_add(millis(CLOCKS_DIFFER));
     is_ahead || now.0 >= last.0.saturating_add(millis(every))
+}
+
+/// Removes the files that a killed node has left: a process saves one backup at a time.
+fn remove_unfinished(folder: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        if entry.file_name().to_str().is_some_and(|name| name.starts_with(FIRST) && name.ends_with(PART)) {
+            drop(fs::remove_file(entry.path()));
+        }
+    }
+    Ok(())
 }
 
 /// The scheduled backups in the folder, newest first. Other files belong to the operator: they are neither counted nor removed.
@@ -152,11 +176,6 @@ fn kept(folder: &Path, keys: &KeyRing, cluster: ClusterId) -> io::Result<Vec<Kep
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        if name.starts_with(FIRST) && name.ends_with(PART) {
-            // A killed node left this file: a process saves one backup at a time.
-            drop(fs::remove_file(&path));
-            continue;
-        }
         if !(name.starts_with(FIRST) && name.ends_with(LAST)) {
             continue;
         }
@@ -174,7 +193,7 @@ fn name(now: LogTime, revision: u64) -> String {
     format!("{FIRST}{time}-{revision}{LAST}")
 }
 
-fn millis(span: Duration) -> u64 {
+pub(super) fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }
 
@@ -183,9 +202,9 @@ const LAST: &str = ".backup";
 /// Short, because a clock can be corrected at any time.
 const BETWEEN_LOOKS: Duration = Duration::from_secs(1);
 /// The maximum difference between correct clocks.
-const CLOCKS_DIFFER: Duration = Duration::from_mins(1);
+pub(super) const CLOCKS_DIFFER: Duration = Duration::from_mins(1);
 /// Time to check all files with old audit records, which may take longer after a start.
-const FIRST_LOOK: Duration = Duration::from_mins(1);
+pub(super) const FIRST_LOOK: Duration = Duration::from_mins(1);
 /// The pause after a failure.
 const AGAIN: Duration = Duration::from_mins(1);
 

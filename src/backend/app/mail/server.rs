@@ -213,7 +213,12 @@ impl App {
             )),
             _ => Login::None,
         };
-        let client = SmtpClient::new(SmtpAddress::parse(server.url.as_str())?, host, login);
+        let client = SmtpClient::new(
+            SmtpAddress::parse(server.url.as_str())?,
+            host,
+            login,
+            self.outbound.isolation.clone(),
+        );
         Ok(Transport { sender: Sender { from, reply_to: reply_to.transpose()? }, client, settings })
     }
 }

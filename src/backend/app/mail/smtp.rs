@@ -28,6 +28,7 @@ use tokio::time::{Instant, timeout};
 use super::line_by_line::LineByLine;
 use super::oauth::is_same;
 use super::sender_fault::is_about_sender;
+use crate::app::test_copy::Isolation;
 use crate::domain::Rejection;
 use crate::secret::Secret;
 
@@ -174,6 +175,7 @@ struct Fault {
 /// Sends mails to a server.
 pub(super) struct SmtpClient {
     server: SmtpAddress,
+    isolation: Isolation,
     hello: ClientId,
     login: Login,
     /// The access token for [`Login::Token`].
@@ -198,7 +200,7 @@ const KEPT_FOR: Duration = Duration::from_secs(30);
 
 impl SmtpClient {
     /// Creates the client of a node that greets the server with this host name.
-    pub(super) fn new(server: SmtpAddress, own_host: &str, login: Login) -> Self {
+    pub(super) fn new(server: SmtpAddress, own_host: &str, login: Login, isolation: Isolation) -> Self {
         let hello = match own_host.trim_matches(['[', ']']).parse::<IpAddr>() {
             Ok(IpAddr::V4(address)) => ClientId::Ipv4(address),
             Ok(IpAddr::V6(address)) => ClientId::Ipv6(address),
@@ -207,6 +209,7 @@ impl SmtpClient {
         let token = Mutex::new(Secret::new(String::new()));
         Self {
             server,
+            isolation,
             hello,
             login,
             token,
@@ -300,6 +303,8 @@ impl SmtpClient {
 
     async fn open(&self) -> Result<AsyncSmtpConnection, String> {
         let SmtpAddress { security, host, port } = &self.server;
+        self.isolation.check(host, *port).map_err(|error| error.to_string())?;
+
         // Trusts the certificate authorities of the system, or those in `SSL_CERT_FILE`.
         let tls = || TlsParameters::new(host.clone()).map_err(|error| server_reply(&error));
         let server = (host.as_str(), *port);
@@ -459,7 +464,7 @@ mod tests {
     use super::*;
 
     fn client(url: &str) -> SmtpClient {
-        SmtpClient::new(SmtpAddress::parse(url).unwrap(), "id.example.com", Login::None)
+        SmtpClient::new(SmtpAddress::parse(url).unwrap(), "id.example.com", Login::None, Isolation::default())
     }
 
     fn message() -> Message {
@@ -553,7 +558,12 @@ mod tests {
     async fn a_new_token_gets_a_new_connection_and_a_rejected_one_is_not_repeated() {
         let mailbox = Mailbox::open().await;
         let server = SmtpAddress::parse(&mailbox.url()).unwrap();
-        let client = SmtpClient::new(server, "id.example.com", Login::Token { user: "a".to_owned() });
+        let client = SmtpClient::new(
+            server,
+            "id.example.com",
+            Login::Token { user: "a".to_owned() },
+            Isolation::default(),
+        );
         for token in ["one", "one", "two"] {
             client.use_token(Secret::new(token.to_owned()));
             assert!(matches!(client.send(&message()).await, Attempt::Sent(_)));
@@ -573,7 +583,12 @@ mod tests {
     async fn a_long_token_is_sent_after_the_command() {
         let mailbox = Mailbox::open().await;
         let server = SmtpAddress::parse(&mailbox.url()).unwrap();
-        let client = SmtpClient::new(server, "id.example.com", Login::Token { user: "a".to_owned() });
+        let client = SmtpClient::new(
+            server,
+            "id.example.com",
+            Login::Token { user: "a".to_owned() },
+            Isolation::default(),
+        );
         let token = "x".repeat(2_000);
         client.use_token(Secret::new(token.clone()));
         assert!(matches!(client.send(&message()).await, Attempt::Sent(_)));

@@ -9,7 +9,7 @@ use crate::app::cache::Cache;
 use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::jws::{self, JwsKey};
 use crate::auth::mint::MintKey;
-use crate::auth::seal::AssociatedData;
+use crate::auth::seal::{AssociatedData, Sealer};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::key::{self, Algorithm, Key, NewKey};
 use crate::domain::{AccountId, Action, Lifetime, Noun, Rejection, Sealed, Timestamp};
@@ -107,15 +107,11 @@ impl App {
         account: AccountId,
         algorithms: &[Algorithm],
     ) -> Result<Vec<NewKey>, Failure> {
-        let (sealer, mut keys) = (self.keyring.sealer(), Vec::new());
+        let mut keys = Vec::new();
         for algorithm in algorithms.iter().copied() {
-            let id = crate::auth::mint::Mint::random().uuid()?.simple().to_string();
-            let pair = tokio::task::spawn_blocking(move || jws::generate(algorithm)).await;
-            let pair = pair.map_err(|_| Failure::Internal("key generation panicked"))??;
-            let sealed = sealer
-                .seal(&associated_data(&account, &id), pair.private.expose())
-                .map_err(|_| Failure::Internal("the random number generator failed"))?;
-            keys.push(NewKey { id, algorithm, public: pair.public, private: Sealed::new(sealed) });
+            let sealer = self.keyring.sealer();
+            let key = tokio::task::spawn_blocking(move || generate_key(&sealer, account, algorithm)).await;
+            keys.push(key.map_err(|_| Failure::Internal("key generation panicked"))??);
         }
         Ok(keys)
     }
@@ -170,6 +166,21 @@ impl AccountKeys {
     pub(super) fn registration(&self) -> &[(String, MintKey)] {
         &self.registration
     }
+}
+
+/// Blocks for a while if the algorithm is RSA.
+pub(in crate::app) fn generate_key(
+    sealer: &Sealer,
+    account: AccountId,
+    algorithm: Algorithm,
+) -> Result<NewKey, Failure> {
+    let id = crate::auth::mint::Mint::random().uuid()?.simple().to_string();
+    let pair = jws::generate(algorithm)?;
+
+    let private = sealer
+        .seal(&associated_data(&account, &id), pair.private.expose())
+        .map_err(|_| Failure::Internal("the random number generator failed"))?;
+    Ok(NewKey { id, algorithm, public: pair.public, private: Sealed::new(private) })
 }
 
 /// Whether tokens that the key has signed can still be in use.

@@ -30,6 +30,8 @@ impl Outbound {
         account: AccountId,
         url: &LdapUrl,
     ) -> Result<TcpStream, NotFetched> {
+        self.isolation.check(&url.host, url.port)?;
+
         let addresses = (self.resolve)(url.host.clone(), url.port).await?;
         let is_listed =
             |ip| self.allowed.iter().any(|entry| entry.allows(Some(account.as_str()), &url.host, ip));

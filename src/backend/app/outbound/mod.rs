@@ -43,6 +43,7 @@ use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
+use crate::app::test_copy::Isolation;
 use crate::config::{Destination, OutboundProxy};
 use crate::domain::AccountId;
 use address::is_public;
@@ -63,6 +64,7 @@ pub(super) struct Outbound {
     resolve: Resolve,
     tls: OnceLock<Arc<ClientConfig>>,
     pub(super) memory: ResponseMemory,
+    pub(super) isolation: Isolation,
 }
 
 /// Who has entered the URL.
@@ -142,7 +144,18 @@ impl Outbound {
         let resolve: Resolve = |host, port| {
             Box::pin(async move { Ok(tokio::net::lookup_host((host.as_str(), port)).await?.collect()) })
         };
-        Self { allowed, proxy: None, resolve, tls: OnceLock::new(), memory: ResponseMemory::default() }
+        Self {
+            allowed,
+            proxy: None,
+            resolve,
+            tls: OnceLock::new(),
+            memory: ResponseMemory::default(),
+            isolation: Isolation::default(),
+        }
+    }
+
+    pub(super) fn with_isolation(self, isolation: Isolation) -> Self {
+        Self { isolation, ..self }
     }
 
     pub(super) fn with_memory(self, max_bytes: usize) -> Self {
@@ -238,6 +251,7 @@ impl Outbound {
         within: Duration,
     ) -> Result<Box<dyn Stream>, NotFetched> {
         let host = target.host();
+        self.isolation.check(host, target.port())?;
         let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
 
         let stream = if let Some(proxy) = self.proxy.as_ref().filter(|proxy| !proxy.bypasses_name(host)) {

@@ -302,7 +302,8 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     tables::RESTORE_PROGRESS.put(rows, b"account", &progress).unwrap();
     put("RESTORE_PROGRESS", rows, text);
     let providers = vec![federation::provider().reference()];
-    let terms = Terms { keeps_disabled: true, providers, is_foreign: false, is_halted: true };
+    let terms =
+        Terms { keeps_disabled: true, providers, is_foreign: false, is_halted: true, keeps_api_keys: false };
     tables::RESTORE_TERMS.put(rows, b"account", &terms).unwrap();
     put("RESTORE_TERMS", rows, text);
     tables::SIGN_UP.put(rows, &[], &setup::SIGN_UP).unwrap();
@@ -317,6 +318,8 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("LEVEL", rows, text);
     tables::USES_TRACKED_SINCE.put(rows, &[], &sample::at()).unwrap();
     put("USES_TRACKED_SINCE", rows, text);
+    tables::TEST_COPY.put(rows, &[], &()).unwrap();
+    put("TEST_COPY", rows, text);
 }
 
 /// Removes the only row and writes it to the text.
