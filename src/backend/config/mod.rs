@@ -13,6 +13,7 @@
 //! - Secrets have no flag: every user of a machine can see command lines.
 
 mod address;
+mod backup_target;
 mod listed_host;
 mod log_level;
 mod memory;
@@ -35,6 +36,9 @@ use crate::rate::Rate;
 use crate::secret::Secret;
 
 pub use address::host_of;
+use backup_target::AwsVariables;
+pub(crate) use backup_target::S3Credentials;
+pub use backup_target::{BackupLocation, BackupSettings, BackupTarget, S3Location};
 pub use listed_host::ListedHost;
 pub use memory::MIN_OUTBOUND_BYTES;
 pub use network::{Destination, Network};
@@ -123,6 +127,10 @@ pub struct Config {
     pub snapshot_every: u64,
     /// The schedule of automatic backups.
     pub backup: Option<BackupSchedule>,
+    /// The target of continuous backups.
+    pub backup_target: Option<BackupTarget>,
+    /// What [`Config::backup_target_at`] adds to a location.
+    pub backup_settings: Box<BackupSettings>,
     /// The label of the nodes that can fail together with this one.
     pub zone: Option<String>,
     /// The healthy voter with the highest priority leads.
@@ -312,10 +320,13 @@ impl Config {
         file: Option<&std::path::Path>,
         environment: impl IntoIterator<Item = (std::ffi::OsString, std::ffi::OsString)>,
     ) -> Result<Self, ConfigError> {
+        let environment: Vec<_> = environment.into_iter().collect();
+        let aws = AwsVariables::select(&environment);
+
         let (values, notices) = sources::gather(flags, file, environment)?;
         let is_own = values.get("data_dir").is_none_or(|(_, origin)| matches!(origin, Origin::File(_)));
         let settings_file = file.filter(|_| is_own).map(std::path::Path::to_owned);
-        Ok(Self { settings_file, ..read::config(values, notices)? })
+        Ok(Self { settings_file, ..read::config(values, notices, aws)? })
     }
 
     /// Reads only the text of a file, for fuzzing.
@@ -326,7 +337,12 @@ impl Config {
     pub fn of_text(text: &str) -> Result<Self, ConfigError> {
         let mut values = sources::Values::new();
         sources::from_text(std::path::Path::new("conclave.toml"), text, &mut values)?;
-        read::config(values, Vec::new())
+        read::config(values, Vec::new(), AwsVariables::default())
+    }
+
+    /// The target at a location from the command line, with the configured endpoint, region and credentials.
+    pub fn backup_target_at(&self, location: &str) -> Result<BackupTarget, String> {
+        self.backup_settings.target_at(location)
     }
 
     /// All allowed host names in requests, besides loopback.

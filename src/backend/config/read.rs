@@ -14,6 +14,7 @@ use hyper::http::Uri;
 use zeroize::Zeroizing;
 
 use super::address::{advertised, allowed_host, base_url, listening, localhost_for, origin, peer};
+use super::backup_target::{AwsVariables, BackupSettings, parse_endpoint, parse_region};
 use super::memory::{MIN_OUTBOUND_BYTES, default_outbound_bytes, default_read_bytes};
 use super::older::truth;
 use super::outbound_proxy::{parse_credentials, parse_url};
@@ -21,13 +22,14 @@ use super::sources::{RawValue, Values};
 use super::table::SETTINGS;
 use super::text;
 use super::{
-    Argon2Cost, BackupSchedule, Config, ConfigError, Discovery, FirstAdmin, Keystone, LdapPorts, LogFormat,
-    Nodes, Origin, Otlp, OutboundProxy, RateLimits, SignUpRules, TlsFiles, log_level,
+    Argon2Cost, BackupLocation, BackupSchedule, BackupTarget, Config, ConfigError, Discovery, FirstAdmin,
+    Keystone, LdapPorts, LogFormat, Nodes, Origin, Otlp, OutboundProxy, RateLimits, SignUpRules, TlsFiles,
+    log_level,
 };
 use crate::rate::Rate;
 use crate::secret::Secret;
 
-pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, ConfigError> {
+pub(super) fn config(values: Values, notices: Vec<String>, aws: AwsVariables) -> Result<Config, ConfigError> {
     let mut read = Reader { values, notices };
     let data_dir = read.required("data_dir", path)?;
     read.note_variable("data_dir", &data_dir);
@@ -37,6 +39,7 @@ pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, Con
     let untrimmed_jwt_secret = super::sources::untrimmed_jwt_secret(&read.values, &mut read.notices);
     let http_tls = tls(&mut read, ["tls_certificate", "tls_key"])?;
     let ldap_tls = tls(&mut read, ["ldap_tls_certificate", "ldap_tls_key"])?;
+    let backup_settings = backup_settings(&mut read, aws)?;
     let config = Config {
         http_listen: read.required("http_listen", listening)?,
         peer_listen,
@@ -81,7 +84,9 @@ pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, Con
         max_in_flight: read.required("max_in_flight", number(1..=1_000_000))?,
         max_in_flight_per_account: read.required("max_in_flight_per_account", number(1..=1_000_000))?,
         snapshot_every: read.required("snapshot_every", number(100..=10_000_000))?,
-        backup: backup(&mut read)?,
+        backup: backup(&mut read, &backup_settings)?,
+        backup_target: backup_target(&mut read, &backup_settings)?,
+        backup_settings: Box::new(backup_settings),
         zone: read.optional("zone", zone)?,
         leader_priority: read.required("leader_priority", number(0..=100))?,
         heartbeat: read.required("heartbeat", duration(ms(10)..=ms(5_000)))?,
@@ -145,11 +150,41 @@ fn outbound_proxy(read: &mut Reader) -> Result<Option<OutboundProxy>, ConfigErro
     Ok(address.map(|(host, port)| OutboundProxy { host, port, credentials, resolves_names, bypass }))
 }
 
-fn backup(read: &mut Reader) -> Result<Option<BackupSchedule>, ConfigError> {
-    let every = read.required("backup_every", duration(MINUTE..=YEAR))?;
-    let keep = read.required("backup_keep", number(1..=10_000))?;
+fn backup(read: &mut Reader, settings: &BackupSettings) -> Result<Option<BackupSchedule>, ConfigError> {
     let folder = read.path("backup_folder")?;
-    Ok(folder.map(|folder| BackupSchedule { folder, every, keep }))
+    Ok(folder.map(|folder| BackupSchedule { folder, every: settings.every, keep: settings.keep }))
+}
+
+fn backup_target(read: &mut Reader, settings: &BackupSettings) -> Result<Option<BackupTarget>, ConfigError> {
+    let target = read.optional("backup_target", |location| settings.target_at(location))?;
+    if let Some(BackupTarget { location: BackupLocation::Directory(path), .. }) = &target {
+        read.note_variable("backup_target", path);
+        if path.is_relative() {
+            read.notices.push(format!(
+                "backup_target is the relative directory `{}`: write its full path, or s3://BUCKET/PREFIX for a bucket",
+                path.display()
+            ));
+        }
+    }
+    Ok(target)
+}
+
+fn backup_settings(read: &mut Reader, aws: AwsVariables) -> Result<BackupSettings, ConfigError> {
+    let key = |value: &str| Ok::<_, String>(Secret::new(text::bare(value).to_owned()));
+    Ok(BackupSettings {
+        every: read.required("backup_every", duration(MINUTE..=YEAR))?,
+        keep: read.required("backup_keep", number(1..=10_000))?,
+        endpoint: read.optional("backup_s3_endpoint", parse_endpoint)?,
+        region: read.optional("backup_s3_region", parse_region)?,
+        ca_file: read.path("backup_s3_ca_file")?,
+        access_key_id: read.optional("backup_s3_access_key_id", key)?,
+        secret_access_key: read.optional("backup_s3_secret_access_key", key)?,
+        credentials_file: read.path("backup_s3_credentials_file")?,
+        token_file: read.path("backup_s3_web_identity_token_file")?,
+        role_arn: read.optional("backup_s3_role_arn", parse::<String>)?,
+        sts_endpoint: read.optional("backup_s3_sts_endpoint", parse_endpoint)?,
+        aws,
+    })
 }
 
 const MINUTE: Duration = Duration::from_mins(1);
@@ -278,7 +313,7 @@ fn parse<T: FromStr>(text: &str) -> Result<T, String> {
 
 /// Parses a path, and refuses `~`, which only shells replace. Taken literally, it would create a folder called `~`.
 /// Replaced by the home folder, it would lose the data of a node that already runs with such a folder.
-fn path(text: &str) -> Result<PathBuf, String> {
+pub(super) fn path(text: &str) -> Result<PathBuf, String> {
     if text == "~" || text.starts_with("~/") {
         return Err(format!("`{text}` begins with ~, which only a shell expands: write the full path"));
     }

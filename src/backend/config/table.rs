@@ -61,7 +61,7 @@ const fn secret(name: &'static str, help: &'static str) -> Setting {
 }
 
 /// All settings.
-pub const SETTINGS: [Setting; 84] = [
+pub const SETTINGS: [Setting; 94] = [
     setting("data_dir", "conclave-data", "directory for the node's data"),
     setting(
         "http_listen",
@@ -289,16 +289,58 @@ pub const SETTINGS: [Setting; 84] = [
         "number of Raft log entries between two snapshots, while snapshots are small",
     ),
     setting(
+        "backup_target",
+        "",
+        "s3://BUCKET/PREFIX, or a directory that all nodes share, for continuous backups; the same on all nodes",
+    ),
+    setting(
+        "backup_s3_endpoint",
+        "",
+        "URL of the S3-compatible server; default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon S3",
+    ),
+    setting(
+        "backup_s3_region",
+        "",
+        "region of the bucket; default: AWS_REGION, AWS_DEFAULT_REGION, or us-east-1",
+    ),
+    setting(
+        "backup_s3_ca_file",
+        "",
+        "PEM file with further CAs to trust for S3 and STS; default: AWS_CA_BUNDLE",
+    ),
+    setting("backup_s3_access_key_id", "", "access key ID for the bucket; default: AWS_ACCESS_KEY_ID"),
+    secret("backup_s3_secret_access_key", "secret access key for the bucket; default: AWS_SECRET_ACCESS_KEY"),
+    setting(
+        "backup_s3_credentials_file",
+        "",
+        "AWS credentials file, instead of keys; changes apply at once; default: AWS_SHARED_CREDENTIALS_FILE",
+    ),
+    setting(
+        "backup_s3_web_identity_token_file",
+        "",
+        "file with an OIDC token that STS exchanges for keys; default: AWS_WEB_IDENTITY_TOKEN_FILE",
+    ),
+    setting("backup_s3_role_arn", "", "role to assume with the web identity token; default: AWS_ROLE_ARN"),
+    setting(
+        "backup_s3_sts_endpoint",
+        "",
+        "URL of STS; default: AWS_ENDPOINT_URL_STS, AWS STS for Amazon S3, or the S3 endpoint",
+    ),
+    setting(
         "backup_folder",
         "",
-        "directory for scheduled backups of the whole cluster; without it, there are none. Set it on one node, or \
+        "directory for scheduled backup files of the whole cluster, with or without backup_target. Set it on one node, or \
          on several, each with its own directory",
     ),
-    setting("backup_every", "1d", "time between two scheduled backups, 1m to 366d"),
+    setting(
+        "backup_every",
+        "1d",
+        "time between two full backups in backup_target or backup_folder, 1m to 366d",
+    ),
     setting(
         "backup_keep",
         "7",
-        "number of scheduled backups to keep; older ones are deleted once a newer one is verified",
+        "number of full backups to keep; older ones are deleted once a newer one is verified",
     ),
     setting(
         "zone",

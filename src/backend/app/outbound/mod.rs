@@ -12,6 +12,7 @@
 
 mod address;
 mod body;
+mod endpoint;
 mod ldap;
 mod memory;
 mod post;
@@ -48,6 +49,7 @@ use crate::config::{Destination, OutboundProxy};
 use crate::domain::AccountId;
 use address::is_public;
 pub(super) use body::Extent;
+pub(super) use endpoint::{Endpoint, EndpointRequest};
 pub(super) use memory::{NoMemory, Reservation, ResponseMemory};
 pub(super) use post::{Line, LineRequest, Message};
 pub(super) use request::OutboundRequest;
@@ -312,9 +314,13 @@ impl Outbound {
 
 /// Trusts the certificate authorities of the system, or those in `SSL_CERT_FILE`.
 pub(super) fn load_system_tls() -> io::Result<Arc<ClientConfig>> {
-    let mut roots = RootCertStore::empty();
-    let (known, _) = roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    if known == 0 {
+    load_tls(RootCertStore::empty())
+}
+
+/// Trusts `roots` in addition to the certificate authorities of the system.
+fn load_tls(mut roots: RootCertStore) -> io::Result<Arc<ClientConfig>> {
+    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    if roots.is_empty() {
         let how =
             "this system trusts no certificate authorities: install ca-certificates, or set SSL_CERT_FILE";
         return Err(io::Error::other(how));
