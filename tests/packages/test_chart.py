@@ -172,6 +172,46 @@ class Chart(unittest.TestCase):
         self.assertEqual(routes - paths, {"/forward-auth", "/metrics", "/ready", "/readyz"})
 
 
+class Backups(unittest.TestCase):
+    def test_keys_come_from_a_secret(self):
+        backup = {"target": "s3://acme/Köln 1", "endpoint": "http://minio:9000", "existingSecret": "s3"}
+        variables = pod(normalized(render(EXAMPLE | {"backup": backup, "caBundle": {}})))["containers"][0]["env"]
+        self.assertEqual(variables["CONCLAVE_BACKUP_TARGET"], backup["target"])
+        self.assertEqual(variables["CONCLAVE_BACKUP_S3_ENDPOINT"], backup["endpoint"])
+        for key in ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY"):
+            self.assertEqual(variables[f"CONCLAVE_BACKUP_S3_{key}"], {"secretKeyRef": {"name": "s3", "key": f"AWS_{key}"}})
+
+    def test_a_web_identity_gets_a_token_for_sts_only(self):
+        backup = {"target": "s3://acme", "webIdentity": {"enabled": True, "roleArn": "arn:role"}}
+        spec = pod(normalized(render(EXAMPLE | {"backup": backup})))
+        [container] = spec["containers"]
+        [volume] = [each for each in spec["volumes"] if "projected" in each]
+        [mount] = [each for each in container["volumeMounts"] if each["name"] == volume["name"]]
+        token = volume["projected"]["sources"][0]["serviceAccountToken"]
+        self.assertEqual(container["env"]["CONCLAVE_BACKUP_S3_WEB_IDENTITY_TOKEN_FILE"], f"{mount['mountPath']}/{token['path']}")
+        self.assertEqual(container["env"]["CONCLAVE_BACKUP_S3_ROLE_ARN"], "arn:role")
+        self.assertEqual(token["audience"], "sts.amazonaws.com")
+        self.assertFalse(spec["automountServiceAccountToken"])
+
+    def test_the_service_account_has_annotations(self):
+        annotations = {"eks.amazonaws.com/role-arn": "arn:role"}
+        objects = render(REQUIRED | {"serviceAccount": {"annotations": annotations}})
+        self.assertEqual(objects["ServiceAccount/conclave"]["metadata"]["annotations"], annotations)
+
+    def test_values_of_an_earlier_chart_render(self):
+        self.assertEqual(render(REQUIRED | {"backup": None, "serviceAccount": None}), render(REQUIRED))
+
+    def test_mistakes_are_named(self):
+        for values, message in [
+            ({"backup": {"target": "S3://acme"}}, "(?s)networkPolicy.egress.*caBundle.configMap"),
+            ({"backup": {"target": "acme/conclave"}}, "must be s3://"),
+            ({"backup": {"existingSecret": "s3", "webIdentity": {"enabled": True}}}, "use one of them"),
+            ({"settings": {"backup_s3_secret_access_key": "hunter2"}}, "is a secret"),
+        ]:
+            with self.subTest(message), self.assertRaisesRegex(CommandError, message):
+                render(REQUIRED | values)
+
+
 class Zones(unittest.TestCase):
     def test_the_examples_of_the_manual_render(self):
         examples = re.findall(r"```yaml\n(.*?)```", (PROJECT / "docs/operate/kubernetes.md").read_text(), re.DOTALL)[1:]

@@ -54,7 +54,28 @@ pods: []
 # - {zone: eu-west-1b}
 # - {zone: eu-west-1c, leaderPriority: 0}
 
-# The image has no CA certificates. SMTP, webhooks and identity providers need them.
+# Continuous backups. A bucket requires networkPolicy.egress and, unless its endpoint is http, caBundle.
+backup:
+  # s3://BUCKET/PREFIX, or the path of a ReadWriteMany volume in extraVolumeMounts.
+  target: ""
+  # Default: Amazon S3.
+  endpoint: ""
+  region: ""
+  # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  existingSecret: ""
+  # Instead of keys: mounts a token of the service account, which STS exchanges for temporary ones.
+  webIdentity:
+    enabled: false
+    roleArn: ""
+    audience: sts.amazonaws.com
+    # Default: AWS STS for Amazon S3, otherwise the endpoint above.
+    stsEndpoint: ""
+
+serviceAccount:
+  # Such as eks.amazonaws.com/role-arn, with which EKS mounts a web identity token itself.
+  annotations: {}
+
+# The image has no CA certificates. Backups, SMTP, webhooks and identity providers need them.
 caBundle:
   configMap: ""
   key: ca-certificates.crt
@@ -120,7 +141,7 @@ networkPolicy:
   enabled: true
   # Further peers that may send HTTP requests: the ingress controller, Prometheus, proxies with forward auth.
   from: []
-  # Further egress rules: the SMTP server, receivers of webhooks, identity providers, or your outbound proxy.
+  # Further egress rules: the backup bucket and STS, the SMTP server, receivers of webhooks, identity providers, or your outbound proxy.
   egress: []
 
 # Memory holds the whole state, and 19 MiB for each password being hashed.

@@ -103,6 +103,28 @@ A configuration file for each pod. A node does not start without its file, so th
 - name: CONCLAVE_LDAP_TLS_KEY
   value: /run/secrets/ldap-tls/tls.key
 {{- end }}
+{{- /* After `helm upgrade --reuse-values` from an earlier chart, these values are missing. */}}
+{{- $backup := .Values.backup | default dict }}
+{{- $identity := $backup.webIdentity | default dict }}
+{{- range $variable, $value := dict "TARGET" $backup.target "S3_ENDPOINT" $backup.endpoint "S3_REGION" $backup.region "S3_ROLE_ARN" $identity.roleArn "S3_STS_ENDPOINT" $identity.stsEndpoint }}
+{{- if $value }}
+- name: CONCLAVE_BACKUP_{{ $variable }}
+  value: {{ include "conclave.value" $value }}
+{{- end }}
+{{- end }}
+{{- if $backup.existingSecret }}
+{{- range list "ACCESS_KEY_ID" "SECRET_ACCESS_KEY" }}
+- name: CONCLAVE_BACKUP_S3_{{ . }}
+  valueFrom:
+    secretKeyRef:
+      name: {{ quote $backup.existingSecret }}
+      key: AWS_{{ . }}
+{{- end }}
+{{- end }}
+{{- if $identity.enabled }}
+- name: CONCLAVE_BACKUP_S3_WEB_IDENTITY_TOKEN_FILE
+  value: /run/secrets/backup-identity/token
+{{- end }}
 {{- with .Values.zoneLabel }}
 - name: CONCLAVE_ZONE
   valueFrom:

@@ -122,6 +122,11 @@ spec:
               mountPath: /run/pod-settings
               readOnly: true
             {{- end }}
+            {{- if ((.Values.backup).webIdentity).enabled }}
+            - name: backup-identity
+              mountPath: /run/secrets/backup-identity
+              readOnly: true
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -149,6 +154,16 @@ spec:
         - name: pod-settings
           configMap:
             name: {{ $name }}-pods
+        {{- end }}
+        {{- if ((.Values.backup).webIdentity).enabled }}
+        - name: backup-identity
+          projected:
+            sources:
+              - serviceAccountToken:
+                  {{- /* Without an audience, the token would be valid for the Kubernetes API. */}}
+                  audience: {{ .Values.backup.webIdentity.audience | default "sts.amazonaws.com" | quote }}
+                  expirationSeconds: 3600
+                  path: token
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -19,8 +19,26 @@
   {{- $errors = append $errors "ldap.tlsSecret is required: a bind requires TLS" }}
 {{- end }}
 
+{{- $backup := .Values.backup | default dict }}
+{{- $identity := $backup.webIdentity | default dict }}
+{{- $target := $backup.target | default "" | trim | lower }}
+{{- if and $backup.existingSecret $identity.enabled }}
+  {{- $errors = append $errors "backup.existingSecret conflicts with backup.webIdentity: use one of them" }}
+{{- end }}
+{{- if regexMatch "^(s3|https?)://" $target }}
+  {{- if and .Values.networkPolicy.enabled (not .Values.networkPolicy.egress) }}
+    {{- $errors = append $errors "networkPolicy.egress must allow the endpoint of backup.target, or no backup is stored" }}
+  {{- end }}
+  {{- $isPlain := or (hasPrefix "http://" $target) (hasPrefix "http://" ($backup.endpoint | default "" | trim | lower)) }}
+  {{- if not (or $isPlain .Values.caBundle.configMap .Values.extraVolumeMounts) }}
+    {{- $errors = append $errors "caBundle.configMap is required for backup.target: the image has no CA certificates" }}
+  {{- end }}
+{{- else if and $target (not (and (hasPrefix "/" $target) .Values.extraVolumeMounts)) }}
+  {{- $errors = append $errors "backup.target must be s3://BUCKET/PREFIX, or the path of a shared volume in extraVolumeMounts" }}
+{{- end }}
+
 {{- range $name, $_ := .Values.settings }}
-  {{- if has $name (list "jwt_secret" "encryption_key") }}
+  {{- if has $name (list "jwt_secret" "encryption_key" "backup_s3_secret_access_key") }}
     {{- $errors = append $errors (printf "settings.%s is a secret: use extraEnv with a secretKeyRef" $name) }}
   {{- else if hasPrefix "tls_" $name }}
     {{- $errors = append $errors (printf "settings.%s is not supported: terminate TLS at the Ingress" $name) }}
