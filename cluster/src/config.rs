@@ -35,6 +35,8 @@ pub struct Config {
     pub snapshot_every: u64,
     /// Entries kept in the log though a snapshot has them, for followers that are a little late.
     pub log_kept: u64,
+    /// The memory for [`crate::Cluster::journal`]. With 0, it keeps no changes.
+    pub journal_bytes: usize,
     /// How much history and how many requests are remembered; *same*.
     pub limits: Limits,
     /// Whether a node that joins is made a voter as soon as it has caught up. Otherwise it stays a learner until
@@ -100,6 +102,7 @@ impl Config {
             placement: Placement::default(),
             snapshot_every: 10_000,
             log_kept: 1_000,
+            journal_bytes: 0,
             limits: Limits::default(),
             promotes: true,
             certificate_validity: Authority::NODE_VALIDITY,

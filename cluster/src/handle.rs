@@ -116,6 +116,12 @@ impl Cluster {
         self.node.blobs.clone()
     }
 
+    /// The newest commands that have changed rows on this node.
+    #[must_use]
+    pub fn journal(&self) -> crate::state::Journal {
+        self.core().store.journal()
+    }
+
     /// Notifies of each new revision of this node's view.
     #[must_use]
     pub fn progress(&self) -> watch::Receiver<crate::state::Progress> {

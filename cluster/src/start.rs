@@ -215,6 +215,7 @@ impl Opened {
         let disk = Disk::Folder(Folder::new(folder.state(), Arc::clone(&vault)));
         let (store, recovery) = Store::open(&disk, machine, config.limits)
             .map_err(|fault| StartError::State(fault.to_string()))?;
+        store.start_journal(config.journal_bytes);
         let level = store.level();
         // Stored in the file that the next start reads first.
         folder.require_level(level)?;

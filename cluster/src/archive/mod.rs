@@ -28,6 +28,7 @@
 //!   moved or left out does not open. The end repeats the number of rows and files, to detect bugs of Conclave.
 
 pub(crate) mod format;
+mod object;
 mod reader;
 mod writer;
 
@@ -37,6 +38,7 @@ mod tests;
 use std::{fmt, io};
 
 pub use format::Header;
+pub use object::{open_object, seal_object};
 pub use reader::{Archive, Contents, read_header, verify};
 pub use writer::{Origin, Part, write};
 

@@ -9,6 +9,7 @@ use crate::clock::LogTime;
 use crate::machine::{Applied, Machine, Proposal};
 
 use super::image::{Group, Limits, State};
+use super::journal::Point;
 use super::key::Key;
 use super::meta::LogPosition;
 use super::record::{Record, Space};
@@ -29,6 +30,18 @@ impl State {
         at: LogTime,
         proposals: &[Proposal],
     ) -> Vec<Applied> {
+        self.apply_recording(machine, position, at, proposals, &|_, _| {})
+    }
+
+    /// Like [`State::apply_entry`], and calls `record` after each command that has changed rows.
+    pub(super) fn apply_recording(
+        &mut self,
+        machine: &dyn Machine,
+        position: LogPosition,
+        at: LogTime,
+        proposals: &[Proposal],
+        record: &dyn Fn(Point, &[u8]),
+    ) -> Vec<Applied> {
         self.meta.at = self.meta.at.max(at);
         let bytes = proposals.iter().map(|proposal| proposal.command.len() as u64 + FRAME_BYTES);
         self.logged += FRAME_BYTES + bytes.sum::<u64>();
@@ -41,7 +54,13 @@ impl State {
         let has_brief = machine.has_brief_requests(&self.view());
         let applied = proposals.iter().map(|proposal| {
             let is_brief = has_brief && proposal.fingerprint == 0;
-            self.decide(machine, proposal, if is_brief { Space::BriefRequests } else { Space::Requests })
+            let space = if is_brief { Space::BriefRequests } else { Space::Requests };
+            let before = self.rows_digest;
+            let applied = self.decide(machine, proposal, space);
+            if self.rows_digest != before {
+                record(self.point(), &proposal.command);
+            }
+            applied
         });
         let applied = applied.collect();
         self.arrive(position);
@@ -128,6 +147,13 @@ impl State {
 
     /// Applies the writes of the command of this revision, and returns how many rows it has put into the history.
     fn write(&mut self, machine: &dyn Machine, writes: &BTreeMap<Key, Write>) -> usize {
+        let replaced = self.write_rows(machine, writes);
+        self.keep_history(&replaced);
+        replaced.len()
+    }
+
+    /// Changes the rows and their digests. Returns the old rows that belong into the history.
+    pub(super) fn write_rows(&mut self, machine: &dyn Machine, writes: &BTreeMap<Key, Write>) -> Vec<Row> {
         let (mut changes, mut forgotten) = (Vec::with_capacity(writes.len()), Vec::new());
         for (key, write) in writes {
             match write {
@@ -144,9 +170,7 @@ impl State {
         for row in replaced.iter().chain(&forgotten) {
             self.count_row(machine, row, false);
         }
-
-        self.keep_history(&replaced);
-        replaced.len()
+        replaced
     }
 
     /// Adds a row to the digests of the state and of its group, or removes it.
@@ -225,7 +249,9 @@ impl State {
         hash
     }
 
+    /// Adds a row to the digests of all rows and of its group, or removes it.
     pub(super) fn count_in_group(&mut self, machine: &dyn Machine, key: &[u8], hash: u128, is_in: bool) {
+        self.rows_digest = add_or_subtract(self.rows_digest, hash, is_in);
         let Some(name) = machine.group(key) else { return };
         if let Some(group) = self.groups.get_mut(name) {
             group.digest = add_or_subtract(group.digest, hash, is_in);

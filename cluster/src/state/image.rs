@@ -8,6 +8,7 @@ use crate::clock::LogTime;
 use crate::machine::{Machine, RequestId};
 
 use super::history::History;
+use super::journal::Point;
 use super::meta::{LogPosition, Meta};
 use super::record::{Record, Space};
 use super::requests::{Remembered, Requests};
@@ -58,6 +59,8 @@ pub struct State {
     pub(super) brief_requests: Requests,
     pub(super) groups: OrdMap<Arc<[u8]>, Group>,
     pub(super) meta: Meta,
+    // The part of the digest that the rows contribute. It is not stored.
+    pub(super) rows_digest: u128,
     // The approximate bytes of all commands that this process has applied.
     pub(super) brought: u64,
     // The approximate bytes of their entries in the log.
@@ -147,6 +150,12 @@ impl State {
     #[must_use]
     pub fn digest(&self) -> u128 {
         self.meta.digest
+    }
+
+    /// The revision, its time, and the digest of the rows alone.
+    #[must_use]
+    pub fn point(&self) -> Point {
+        Point { revision: self.meta.revision, at: self.meta.at, digest: self.rows_digest }
     }
 
     /// Digest of the rows of one group; 0 when it has none.

@@ -125,6 +125,7 @@ impl<'m> Loader<'m> {
 
         for (name, sum) in sums.into_iter().flatten() {
             self.digest = self.digest.wrapping_add(sum.digest);
+            self.state.rows_digest = self.state.rows_digest.wrapping_add(sum.digest);
             if let Some(name) = name {
                 let group = self.state.groups.entry(Arc::from(name)).or_default();
                 group.digest = group.digest.wrapping_add(sum.digest);

@@ -16,6 +16,7 @@ use crate::machine::{Applied, Machine, NewerLevel, Proposal};
 use super::fault::{Durability, Fault};
 use super::folder::{Folder, FolderDisk};
 use super::image::{Limits, State};
+use super::journal::Journal;
 use super::media::Media;
 #[cfg(any(test, feature = "testing"))]
 use super::memory::MemoryDisk;
@@ -97,6 +98,7 @@ struct Inner {
     snapshots: Mutex<Kept>,
     has_read_failed: Arc<AtomicBool>,
     apply_clock: Mutex<ApplyClock>,
+    journal: Journal,
 }
 
 /// How many bytes of commands the state database may be behind before applying must wait. Its next batch
@@ -133,6 +135,7 @@ impl Store {
             snapshots: Mutex::new(recovered.snapshots),
             has_read_failed: Arc::default(),
             apply_clock: Mutex::new(ApplyClock::new(Instant::now())),
+            journal: Journal::default(),
         };
         Ok((Self { inner: Arc::new(inner) }, recovered.recovery))
     }
@@ -150,6 +153,18 @@ impl Store {
         disk.begin(state, true)?;
         disk.close();
         Ok(info)
+    }
+
+    /// Begins an empty journal of at most `max_bytes` at the current rows.
+    pub fn start_journal(&self, max_bytes: usize) {
+        let next = self.inner.next();
+        self.inner.journal.reset(next.point(), max_bytes);
+    }
+
+    /// The newest changes. It has each change before a view shows it.
+    #[must_use]
+    pub fn journal(&self) -> Journal {
+        self.inner.journal.clone()
     }
 
     /// The current rows on this node.
@@ -215,7 +230,11 @@ impl Store {
         match entry {
             Entry::Blank => next.apply_blank(position),
             Entry::Membership(membership) => next.apply_membership(position, membership),
-            Entry::Commands { at, proposals } => applied = next.apply_entry(machine, position, at, proposals),
+            Entry::Commands { at, proposals } => {
+                applied = next.apply_recording(machine, position, at, proposals, &|point, command| {
+                    self.inner.journal.record(point, command);
+                });
+            }
         }
         let shown = Arc::new(next.clone());
         if let Entry::Commands { .. } = entry {
@@ -394,6 +413,7 @@ impl Store {
         answer.await.unwrap_or_else(gone).map_err(|fault| self.inner.fail(fault))?;
         let mut next = self.inner.next();
         *next = state;
+        self.inner.journal.reset(next.point(), self.inner.journal.max_bytes());
         self.inner.show(Arc::new(next.clone()));
         Ok(info)
     }
