@@ -6,6 +6,9 @@ pub(super) const SECTION: Section = Section { title: "Cluster and operators", ev
 
 #[rustfmt::skip]
 const EVENTS: &[Event] = &[
+    Event::new("backup.gap", "Gap in the continuous backup", "database")
+        .target("backup/ID")
+        .done("{actor} found a gap in the continuous backup"),
     Event::new("backup.save", "Backup saved", "database")
         .target("backup/ID")
         .done("{actor} saved a backup"),

@@ -15,6 +15,7 @@ mod incoming;
 mod preview;
 mod schedule;
 mod steps;
+pub mod storage;
 pub mod target;
 
 use std::io::{self, Write};

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 use zeroize::{Zeroize, ZeroizeOnDrop};
 
+use crate::app::backups::target::TargetStatus;
 use crate::app::trails::{LackedBlocks, TrailStatus};
 use crate::domain::AccountId;
 use crate::domain::audit::Trail;
@@ -148,6 +149,8 @@ pub enum NodeRequest {
     BreachedPasswords,
     /// To the leader: return the state of the cluster without that node, and whether it can be removed. Changes nothing.
     PreviewRemoval { node: u64 },
+    /// To the leader: return the state of your backup target.
+    BackupTarget,
 }
 
 /// A change of the membership.
@@ -218,6 +221,8 @@ pub enum NodeResponse {
     BreachedPasswords {
         file: Option<String>,
     },
+    /// `None` from a node without the setting.
+    BackupTarget(Option<Box<TargetStatus>>),
 }
 
 /// The state of the cluster after a change.
@@ -316,6 +321,7 @@ mod tests {
             (kept, keep.as_str()),
             (NodeRequest::BreachedPasswords, "010d"),
             (NodeRequest::PreviewRemoval { node: 300 }, "010eac02"),
+            (NodeRequest::BackupTarget, "010f"),
         ];
         for (asked, golden) in requests {
             assert_eq!(written(&asked), golden);
@@ -344,6 +350,7 @@ mod tests {
             (NodeResponse::TrailStatus(Some(TrailStatus { lacks: 300, lost: 1 })), "010c01ac0201"),
             (NodeResponse::LackedBlocks(Some(vec![lacked])), lacking.as_str()),
             (NodeResponse::BreachedPasswords { file: Some("f".to_owned()) }, "010e010166"),
+            (NodeResponse::BackupTarget(Some(Box::default())), "010f01 000000 0000 00000000 0000000000"),
         ];
         for (answer, golden) in answers {
             assert_eq!(written(&answer), golden.replace(' ', ""));

@@ -119,6 +119,9 @@ impl App {
                 let file = self.settings.breached_passwords.as_ref().map(|file| file.summary().to_string());
                 Ok(NodeResponse::BreachedPasswords { file })
             }
+            NodeRequest::BackupTarget => {
+                Ok(NodeResponse::BackupTarget(self.own_target_status().map(Box::new)))
+            }
             NodeRequest::PreviewRemoval { node } => {
                 self.foresee_removal(node, deadline).await.map(NodeResponse::Changed)
             }
@@ -156,6 +159,7 @@ pub(super) fn refusal(answer: NodeResponse) -> Failure {
         | NodeResponse::Block(_)
         | NodeResponse::TrailStatus(_)
         | NodeResponse::LackedBlocks(_)
+        | NodeResponse::BackupTarget(_)
         | NodeResponse::BreachedPasswords { .. } => Failure::Internal("unexpected response from a node"),
     }
 }

@@ -1,0 +1,221 @@
+//! Writes the segments and the head of one timeline. Every step can be repeated after an error.
+
+use std::io;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use conclave_cluster::state::{Change, Journal};
+use conclave_cluster::{ClusterId, LogTime};
+
+use super::format::{self, Head, Segment, Span, head_name, segment_name};
+use super::{FullBackup, Point, Target, TargetCounters, TargetError, run_blocking};
+use crate::auth::mint::Mint;
+use crate::domain::Action;
+use crate::domain::restore::RestoreCommand;
+use crate::replica::decode_command;
+
+pub(super) struct Writer {
+    target: Target,
+    journal: Journal,
+    /// Names only objects that are stored.
+    pub(super) head: Head,
+    /// The `complete_at` of the stored head; `None` if more than that has changed since.
+    stored_at: Option<LogTime>,
+    /// A failed request may still arrive, so a retry must send the same bytes.
+    pub(super) pending: Option<SealedSegment>,
+    /// The last stored head, until it is reported.
+    pub(super) newly_stored: Option<Head>,
+    /// The last stored point before a gap that is not reported yet.
+    pub(super) new_gap: Option<Point>,
+    pub(super) counters: TargetCounters,
+}
+
+/// The leader's rows, which have every change that was acknowledged before `complete_at`.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Confirmed {
+    pub(super) term: u64,
+    pub(super) point: Point,
+    pub(super) complete_at: LogTime,
+}
+
+pub(super) struct SealedSegment {
+    name: String,
+    pub(super) bytes: Bytes,
+    head: Head,
+}
+
+impl Writer {
+    /// Begins a timeline that continues the newest head on this node's history, after a gap if need be.
+    pub(super) async fn begin(
+        target: Target,
+        cluster: ClusterId,
+        journal: Journal,
+        now: Confirmed,
+    ) -> Result<Self, TargetError> {
+        let heads = target.read_heads(cluster).await?.readable;
+        let timeline = Mint::random().uuid().map_err(io::Error::other)?;
+        let mut span = Span::after_gap(timeline, now.point, now.complete_at, 0);
+
+        let is_in_journal = |end: Point| journal.read(end, now.point.revision, 0).is_some();
+        let oldest_known = journal.start().revision.min(now.point.revision);
+        let parent = heads
+            .into_iter()
+            .enumerate()
+            .find(|(_, head)| is_in_journal(head.current.end) || head.current.end.revision < oldest_known);
+
+        let mut new_gap = None;
+        let head = if let Some((rank, mut head)) = parent {
+            let Span { end, complete_at, .. } = head.current;
+            if is_in_journal(end) {
+                span = Span { follows_gap: false, start: end, end, complete_at, ..span };
+            } else {
+                new_gap = Some(end);
+            }
+            head.begin_span(span);
+            if rank > 0 {
+                // This is a fork, and the other history may have deleted what this head names.
+                head.full_needed_from = now.point.revision;
+            }
+            Head { term: now.term, generation: head.generation + 1, ..head }
+        } else {
+            Head {
+                cluster,
+                term: now.term,
+                generation: 0,
+                earlier: Vec::new(),
+                current: span,
+                full_needed_from: 0,
+                expired: Vec::new(),
+            }
+        };
+        Ok(Self {
+            target,
+            journal,
+            head,
+            stored_at: None,
+            pending: None,
+            newly_stored: None,
+            new_gap,
+            counters: TargetCounters::default(),
+        })
+    }
+
+    /// Stores the changes up to `now`, or records a gap if the journal has dropped some.
+    pub(super) async fn store_log(&mut self, now: Confirmed) -> Result<(), TargetError> {
+        // A segment without a head would look like damage.
+        if self.head.current.next_segment == 0 {
+            self.store_head().await?;
+        }
+
+        loop {
+            self.store_pending().await?;
+            let Span { timeline, end, next_segment, .. } = self.head.current;
+            let Some(changes) = self.journal.read(end, now.point.revision, SEGMENT_BYTES) else {
+                self.new_gap = Some(end);
+                self.edit_head().begin_span(Span::after_gap(
+                    timeline,
+                    now.point,
+                    now.complete_at,
+                    next_segment,
+                ));
+                return Ok(());
+            };
+            if changes.is_empty() {
+                self.head.current.end = now.point;
+                self.head.current.complete_at = now.complete_at;
+                return Ok(());
+            }
+            self.pending = Some(self.seal_segment(changes, now).await?);
+        }
+    }
+
+    /// Stores the head if it has changed, or a heartbeat is due.
+    pub(super) async fn store_head(&mut self) -> Result<(), TargetError> {
+        let Span { timeline, complete_at, .. } = self.head.current;
+        if self.stored_at.is_some_and(|at| at.0.abs_diff(complete_at.0) < HEARTBEAT_MS) {
+            return Ok(());
+        }
+
+        let name = head_name(self.head.cluster, timeline);
+        let bytes = format::seal(&name, &self.head, &*self.target.keys)?;
+        let length = bytes.len() as u64;
+        self.target.storage.put(&name, bytes).await?;
+
+        self.counters.bytes += length;
+        self.stored_at = Some(complete_at);
+        self.newly_stored = Some(self.head.clone());
+        Ok(())
+    }
+
+    /// Adds a full backup. Call it directly after [`Writer::store_log`] has passed its revision.
+    pub(super) fn add_full(&mut self, mut full: FullBackup) {
+        self.counters.full_backups += 1;
+        self.counters.bytes += full.bytes;
+
+        let head = self.edit_head();
+        let timeline = head.current.timeline;
+        let is_before = |span: &&Span| span.timeline != timeline || span.end.revision < full.point.revision;
+        let index = head.earlier.iter().take_while(is_before).count();
+        let span = head.earlier.get_mut(index).unwrap_or(&mut head.current);
+        full.segment = full.segment.max(span.first_segment);
+        if span.start.revision <= full.point.revision {
+            span.full_backups.push(full);
+        } else {
+            // It lies in a gap. A target that is too slow for the log still gets its full backups.
+            let span = Span::after_gap(timeline, full.point, full.point.at, full.segment);
+            head.earlier.insert(index, Span { full_backups: vec![full], ..span });
+        }
+    }
+
+    pub(super) fn edit_head(&mut self) -> &mut Head {
+        self.stored_at = None;
+        &mut self.head
+    }
+
+    async fn store_pending(&mut self) -> Result<(), TargetError> {
+        if let Some(segment) = &self.pending {
+            self.target.storage.put(&segment.name, segment.bytes.clone()).await?;
+        }
+        if let Some(segment) = self.pending.take() {
+            self.counters.segments += 1;
+            self.counters.bytes += segment.bytes.len() as u64;
+            *self.edit_head() = segment.head;
+        }
+        Ok(())
+    }
+
+    async fn seal_segment(&self, changes: Vec<Change>, now: Confirmed) -> Result<SealedSegment, TargetError> {
+        let mut head = self.head.clone();
+        let name = segment_name(head.cluster, head.current.timeline, head.current.next_segment);
+        let end = changes.last().map_or(head.current.end, |change| change.point);
+        head.current.next_segment += 1;
+        head.current.end = end;
+        head.current.complete_at =
+            if end.digest == now.point.digest { now.complete_at } else { end.at.min(now.complete_at) };
+
+        let keys = Arc::clone(&self.target.keys);
+        run_blocking(move || {
+            if let Some(restore) = changes.iter().rfind(|change| restores_account(change)) {
+                head.full_needed_from = head.full_needed_from.max(restore.point.revision);
+            }
+            let segment = Segment { head, changes };
+            let bytes = format::seal(&name, &segment, &*keys)?;
+            Ok(SealedSegment { name, bytes, head: segment.head })
+        })
+        .await
+    }
+}
+
+/// A restored account may bring audit files, which do not pass through the log.
+fn restores_account(change: &Change) -> bool {
+    decode_command(&change.command).is_ok_and(|command| {
+        matches!(
+            command.action,
+            Action::FinishRestore(_)
+                | Action::Restore(RestoreCommand::Commit { .. } | RestoreCommand::Complete { .. })
+        )
+    })
+}
+
+const SEGMENT_BYTES: usize = if cfg!(test) { 1 << 10 } else { 4 << 20 };
+const HEARTBEAT_MS: u64 = 60_000;
