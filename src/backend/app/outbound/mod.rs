@@ -12,6 +12,7 @@
 
 mod address;
 mod body;
+mod endpoint;
 mod ldap;
 mod memory;
 mod post;
@@ -43,10 +44,12 @@ use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
+use crate::app::test_copy::Isolation;
 use crate::config::{Destination, OutboundProxy};
 use crate::domain::AccountId;
 use address::is_public;
 pub(super) use body::Extent;
+pub(super) use endpoint::{Endpoint, EndpointRequest};
 pub(super) use memory::{NoMemory, Reservation, ResponseMemory};
 pub(super) use post::{Line, LineRequest, Message};
 pub(super) use request::OutboundRequest;
@@ -63,6 +66,7 @@ pub(super) struct Outbound {
     resolve: Resolve,
     tls: OnceLock<Arc<ClientConfig>>,
     pub(super) memory: ResponseMemory,
+    pub(super) isolation: Isolation,
 }
 
 /// Who has entered the URL.
@@ -142,7 +146,18 @@ impl Outbound {
         let resolve: Resolve = |host, port| {
             Box::pin(async move { Ok(tokio::net::lookup_host((host.as_str(), port)).await?.collect()) })
         };
-        Self { allowed, proxy: None, resolve, tls: OnceLock::new(), memory: ResponseMemory::default() }
+        Self {
+            allowed,
+            proxy: None,
+            resolve,
+            tls: OnceLock::new(),
+            memory: ResponseMemory::default(),
+            isolation: Isolation::default(),
+        }
+    }
+
+    pub(super) fn with_isolation(self, isolation: Isolation) -> Self {
+        Self { isolation, ..self }
     }
 
     pub(super) fn with_memory(self, max_bytes: usize) -> Self {
@@ -238,6 +253,7 @@ impl Outbound {
         within: Duration,
     ) -> Result<Box<dyn Stream>, NotFetched> {
         let host = target.host();
+        self.isolation.check(host, target.port())?;
         let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
 
         let stream = if let Some(proxy) = self.proxy.as_ref().filter(|proxy| !proxy.bypasses_name(host)) {
@@ -298,9 +314,13 @@ impl Outbound {
 
 /// Trusts the certificate authorities of the system, or those in `SSL_CERT_FILE`.
 pub(super) fn load_system_tls() -> io::Result<Arc<ClientConfig>> {
-    let mut roots = RootCertStore::empty();
-    let (known, _) = roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    if known == 0 {
+    load_tls(RootCertStore::empty())
+}
+
+/// Trusts `roots` in addition to the certificate authorities of the system.
+fn load_tls(mut roots: RootCertStore) -> io::Result<Arc<ClientConfig>> {
+    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    if roots.is_empty() {
         let how =
             "this system trusts no certificate authorities: install ca-certificates, or set SSL_CERT_FILE";
         return Err(io::Error::other(how));
