@@ -118,16 +118,19 @@ def must(reply: Reply) -> Any:
     return reply.data
 
 
-# Each is used once, because a port looks free until its node has started. Other suites take theirs below 31,000.
-PORTS = iter(random.sample(range(31_000, 32_768), 1_000))
+# A TCP port looks free until its node has started. The UDP port of that number reserves it, also against other processes.
+RESERVATIONS: list[socket.socket] = []
 
 
 def free_port() -> int:
-    """One below those that the system gives to clients, so that none takes it while its node is stopped."""
+    """One above those of other suites, and below those that the system gives to clients."""
     while True:
-        port = next(PORTS)
+        port = random.randrange(31_000, 32_768)
+        reservation = socket.socket(type=socket.SOCK_DGRAM)
+        RESERVATIONS.append(reservation)
         with socket.socket() as listener:
             try:
+                reservation.bind((HOST, port))
                 listener.bind((HOST, port))
             except OSError:
                 continue

@@ -30,11 +30,13 @@ class OwnAccounts(Story):
     def test_an_empty_search_ends_nothing(self):
         self.set_quirks(quirks.reject_email_search, quirks.require_unique_email)
         self.provision_and_disable(failed=1)
-        wait_for("the leaver's turn", lambda: {link["state"] for link in self.list_links()} & {"pending", "failed"}, set())
 
-        view = self.tenant.call("GET", "users/mara/offboarding")
-        self.assertEqual([(item["by"], item["state"]) for item in view["items"]], [("manual", "pending")])
-        self.assertFalse(view["complete"])
+        def read_offboarding():
+            view = self.tenant.call("GET", "users/mara/offboarding")
+            self.assertFalse(view["complete"])
+            return [(item["by"], item["state"]) for item in view["items"]]
+
+        wait_for("the end of the search", read_offboarding, [("manual", "pending")])
         self.assertEqual(self.app.list_active(), ["mara"])
 
     def test_a_second_account_proves_nothing_about_the_first(self):
