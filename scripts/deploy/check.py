@@ -37,7 +37,10 @@ LATER = {"conclave_backup_age_seconds", "conclave_history_lost_files", "conclave
          "conclave_http_certificate_expiry_seconds", "conclave_rate_limited_total"}
 # The suite's node is alone and has no zone. tests/packages/test_chart.py finds these on a cluster with zones.
 CLUSTER_ONLY = {"conclave_member_round_trip_seconds", "conclave_raft_zone_tolerance", "conclave_zone_info"}
-METRICS = LATER | CLUSTER_ONLY | {
+# Only a cluster with a backup target has these.
+TARGET_ONLY = {"conclave_backup_unstored_age_seconds", "conclave_backup_target_failing", "conclave_backup_target_bytes_total",
+               "conclave_backup_target_failures_total", "conclave_backup_target_gaps_total"}
+METRICS = LATER | CLUSTER_ONLY | TARGET_ONLY | {
     name + suffix for name, kind in re.findall(r"^# TYPE (\S+) (\S+)$", TEXT, re.M) for suffix in SUFFIXES[kind]
 }
 LABELS = {}

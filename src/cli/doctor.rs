@@ -6,6 +6,7 @@
 //! # Why checks show figures
 //! "Ok" alone is an opinion. So each check also shows the measured values, and an operator can judge them.
 
+mod backup_target;
 mod cluster;
 mod local;
 mod mails;
@@ -13,13 +14,13 @@ mod pending;
 mod sign_up;
 mod sites;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Failure, say};
 use crate::config::Config;
 
 /// The result of a check.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Health {
     Ok,
@@ -75,6 +76,7 @@ pub(super) async fn run(
             let (node_answers, of_cluster) = cluster::look(&config).await;
             checks.extend(of_cluster);
             if node_answers {
+                checks.extend(backup_target::check(&config).await);
                 let (emails, sign_up) = tokio::join!(mails::look(&config), sign_up::look(&config));
                 checks.extend(emails.into_iter().chain(sign_up.into_iter().flatten()));
             }

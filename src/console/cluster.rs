@@ -3,6 +3,7 @@
 
 mod accounts;
 mod commands;
+mod data_loss;
 mod labels;
 mod lists;
 mod nodes;

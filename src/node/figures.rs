@@ -19,6 +19,7 @@ use prometheus_client::metrics::gauge::ConstGauge;
 
 use crate::app::App;
 use crate::app::backups::BackupStats;
+use crate::app::backups::target::TargetStatus;
 use crate::app::observer::ObserverStats;
 use crate::auth::hasher::HasherStats;
 use crate::domain::level;
@@ -69,6 +70,9 @@ impl Collector for Figures {
         page.tenants(sources.tenants.stats())?;
         page.observer(sources.app.observer_stats())?;
         page.backups(sources.app.backup_stats(), sources.cluster.wall_time())?;
+        if let Some(target) = sources.app.backup_target_status() {
+            page.backup_target(&target)?;
+        }
         page.trails(&sources.app)?;
         page.mails(&sources.app)?;
         page.webhooks(&sources.app)?;
@@ -378,17 +382,41 @@ impl Page<'_> {
             let age = now.0.saturating_sub(last.0) / 1_000;
             self.gauge(
                 "conclave_backup_age_seconds",
-                "Seconds since the newest backup that this node saved",
+                "Seconds since the newest backup of this node or in the backup target",
                 age,
             )?;
             self.gauge(
                 "conclave_backup_last_success_timestamp_seconds",
-                "Unix time of the newest backup that this node saved",
+                "Unix time of the newest backup of this node or in the backup target",
                 last.0 / 1_000,
             )?;
         }
         self.counter("conclave_backup_saved", "Backups saved by the schedule", stats.saved)?;
         self.counter("conclave_backup_failures", "Scheduled backups that failed", stats.failed)
+    }
+
+    fn backup_target(&mut self, status: &TargetStatus) -> fmt::Result {
+        self.seconds(
+            "conclave_backup_unstored_age_seconds",
+            "Age of the oldest change that is not in the backup target, 0 if there is none",
+            status.unstored_age,
+        )?;
+        self.gauge(
+            "conclave_backup_target_failing",
+            "Whether the continuous backup reports an error",
+            u64::from(status.last_error.is_some()),
+        )?;
+
+        let counters = status.counters;
+        self.counter("conclave_backup_target_segments", "Log segments stored", counters.segments)?;
+        self.counter("conclave_backup_target_full_backups", "Full backups stored", counters.full_backups)?;
+        self.counter("conclave_backup_target_bytes", "Bytes stored in the backup target", counters.bytes)?;
+        self.counter(
+            "conclave_backup_target_failures",
+            "Failed uses of the backup target",
+            counters.failures,
+        )?;
+        self.counter("conclave_backup_target_gaps", "Gaps in the stored log", counters.gaps)
     }
 
     /// The state of the files is known only if audit records leave the memory, and after the node's first check of

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use serde_json::Value;
+use support::harness::eventually;
 use support::processes::{Processes, SHORT_TIMEOUT, program};
 
 /// What it finds with these settings, and its exit code.
@@ -48,6 +49,7 @@ async fn it_says_what_is_well_and_what_is_not() {
     let (health, figure) = found(&findings, "sign-up");
     assert!(health == "warn" && figure.contains("anybody can create accounts"), "{findings}");
     assert!(found(&findings, "data folder").1.starts_with("of node 1 of cluster "));
+    assert!(!findings.to_string().contains("backup target"), "{findings}");
 
     // One is gone: found from another.
     processes.kill(2);
@@ -77,4 +79,25 @@ async fn it_says_what_is_well_and_what_is_not() {
     let (findings, code) = doctor(&settings);
     let (health, figure) = found(&findings, "settings");
     assert!(health == "fail" && figure.contains("did you mean `data_dir`?") && code == 1, "{findings}");
+}
+
+#[tokio::test]
+async fn it_fails_until_the_backup_target_works() {
+    let directory = tempfile::tempdir().unwrap();
+    let target = directory.path().join("offsite");
+    fs::write(&target, "not a directory").unwrap();
+    let processes = Processes::start(&format!("backup_target = '{}'\n", target.display())).await;
+    let check = |expected: &str| {
+        let (findings, code) = doctor(processes.settings(0));
+        let (health, figure) = found(&findings, "backup target");
+        (health == expected).then_some((figure, code))
+    };
+
+    let (figure, code) = eventually("a failed check", async || check("fail")).await;
+    assert!(figure.contains("no restorable point") && code == 1, "{figure}");
+
+    fs::remove_file(&target).unwrap();
+    fs::create_dir_all(&target).unwrap();
+    let (figure, _) = eventually("a passed check", async || check("ok")).await;
+    assert!(figure.contains("would be lost now") && figure.contains("offsite"), "{figure}");
 }

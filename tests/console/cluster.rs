@@ -72,6 +72,8 @@ async fn no_role_makes_an_operator_and_some_may_only_look() {
         ("operators", &account.email),
         ("audit", "Newest first"),
         ("backups", "conclave backup restore"),
+        ("backups", "Everything could be lost now"),
+        ("backups", "To lose at most 10 seconds"),
     ] {
         visitor.send("GET", &format!("{HOME}/{list}"), &[]).await.says(text);
     }

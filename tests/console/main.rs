@@ -12,6 +12,7 @@ mod application_access;
 mod application_groups;
 mod applications;
 mod audit;
+mod backup_target;
 mod bindings;
 mod branding;
 mod bulk;

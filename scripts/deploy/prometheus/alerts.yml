@@ -185,6 +185,31 @@ groups:
           summary: The newest backup is {{ $value | humanizeDuration }} old
           runbook: docs/operate/monitoring.md#backup-overdue
 
+      - alert: ConclaveBackupLags
+        # The minimum, because the age also grows on a node that is only cut off from the leader.
+        expr: min by (job) (conclave_backup_unstored_age_seconds{job="conclave"}) > 60
+        for: 4m
+        labels: {severity: page}
+        annotations:
+          summary: Losing all nodes would lose the last {{ $value | humanizeDuration }} of changes
+          runbook: docs/operate/monitoring.md#continuous-backup-lags
+
+      - alert: ConclaveBackupTargetFails
+        expr: max by (job) (conclave_backup_target_failing{job="conclave"}) == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: Uploads to the backup target, or deletions from it, keep failing
+          runbook: docs/operate/monitoring.md#backup-target-fails
+
+      - alert: ConclaveBackupGap
+        expr: sum by (job) (increase(conclave_backup_target_gaps_total{job="conclave"}[1h])) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: The continuous backup has a period that cannot be restored
+          runbook: docs/operate/monitoring.md#backup-gap
+
       - alert: ConclaveClockWrong
         expr: >-
           max by (job, node) (abs(conclave_member_clock_ahead_seconds{job="conclave"})) > 5

@@ -32,6 +32,11 @@ tests:
       - {series: 'conclave_http_certificate_expiry_seconds{job="conclave", instance="b"}', values: '518400 259200-15x299'}
       - {series: 'conclave_member_clock_ahead_seconds{job="conclave", instance="a", node="2"}', values: '0+0x300'}
       - {series: 'conclave_backup_age_seconds{job="conclave", instance="a"}', values: '0+15x300'}
+      - {series: 'conclave_backup_unstored_age_seconds{job="conclave", instance="a"}', values: '3x300'}
+      # This node has no news from the leader.
+      - {series: 'conclave_backup_unstored_age_seconds{job="conclave", instance="b"}', values: '0+15x300'}
+      - {series: 'conclave_backup_target_failing{job="conclave", instance="a"}', values: '0x300'}
+      - {series: 'conclave_backup_target_gaps_total{job="conclave", instance="a"}', values: '1x300'}
       - {series: 'conclave_hash_pool_refused_total{job="conclave", instance="a"}', values: '7x300'}
       - {series: 'http_requests_total{job="conclave", instance="a", status="200"}', values: '0+1000x300'}
       - {series: 'http_requests_total{job="conclave", instance="a", status="503"}', values: '0+5x300'}
@@ -201,6 +206,9 @@ tests:
       - {series: 'conclave_http_certificate_expiry_seconds{job="conclave", instance="d"}', values: '0x300'}
       - {series: 'conclave_member_clock_ahead_seconds{job="conclave", instance="b", node="2"}', values: '-60+0x300'}
       - {series: 'conclave_backup_age_seconds{job="conclave", instance="b"}', values: '1e5+15x300'}
+      - {series: 'conclave_backup_unstored_age_seconds{job="conclave", instance="b"}', values: '0+15x300'}
+      - {series: 'conclave_backup_target_failing{job="conclave", instance="b"}', values: '1x300'}
+      - {series: 'conclave_backup_target_gaps_total{job="conclave", instance="b"}', values: '0x200 1x99'}
       - {series: 'conclave_hash_pool_refused_total{job="conclave", instance="b"}', values: '0+1x300'}
       - {series: 'http_requests_total{job="conclave", instance="b", status="200"}', values: '0+1000x300'}
       - {series: 'http_requests_total{job="conclave", instance="b", status="503"}', values: '0+20x300'}
@@ -224,7 +232,10 @@ tests:
         exp_samples:
           - {labels: '{alertname="ConclaveApplySlow"}', value: 1}
           - {labels: '{alertname="ConclaveAuditLost"}', value: 1}
+          - {labels: '{alertname="ConclaveBackupGap"}', value: 1}
+          - {labels: '{alertname="ConclaveBackupLags"}', value: 1}
           - {labels: '{alertname="ConclaveBackupOld"}', value: 1}
+          - {labels: '{alertname="ConclaveBackupTargetFails"}', value: 1}
           - {labels: '{alertname="ConclaveCertificateExpires"}', value: 1}
           - {labels: '{alertname="ConclaveClockWrong"}', value: 1}
           - {labels: '{alertname="ConclaveDeactivationWaits"}', value: 1}

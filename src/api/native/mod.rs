@@ -8,6 +8,7 @@ mod accounts;
 mod admins;
 pub mod app_passwords;
 pub mod audit;
+mod backup_target;
 mod backups;
 mod bindings;
 mod checks;
@@ -305,6 +306,7 @@ fn cluster_operations() -> Vec<Operation> {
         operators::operations(),
         reopening::operations(),
         backups::operations(),
+        backup_target::operations(),
         keys::operations(),
         openid::cluster_operations(),
         mail::cluster_operations(),

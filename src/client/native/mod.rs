@@ -10,6 +10,7 @@ mod app_passwords;
 mod application_options;
 mod applications;
 mod audit;
+mod backup_target;
 mod bindings;
 mod checks;
 mod client_assertion;
@@ -80,6 +81,7 @@ pub use applications::{
 pub use audit::{
     Audit, AuditChange, AuditHead, AuditQuery, AuditRecord, DeletedLoginSettings, DescribedRecord, Trail,
 };
+pub use backup_target::{BackupGap, BackupPoint, BackupStatus, BackupTarget, FullBackup};
 pub use bindings::{Binding, BindingFilter, Bindings, Grantee, NewBinding};
 pub use checks::{
     Checks, Holder, Holders, Question, ResourceQuestion, Run, Runners, Verdict, WorkflowQuestion,

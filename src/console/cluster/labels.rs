@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use conclave_cluster::{Condition, Placement};
 
+use super::data_loss::DataLoss;
 use crate::app::console::cluster::{Member, Overview};
 use crate::app::console::cluster_health::{Health, of_backup, of_condition, of_tolerance};
 use crate::numbers::{bytes, grouped, span};
@@ -178,7 +179,7 @@ fn clock(member: &Member) -> String {
 }
 
 /// All problems, the worst first.
-pub(super) fn needs(overview: &Overview) -> Vec<Need> {
+pub(super) fn needs(overview: &Overview, target_loss: Option<&DataLoss>) -> Vec<Need> {
     let mut found: Vec<(Health, String, String)> = Vec::new();
     if of_tolerance(overview.tolerance) == Health::Warning && voters(overview) > 1 {
         let text = "If one more node fails, the cluster loses quorum. Restart or replace nodes that are offline, or add one.";
@@ -199,12 +200,14 @@ pub(super) fn needs(overview: &Overview) -> Vec<Need> {
         (Duration::from_millis(age), Duration::from_millis(backup.every.0))
     });
     let how = of_backup(newest);
-    if how != Health::Good {
+    if let Some(loss) = target_loss.filter(|loss| loss.health != Health::Good) {
+        found.push((loss.health, "Continuous backup".to_owned(), format!("{}. {}", loss.title, loss.text)));
+    } else if how != Health::Good && (newest.is_some() || target_loss.is_none()) {
         let text = match newest {
             Some((age, _)) => {
                 format!("The last backup is {} old. Check the log of the node that saves them.", span(age))
             }
-            None => "No backups are scheduled. Set backup_folder on one or two nodes.".to_owned(),
+            None => "No backups are scheduled. Set backup_target on all nodes.".to_owned(),
         };
         found.push((how, "Backup".to_owned(), text));
     }
@@ -335,7 +338,7 @@ mod tests {
         let members = vec![slow, member(3, true)];
         let overview = overview(members, Some(1));
         let needs: Vec<(&str, String)> =
-            needs(&overview).into_iter().map(|need| (need.class, need.what)).collect();
+            needs(&overview, None).into_iter().map(|need| (need.class, need.what)).collect();
         let named = ["Node 3", "Backup", "Slow disk of node 2"].map(str::to_owned);
         assert_eq!(needs, ["bad", "bad", "warn"].into_iter().zip(named).collect::<Vec<_>>());
     }

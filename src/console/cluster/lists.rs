@@ -5,12 +5,13 @@ use std::time::Duration;
 use askama::Template;
 use serde::Deserialize;
 
+use super::data_loss::{DataLoss, TargetFacts};
 use super::{Operator, Tabs, tabs};
 use crate::api::Answer;
 use crate::audit::{Day, Names, days};
-use crate::domain::AccountId;
 use crate::domain::audit::search::{Order, Pattern, Wanted};
 use crate::domain::audit::{self, Trail};
+use crate::domain::{AccountId, test_copy};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
@@ -31,6 +32,10 @@ struct BackupRow {
 struct Backups {
     frame: Frame,
     tabs: Tabs,
+    /// Only on the first page, which has the newest backup.
+    loss: Option<DataLoss>,
+    target: Option<TargetFacts>,
+    is_test_copy: bool,
     rows: Vec<BackupRow>,
     next: Option<String>,
 }
@@ -76,6 +81,11 @@ pub(super) async fn backups(page: &Page<'_>, _: &Operator) -> Answer {
     let (deadline, now) = (page.deadline, page.now());
     let read = page.app.saved_backups(page.view, query.sequence(), PAGE, deadline).await;
     let (found, next) = read?;
+
+    let status = page.app.backup_target_status();
+    let loss =
+        status.as_ref().map_or_else(|| DataLoss::without_target(found.first(), now), DataLoss::with_target);
+
     let rows = found.into_iter().map(|backup| {
         let (revision, size) = (grouped(backup.revision), bytes(backup.bytes));
         let every = span(Duration::from_millis(backup.every.0));
@@ -84,6 +94,9 @@ pub(super) async fn backups(page: &Page<'_>, _: &Operator) -> Answer {
     let template = Backups {
         frame: Frame::new(page, Section::Cluster, "Backups")?,
         tabs: tabs("Backups"),
+        loss: query.sequence().is_none().then_some(loss),
+        target: status.as_ref().map(|status| TargetFacts::new(status, now)),
+        is_test_copy: test_copy::is_active(page.view),
         rows: rows.collect(),
         next: next.map(|next| format!("/console/cluster/backups?after={next}")),
     };

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use askama::Template;
 
+use super::data_loss::DataLoss;
 use super::labels::{
     Fact, Need, Summary, capitalize, class, facts, needs, online_voters, quorum, round_trip, summary, voters,
     with_another, zone_tolerance,
@@ -34,6 +35,8 @@ struct Nodes {
     as_of: Option<(String, String)>,
     /// The time and the node of the last scheduled backup.
     backup: Option<(Moment, u64)>,
+    /// `None` without a backup target.
+    target_loss: Option<DataLoss>,
     map: Vec<Dot>,
     needs: Vec<Need>,
     cards: Vec<Card>,
@@ -142,6 +145,7 @@ pub(super) async fn show(page: &Page<'_>, operator: &Operator) -> Answer {
     let index = status.applied.map_or(0, |position| position.index);
     let tokens = node::tokens(page.view)?.into_iter();
     let tokens = tokens.filter(|(_, token)| token.used_by.is_none() && now < token.expires_at);
+    let target_loss = page.app.backup_target_status().as_ref().map(DataLoss::with_target);
     let template = Nodes {
         frame: Frame::new(page, Section::Cluster, "Cluster")?,
         tabs: tabs("Nodes"),
@@ -153,7 +157,8 @@ pub(super) async fn show(page: &Page<'_>, operator: &Operator) -> Answer {
         as_of,
         backup: overview.backup.map(|backup| (Moment::new(backup.at, overview.at), backup.node)),
         map: map(&overview.members),
-        needs: needs(&overview),
+        needs: needs(&overview, target_loss.as_ref()),
+        target_loss,
         cards: overview.members.iter().map(Card::new).collect(),
         round_trips: list_round_trips(&overview.members),
         election_timeout: round_trip(status.election_timeout),

@@ -90,6 +90,7 @@ async fn every_operation_has_a_method_that_works() {
     let refused = client.cluster_status("not the operator's".to_owned()).await.unwrap_err();
     assert_eq!(refused.code(), Some("not_operator"));
     let operator = Kek::read_file(World::key_file()).unwrap().operator_token().expose().clone();
+    assert!(client.backup_status(operator.clone()).await.unwrap().target.is_none());
     let keys = client.key_status(operator.clone()).await.unwrap();
     assert_eq!((keys.keys[0].role, keys.outdated), (SealingRole::Seals, 0));
     let reloaded = client.reload_keys(operator.clone()).await.unwrap().value.now;

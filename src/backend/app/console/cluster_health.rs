@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use conclave_cluster::Condition;
 
+use crate::app::backups::target::TargetStatus;
+
 /// A rating, the worst last.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Health {
@@ -82,6 +84,17 @@ pub fn of_backup(newest: Option<(Duration, Duration)>) -> Health {
     newest.map_or(Health::Bad, |(age, every)| rising(age, every * 3 / 2, every * 3))
 }
 
+/// Rates the continuous backup, for the console, the API and `conclave doctor`.
+pub fn of_backup_target(status: &TargetStatus) -> Health {
+    let needs_full_backup = status.stored.is_none() || status.last_gap.is_some_and(|gap| gap.until.is_none());
+    let at_least = match (needs_full_backup, status.last_error.is_some()) {
+        (false, false) => Health::Good,
+        (true, false) | (false, true) => Health::Warning,
+        (true, true) => Health::Bad,
+    };
+    rising(status.unstored_age, Duration::from_secs(30), Duration::from_mins(5)).max(at_least)
+}
+
 /// Compares the digests that nodes report, each with its revision: at the same revision, they must be equal.
 pub fn of_states(told: &[(u64, &str)]) -> Health {
     let differs = |(revision, digest): &(u64, &str)| {
@@ -104,6 +117,34 @@ fn rising(figure: Duration, warning: Duration, bad: Duration) -> Health {
 mod tests {
     use super::Health::{Bad, Good, Warning};
     use super::*;
+    use crate::app::backups::target::{Gap, Point};
+
+    #[test]
+    fn a_backup_target_is_rated_by_age_error_and_gap() {
+        let point = Point::default();
+        let aged = |seconds| TargetStatus {
+            stored: Some(point),
+            unstored_age: Duration::from_secs(seconds),
+            ..TargetStatus::default()
+        };
+        let with_gap =
+            |until| TargetStatus { last_gap: Some(Gap { after: point, since: point.at, until }), ..aged(0) };
+        let failing = |status: TargetStatus| TargetStatus { last_error: Some("full".to_owned()), ..status };
+
+        for (status, expected) in [
+            (aged(29), Good),
+            (aged(30), Warning),
+            (aged(300), Bad),
+            (failing(aged(0)), Warning),
+            (with_gap(Some(point)), Good),
+            (with_gap(None), Warning),
+            (failing(with_gap(None)), Bad),
+            (TargetStatus::default(), Warning),
+            (failing(TargetStatus::default()), Bad),
+        ] {
+            assert_eq!(of_backup_target(&status), expected, "{status:?}");
+        }
+    }
 
     #[test]
     fn the_limits_are_where_they_are_said_to_be() {

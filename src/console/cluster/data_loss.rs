@@ -1,0 +1,119 @@
+//! Describes how much a loss of all nodes would lose now.
+
+use std::time::Duration;
+
+use conclave_cluster::LogTime;
+
+use super::labels::class;
+use crate::app::backups::target::TargetStatus;
+use crate::app::console::cluster::SavedBackup;
+use crate::app::console::cluster_health::{Health, of_backup, of_backup_target};
+use crate::domain::Timestamp;
+use crate::numbers::{bytes, grouped, span};
+use crate::time::Moment;
+
+/// The headline of the Backups page.
+pub(super) struct DataLoss {
+    pub(super) health: Health,
+    pub(super) title: String,
+    pub(super) text: String,
+}
+
+/// What a backup target contains.
+pub(super) struct TargetFacts {
+    pub(super) location: String,
+    pub(super) range: Option<(Moment, Moment)>,
+    pub(super) full_backup: Option<(Moment, String)>,
+    pub(super) gap: Option<(Moment, Option<Moment>)>,
+}
+
+impl DataLoss {
+    pub(super) fn with_target(status: &TargetStatus) -> Self {
+        let health = of_backup_target(status);
+        let title =
+            if status.stored.is_some() { describe_age(status.unstored_age) } else { EVERYTHING.to_owned() };
+        let text = match &status.last_error {
+            Some(error) => return Self { health, title, text: format!("Error: {error}") },
+            None if status.stored.is_none() => "Waiting for the target, or for its first full backup.",
+            None if status.last_gap.is_some_and(|gap| gap.until.is_none()) => {
+                "The stored log has a gap. The leader closes it with a full backup."
+            }
+            None if health == Health::Good => {
+                "If all nodes are lost, you need only the target and the key file."
+            }
+            None => "The target is slow, or this node cannot reach the leader.",
+        };
+        Self { health, title, text: text.to_owned() }
+    }
+
+    pub(super) fn without_target(newest: Option<&SavedBackup>, now: Timestamp) -> Self {
+        let Some(backup) = newest else {
+            let text = "The audit log shows no recent scheduled backup.".to_owned();
+            return Self { health: Health::Bad, title: EVERYTHING.to_owned(), text };
+        };
+
+        let age = Duration::from_millis(now.0.saturating_sub(backup.at.0).max(1));
+        Self {
+            health: of_backup(Some((age, Duration::from_millis(backup.every.0)))).max(Health::Warning),
+            title: describe_age(age),
+            text: format!(
+                "This assumes that the last backup of node {} has a copy outside the cluster.",
+                backup.node
+            ),
+        }
+    }
+
+    pub(super) fn class(&self) -> &'static str {
+        if self.health == Health::Good { "good" } else { class(self.health) }
+    }
+}
+
+impl TargetFacts {
+    pub(super) fn new(status: &TargetStatus, now: Timestamp) -> Self {
+        let moment = |at: LogTime| Moment::new(Timestamp(at.0), Timestamp(now.0.max(at.0)));
+        let full_backup = status.last_full_backup.as_ref().map(|full| {
+            (
+                moment(full.created),
+                format!("revision {}, {}", grouped(full.point.revision), bytes(full.bytes)),
+            )
+        });
+
+        Self {
+            location: status.target.clone(),
+            range: status.oldest.zip(status.complete_at).map(|(from, to)| (moment(from.at), moment(to))),
+            full_backup,
+            gap: status.last_gap.map(|gap| (moment(gap.since), gap.until.map(|point| moment(point.at)))),
+        }
+    }
+}
+
+fn describe_age(age: Duration) -> String {
+    if age.is_zero() {
+        return "Nothing would be lost now".to_owned();
+    }
+    // Rounded up, because `span` shows less in milliseconds.
+    format!("The last {} of changes would be lost now", span(age.max(Duration::from_secs(2))))
+}
+
+const EVERYTHING: &str = "Everything could be lost now";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::Lifetime;
+
+    #[test]
+    fn without_a_target_the_loss_is_the_age_of_the_last_backup() {
+        let every = Lifetime::from_secs(86_400);
+        let backup = SavedBackup { at: Timestamp(0), revision: 1, node: 2, bytes: 1, every };
+
+        let loss = DataLoss::without_target(Some(&backup), Timestamp(7 * 3_600_000));
+        assert_eq!(loss.title, "The last 7 hours of changes would be lost now");
+        assert_eq!(loss.health, Health::Warning);
+    }
+
+    #[test]
+    fn an_empty_target_protects_nothing() {
+        assert_eq!(DataLoss::with_target(&TargetStatus::default()).title, EVERYTHING);
+    }
+}
