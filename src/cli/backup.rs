@@ -6,22 +6,25 @@
 //! conclave backup restore FILE --data-dir DIR   a new cluster of one node, in an empty folder
 //! conclave backup restore FILE --account ID     one account of the running cluster
 //! ```
+//!
+//! All but `save` also accept a backup target in place of the file: see [`target`].
 
 mod account;
 mod local;
 mod save;
+mod target;
 mod test_copy;
 
 use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 use conclave_cluster::archive::{self, Archive, ArchiveError, ArchivedFile, Contents, Header};
 use conclave_cluster::state::Row;
 use serde::Serialize;
 
-use super::{Failure, PlaceArgs};
+use super::{BadInput, Failure, PlaceArgs};
 use crate::app::KeyRing;
 use crate::auth::key_file::KeySource;
 use crate::clock::rfc3339;
@@ -47,48 +50,68 @@ pub(super) enum BackupCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Verify a backup, and show what it contains. This needs the key file, but no node.
+    /// Verify a backup file, or replay a backup target and compare its digests. This needs the key file, but no node.
     Verify {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Backup file.
-        file: PathBuf,
-        /// Print JSON.
-        #[arg(long)]
-        json: bool,
-    },
-    /// Restore a backup as a new cluster with one node, in an empty data directory. This deletes all sessions, API
-    /// keys and client secrets. With --account, restore one account in the running cluster.
-    Restore {
-        #[command(flatten)]
-        place: PlaceArgs,
-        /// Backup file.
-        file: PathBuf,
-        /// Account to restore in the running cluster.
+        /// Backup file, or backup target: `s3://BUCKET/PREFIX` or a directory.
+        source: PathBuf,
+        /// Verify only this history of the target: its ID or that of its cluster.
         #[arg(long, value_name = "ID")]
-        account: Option<String>,
-        /// Keep the API keys and client secrets, including those that were revoked after the backup. With --account, this
-        /// applies only if the cluster does not have the account.
-        #[arg(long)]
-        keep_api_keys: bool,
-        #[command(flatten)]
-        options: account::AccountArgs,
-        #[command(flatten)]
-        copy: test_copy::TestCopyArgs,
+        history: Option<String>,
         /// Print JSON.
         #[arg(long)]
         json: bool,
     },
-    /// List the backups in a directory. They are not verified.
+    /// Restore a backup as a new cluster with one node, in an empty data directory. This deletes all sessions, and by default
+    /// all API keys and client secrets. With --account, restore one account in the running cluster.
+    Restore(RestoreArgs),
+    /// List what a backup target can restore, or the backup files in a directory. Nothing is verified.
     List {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Directory with the backups [default: the setting `backup_folder`].
-        folder: Option<PathBuf>,
+        /// Backup target, or directory with backup files [default: the setting `backup_target`, or else `backup_folder`].
+        #[arg(value_name = "TARGET")]
+        location: Option<PathBuf>,
         /// Print JSON.
         #[arg(long)]
         json: bool,
     },
+    /// Check that this machine can write, read, list and delete in a backup target. This needs no node.
+    Check {
+        #[command(flatten)]
+        place: PlaceArgs,
+        /// `s3://BUCKET/PREFIX` or a directory [default: the setting `backup_target`].
+        #[arg(value_name = "TARGET")]
+        location: Option<PathBuf>,
+        /// Print JSON.
+        #[arg(long)]
+        json: bool,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(super) struct RestoreArgs {
+    #[command(flatten)]
+    place: PlaceArgs,
+    /// Backup file, or backup target: `s3://BUCKET/PREFIX` or a directory.
+    source: PathBuf,
+    #[command(flatten)]
+    point: target::PointArgs,
+    /// Account to restore in the running cluster.
+    #[arg(long, value_name = "ID")]
+    pub(super) account: Option<String>,
+    /// Keep the API keys and client secrets, including those that were revoked after the backup. With --account, this
+    /// applies only if the cluster does not have the account.
+    #[arg(long)]
+    keep_api_keys: bool,
+    #[command(flatten)]
+    options: account::AccountArgs,
+    #[command(flatten)]
+    copy: test_copy::TestCopyArgs,
+    /// Print JSON.
+    #[arg(long)]
+    json: bool,
 }
 
 impl BackupCommand {
@@ -96,8 +119,9 @@ impl BackupCommand {
         match self {
             Self::Save { place, .. }
             | Self::Verify { place, .. }
-            | Self::Restore { place, .. }
-            | Self::List { place, .. } => place,
+            | Self::Restore(RestoreArgs { place, .. })
+            | Self::List { place, .. }
+            | Self::Check { place, .. } => place,
         }
     }
 }
@@ -108,22 +132,55 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
             let report = save::run(&config, &file, account.as_deref()).await?;
             print(&report, json, "is saved")
         }
-        BackupCommand::Verify { file, json, .. } => {
+        BackupCommand::Verify { source, history, json, .. } if target::is_named_by(&source) => {
+            Box::pin(target::verify(&config, &source, history.as_deref(), json)).await
+        }
+        BackupCommand::Verify { source, history: Some(_), .. } => Err(not_a_target(&source, "--history")),
+        BackupCommand::Verify { source, history: None, json, .. } => {
             let report =
-                off_runtime(move || Report::of(&file, &KeyRing::given(KeySource::of(&config))?)).await?;
+                off_runtime(move || Report::of(&source, &KeyRing::given(KeySource::of(&config))?)).await?;
             print(&report, json, "is valid")
         }
-        BackupCommand::Restore { file, account: Some(account), options, keep_api_keys, json, .. } => {
-            account::restore(&config, &file, &account, &options, keep_api_keys, json).await
+        BackupCommand::Restore(args) if target::is_named_by(&args.source) => {
+            Box::pin(target::restore(config, args)).await
         }
-        BackupCommand::Restore { file, account: None, keep_api_keys, copy, json, .. } => {
-            let test_url = copy.url(&config)?;
-            off_runtime(move || local::restore(&config, &file, keep_api_keys, test_url.as_ref(), json)).await
+        BackupCommand::Restore(args) => Box::pin(restore_file(config, args)).await,
+        BackupCommand::List { location, json, .. } => {
+            if location.as_deref().map_or(config.backup_target.is_some(), target::may_have_histories) {
+                Box::pin(target::list(&config, location.as_deref(), json)).await?;
+                // A directory can hold backup files too.
+                if !location.as_deref().is_some_and(Path::is_dir) {
+                    return Ok(());
+                }
+            }
+            off_runtime(move || local::list(&config, location, json)).await
         }
-        BackupCommand::List { folder, json, .. } => {
-            off_runtime(move || local::list(&config, folder, json)).await
+        BackupCommand::Check { location, json, .. } => {
+            Box::pin(target::check(&config, location.as_deref(), json)).await
         }
     }
+}
+
+async fn restore_file(config: Config, args: RestoreArgs) -> Result<(), Failure> {
+    let RestoreArgs { source: file, point, account, keep_api_keys, options, copy, json, .. } = args;
+    if point.is_any_set() {
+        return Err(not_a_target(&file, "--to, --history and --accept-loss"));
+    }
+    if let Some(account) = account {
+        return account::restore(&config, &file, &account, &options, keep_api_keys, json).await;
+    }
+    if options.is_any_set() {
+        return Err(not_a_target(&file, "--dry-run and --keep-disabled without --account"));
+    }
+
+    let test_url = copy.url(&config)?;
+    off_runtime(move || local::restore(&config, &file, keep_api_keys, test_url.as_ref(), json)).await
+}
+
+fn not_a_target(source: &Path, flags: &str) -> Failure {
+    let source = source.display();
+    BadInput(format!("{source} is no directory or s3:// URL, and only a backup target supports {flags}"))
+        .into()
 }
 
 /// For a cluster or an account that knows only what the backup knows.

@@ -457,7 +457,7 @@ async fn execute(
             audit::run(command, config.as_ref()).await
         }
         // This creates a data folder, so the settings of a running node must not be used.
-        Command::Backup(command @ BackupCommand::Restore { account: None, .. }) => {
+        Command::Backup(command @ BackupCommand::Restore(backup::RestoreArgs { account: None, .. })) => {
             backup::run(load(command.place(), command.place().flags())?, command).await
         }
         Command::Backup(command) => backup::run(settings(command.place())?, command).await,

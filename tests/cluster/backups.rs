@@ -3,6 +3,7 @@
 mod access;
 mod old_records;
 mod steps;
+mod target;
 mod test_copy;
 
 use std::fs;

@@ -131,7 +131,10 @@ pub(super) fn wait<T>(future: impl Future<Output = T>) -> std::io::Result<T> {
 }
 
 /// Refuses a folder that is not empty. Ignores `lost+found`, and the files that an interrupted attempt has left.
-fn check_empty<E>(data: &Path) -> Result<(), OfflineError<E>> {
+///
+/// # Errors
+/// [`OfflineError::NotEmpty`], or if the folder cannot be read.
+pub fn check_empty<E>(data: &Path) -> Result<(), OfflineError<E>> {
     let entries = match std::fs::read_dir(data) {
         Ok(entries) => entries,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),

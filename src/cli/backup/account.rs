@@ -4,24 +4,25 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use clap::Args;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Report, describe_left_to_do, in_path, off_runtime};
 use crate::app::KeyRing;
 use crate::auth::key_file::KeySource;
 use crate::config::Config;
 use crate::domain::federation::ProviderId;
+use crate::domain::restore::{self, RestoreOptions};
 use crate::terminal::printable;
 use crate::{Failure, transfer};
 
-/// The flags that need `--account`.
+/// The flags of a restore that compares accounts with a newer state.
 #[derive(Debug, Args)]
 pub(crate) struct AccountArgs {
-    /// With --account, only show who would get access back and what would be left out.
-    #[arg(long, requires = "account")]
-    dry_run: bool,
-    /// With --account, enable no user or service account that is disabled or deleted now.
-    #[arg(long, requires = "account")]
+    /// With a target or --account, only show the point, who would get access back and what would be left out.
+    #[arg(long)]
+    pub(super) dry_run: bool,
+    /// With --to or --account, enable no user or service account that was disabled or deleted since.
+    #[arg(long)]
     keep_disabled: bool,
     /// With --account, also restore this deleted identity provider and its identities. Can be repeated.
     #[arg(long, value_name = "ID", requires = "account")]
@@ -39,8 +40,8 @@ struct Restored {
     changes: Option<Changes>,
 }
 
-#[derive(Debug, Deserialize)]
-struct Changes {
+#[derive(Debug, Deserialize, Serialize)]
+pub(super) struct Changes {
     new_account: bool,
     enabled: List,
     regained: List,
@@ -49,21 +50,23 @@ struct Changes {
     left_out: List,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, Serialize)]
 struct List {
     total: usize,
     items: Vec<Item>,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, Serialize)]
 struct Item {
     kind: String,
+    id: String,
     name: String,
     detail: String,
 }
 
 /// The items of a list in the text output.
 const SHOWN: usize = 20;
+pub(super) const DRY_RUN: &str = "\nThis was a dry run: nothing has changed.\n";
 
 pub(super) async fn restore(
     config: &Config,
@@ -73,10 +76,7 @@ pub(super) async fn restore(
     keep_api_keys: bool,
     json: bool,
 ) -> Result<(), Failure> {
-    let path = format!("/v1/cluster/accounts/{}/restore{}", in_path(account)?, args.query(keep_api_keys)?);
-    if keep_api_keys || args.is_any_set() {
-        check_has_options(config).await?;
-    }
+    let path = prepare_route(config, account, args, keep_api_keys).await?;
 
     // The node checks the file too. But it would refuse a long file in the middle of the upload, and its reason
     // would be lost.
@@ -93,7 +93,26 @@ pub(super) async fn restore(
     Ok(())
 }
 
+/// The path and query for the upload. Fails if the node would ignore the query.
+pub(super) async fn prepare_route(
+    config: &Config,
+    account: &str,
+    args: &AccountArgs,
+    keep_api_keys: bool,
+) -> Result<String, Failure> {
+    let path = format!("/v1/cluster/accounts/{}/restore{}", in_path(account)?, args.query(keep_api_keys)?);
+    if keep_api_keys || args.is_any_set() {
+        check_has_options(config).await?;
+    }
+    Ok(path)
+}
+
 impl AccountArgs {
+    pub(super) fn to_options(&self) -> Result<RestoreOptions, Failure> {
+        let providers = self.provider.iter().map(|id| ProviderId::parse(id)).collect::<Result<_, _>>()?;
+        Ok(RestoreOptions { keeps_disabled: self.keep_disabled, providers, keeps_api_keys: false })
+    }
+
     fn query(&self, keep_api_keys: bool) -> Result<String, Failure> {
         let mut parameters = Vec::new();
         if self.dry_run {
@@ -115,7 +134,7 @@ impl AccountArgs {
         Ok(if parameters.is_empty() { String::new() } else { format!("?{}", parameters.join("&")) })
     }
 
-    fn is_any_set(&self) -> bool {
+    pub(super) fn is_any_set(&self) -> bool {
         self.dry_run || self.keep_disabled || !self.provider.is_empty()
     }
 }
@@ -140,20 +159,25 @@ fn describe(done: &Restored, file: &Path, is_dry_run: bool, keep_api_keys: bool)
     let _ = writeln!(text, "revision  {}", done.revision);
 
     if let Some(changes) = &done.changes {
-        changes.enabled.describe("Enabled again", &mut text);
-        changes.regained.describe("Groups, roles, permissions and parents regained", &mut text);
-        changes.disabled.describe("Disabled, although enabled in the backup", &mut text);
-        changes
-            .protected
-            .describe("Password not taken from the backup, because it was revoked since", &mut text);
-        changes.left_out.describe("Not taken from the backup", &mut text);
+        changes.describe(&describe_left_to_do(keep_api_keys), &mut text);
+    }
 
-        if changes.left_out.items.iter().any(|item| item.kind == "identity_provider") {
+    if is_dry_run {
+        text.push_str(DRY_RUN);
+    }
+    text
+}
+
+impl Changes {
+    /// The lists, and what follows from them. `left_to_do` is for an account that is new to the cluster.
+    pub(super) fn describe(&self, left_to_do: &str, text: &mut String) {
+        self.describe_lists(text);
+
+        if self.left_out.items.iter().any(|item| item.kind == "identity_provider") {
             text.push_str("\nTo restore an identity provider too, run the command with --provider ID.\n");
         }
-        if changes.new_account {
-            let _ =
-                write!(text, "\nThe account is new to this cluster. {}", describe_left_to_do(keep_api_keys));
+        if self.new_account {
+            let _ = write!(text, "\nThe account is new to this cluster. {left_to_do}");
         } else {
             text.push_str(
                 "\nOther passwords are those of the backup. Tell users who have changed theirs since.\n",
@@ -161,10 +185,35 @@ fn describe(done: &Restored, file: &Path, is_dry_run: bool, keep_api_keys: bool)
         }
     }
 
-    if is_dry_run {
-        text.push_str("\nThis was a dry run: nothing has changed.\n");
+    pub(super) fn describe_lists(&self, text: &mut String) {
+        self.enabled.describe("Enabled again", text);
+        self.regained.describe("Groups, roles, permissions and parents regained", text);
+        self.disabled.describe("Disabled, although enabled in the backup", text);
+        self.protected.describe("Password not taken from the backup, because it was revoked since", text);
+        self.left_out.describe("Not taken from the backup", text);
     }
-    text
+}
+
+impl From<&restore::Report> for Changes {
+    fn from(report: &restore::Report) -> Self {
+        Self {
+            new_account: report.is_new,
+            enabled: List::from(&report.enabled),
+            regained: List::from(&report.regained),
+            disabled: List::from(&report.disabled),
+            protected: List::from(&report.protected),
+            left_out: List::from(&report.left_out),
+        }
+    }
+}
+
+impl From<&restore::Items> for List {
+    fn from(list: &restore::Items) -> Self {
+        let convert =
+            |restore::Item { kind, id, name, detail }| Item { kind: kind.to_owned(), id, name, detail };
+        let total = usize::try_from(list.total).unwrap_or(usize::MAX);
+        Self { total, items: list.items.iter().cloned().map(convert).collect() }
+    }
 }
 
 impl List {
@@ -174,7 +223,7 @@ impl List {
         }
 
         let _ = writeln!(text, "\n{title}: {}", self.total);
-        for Item { kind, name, detail } in self.items.iter().take(SHOWN) {
+        for Item { kind, name, detail, .. } in self.items.iter().take(SHOWN) {
             let subject = format!("{} {name}", kind.replace('_', " "));
             let separator = if detail.is_empty() { "" } else { ": " };
             let _ = writeln!(text, "  {}", printable(&format!("{}{separator}{detail}", subject.trim_end())));
@@ -193,6 +242,7 @@ mod tests {
     fn a_long_list_is_cut_and_names_cannot_control_the_terminal() {
         let item = |number| Item {
             kind: "service_account".to_owned(),
+            id: String::new(),
             name: format!("\u{1b}{number}"),
             detail: "role x".to_owned(),
         };

@@ -10,9 +10,9 @@ use std::sync::Arc;
 
 use conclave_cluster::archive::{self, Archive, ArchiveError, ArchivedFile};
 use conclave_cluster::offline::{self, Seed, seed};
-use conclave_cluster::state::{Limits, Transaction};
-use conclave_cluster::{Blobs, Clock, LogTime, Member, SystemClock};
-use serde_json::json;
+use conclave_cluster::state::{Limits, Row, Transaction};
+use conclave_cluster::{Blobs, Clock, ClusterId, Identity, LogTime, Member, SystemClock};
+use serde_json::{Value, json};
 
 use super::{Report, describe_left_to_do, records_in, test_copy};
 use crate::Failure;
@@ -21,13 +21,13 @@ use crate::auth::key_file::KeySource;
 use crate::auth::seal::{Sealer, key_of};
 use crate::config::Config;
 use crate::domain::audit::{Block, Trail};
-use crate::domain::restore::{self, Dropped, MovedTrail, Renewal};
+use crate::domain::restore::{self, Dropped, MovedTrail, Pending, Renewal};
 use crate::domain::{AccountId, Label, Read, Rejection, Timestamp, account, reseal};
 use crate::replica::Rules;
 
 /// Why a backup cannot be restored as a cluster.
 #[derive(Debug, thiserror::Error)]
-enum Unusable {
+pub(super) enum Unusable {
     #[error(transparent)]
     Backup(#[from] ArchiveError),
     #[error("the archived audit records cannot be written: {0}")]
@@ -38,6 +38,30 @@ enum Unusable {
     TestCopy(#[from] app::Failure),
     #[error("{what} is encrypted with key {id}: add that key to the key file")]
     SealedOtherwise { what: String, id: String },
+}
+
+/// Where the rows of a new cluster come from.
+pub(super) struct RowSource {
+    pub(super) cluster: ClusterId,
+    /// The point that is restored.
+    pub(super) backup_revision: u64,
+    /// The revision of the rows, which is higher if they were taken back to that point.
+    pub(super) revision: u64,
+    /// The log time of the rows.
+    pub(super) at: LogTime,
+    /// When they were stored, by the node's clock.
+    pub(super) created: LogTime,
+}
+
+/// A cluster that a restore has created.
+pub(super) struct NewCluster {
+    data: PathBuf,
+    identity: Identity,
+    source: RowSource,
+    dropped: Dropped,
+    pending: Pending,
+    ahead_ms: u64,
+    test_url: Option<Label>,
 }
 
 /// Creates a new cluster with one node; with `test_url`, a test copy.
@@ -60,6 +84,33 @@ pub(super) fn restore(
         let what = format!("it is a backup of account {account} only: restore it with --account {account}");
         return Err(failed(&what).into());
     }
+
+    let archive = RefCell::new(archive);
+    let files = std::iter::from_fn(|| archive.borrow_mut().next_file().map_err(Unusable::from).transpose());
+    let rows = std::iter::from_fn(|| archive.borrow_mut().next_row().map_err(Unusable::from).transpose());
+    let archive::Header { cluster, revision, at, created, .. } = header;
+    let source = RowSource { cluster, backup_revision: revision, revision, at, created };
+    let new = create_cluster(config, keys, source, files, rows, keep_api_keys, test_url)
+        .map_err(|error| failed(&error))?;
+
+    if json {
+        println!("{}", new.to_json());
+    } else {
+        new.print(&describe_left_to_do(keep_api_keys));
+    }
+    Ok(())
+}
+
+/// Writes the data directory. Reads all `files` before the first row.
+pub(super) fn create_cluster(
+    config: &Config,
+    keys: Arc<KeyRing>,
+    source: RowSource,
+    files: impl Iterator<Item = Result<ArchivedFile, Unusable>>,
+    rows: impl Iterator<Item = Result<Row, Unusable>>,
+    keep_api_keys: bool,
+    test_url: Option<&Label>,
+) -> Result<NewCluster, Failure> {
     let sealer = keys.sealer();
     let plan = Seed {
         data: &config.data_dir,
@@ -68,22 +119,20 @@ pub(super) fn restore(
         limits: Limits::default(),
         member: Member { peer_addr: config.advertise_address.clone(), api_url: config.base_url() },
         certificate_validity: config.nodes.certificate_lifetime,
-        revision: header.revision,
+        revision: source.revision,
         // The log time of the old cluster can be far ahead of the clocks, so the new cluster does not continue it. The
         // time when the backup was made is the minimum, because this machine's clock may be behind.
-        at: header.at.min(header.created),
+        at: source.at.min(source.created),
         now: SystemClock.now(),
     };
-    let ahead_ms = header.at.0.saturating_sub(plan.at.max(plan.now).0);
+    let ahead_ms = source.at.0.saturating_sub(plan.at.max(plan.now).0);
     // The files are restored first, because some rows change with them.
-    let (archive, moving) = (RefCell::new(archive), Cell::new(Moving::new()));
+    let moving = Cell::new(Moving::new());
     let put_files = |at: LogTime, blobs: &Blobs| {
-        let files = std::iter::from_fn(|| archive.borrow_mut().next_file().transpose());
-        let moved = write_files(files, blobs, Timestamp(header.at.0), Timestamp(at.0));
+        let moved = write_files(files, blobs, Timestamp(source.at.0), Timestamp(at.0));
         moved.map(|moved| moving.set(moved))
     };
-    let rows = std::iter::from_fn(|| archive.borrow_mut().next_row().map_err(Unusable::from).transpose());
-    let mut detail = format!("backup of cluster {} at revision {}", header.cluster, header.revision);
+    let mut detail = format!("backup of cluster {} at revision {}", source.cluster, source.backup_revision);
     if ahead_ms > 0 {
         let _ = write!(detail, "; its time was {} s ahead and is moved back", ahead_ms.div_ceil(1_000));
     }
@@ -95,7 +144,7 @@ pub(super) fn restore(
         for trail in moving.take().into_values() {
             trail.finish(rows)?;
         }
-        restore::move_back(rows, Timestamp(header.at.0), Timestamp(at.0))?;
+        restore::move_back(rows, Timestamp(source.at.0), Timestamp(at.0))?;
         let why = Renewal::Restored { keep_api_keys };
         let dropped = restore::renew(rows, Timestamp(at.0), revision, why, &detail)?;
         if let Some(url) = test_url {
@@ -103,49 +152,54 @@ pub(super) fn restore(
         }
         Ok((dropped, restore::find_pending(rows, Timestamp(at.0))?))
     };
-    let made = seed(&plan, put_files, rows, change);
-    let (identity, (dropped, pending)) = made.map_err(|error| failed(&error))?;
-    let Dropped { accounts, sessions, api_keys, recovery_secrets, invitations } = dropped;
-    let revision = header.revision + 1;
-    if json {
-        let dropped = json!({"sessions": sessions, "api_keys": api_keys, "recovery_secrets": recovery_secrets, "invitations": invitations});
-        let report = json!({
-            "cluster": identity.cluster.to_string(), "node": identity.node.0, "data": config.data_dir,
-            "revision": revision, "accounts": accounts, "dropped": dropped,
-            "moved_back_ms": ahead_ms, "test_copy": pending.is_test_copy, "test_url": test_url.map(Label::as_str),
-            "directories_without_key": pending.directories_without_key, "paused_webhooks": pending.paused_webhooks,
-            "stopped_provisioning": pending.stopped_provisioning,
-        });
-        println!("{report}");
-        return Ok(());
-    }
-    println!(
-        "{} is node {} of the new cluster {}",
-        config.data_dir.display(),
-        identity.node,
-        identity.cluster
-    );
-    println!("revision  {revision} (backup revision {})", header.revision);
-    println!("holds     {accounts} accounts");
-    println!(
-        "dropped   {sessions} sessions, {api_keys} API keys and client secrets, {recovery_secrets} recovery secrets, \
-         {invitations} open invitations"
-    );
-    println!(
-        "waiting   {} directories without a key, {} paused webhooks, {} applications with stopped provisioning",
-        pending.directories_without_key, pending.paused_webhooks, pending.stopped_provisioning
-    );
-    if ahead_ms >= 1_000 {
-        println!(
-            "time      moved back by {} s, to the present: the cluster was ahead of it",
-            ahead_ms / 1_000
-        );
-    }
-    print_next_steps(pending.is_test_copy, test_url, keep_api_keys);
-    Ok(())
+
+    let (identity, (dropped, pending)) =
+        seed(&plan, put_files, rows, change).map_err(|error| error.to_string())?;
+    let data = config.data_dir.clone();
+    Ok(NewCluster { data, identity, source, dropped, pending, ahead_ms, test_url: test_url.cloned() })
 }
 
-fn print_next_steps(is_test_copy: bool, test_url: Option<&Label>, keep_api_keys: bool) {
+impl NewCluster {
+    pub(super) fn to_json(&self) -> Value {
+        let Self { data, identity, source, pending, ahead_ms, test_url, .. } = self;
+        let Dropped { accounts, sessions, api_keys, recovery_secrets, invitations } = self.dropped;
+
+        let dropped = json!({"sessions": sessions, "api_keys": api_keys, "recovery_secrets": recovery_secrets, "invitations": invitations});
+        json!({
+            "cluster": identity.cluster.to_string(), "node": identity.node.0, "data": data,
+            "revision": source.revision + 1, "accounts": accounts, "dropped": dropped,
+            "moved_back_ms": ahead_ms, "test_copy": pending.is_test_copy, "test_url": test_url.as_ref().map(Label::as_str),
+            "directories_without_key": pending.directories_without_key, "paused_webhooks": pending.paused_webhooks,
+            "stopped_provisioning": pending.stopped_provisioning,
+        })
+    }
+
+    pub(super) fn print(&self, left_to_do: &str) {
+        let Self { data, identity, source, pending, ahead_ms, .. } = self;
+        let Dropped { accounts, sessions, api_keys, recovery_secrets, invitations } = self.dropped;
+
+        println!("{} is node {} of the new cluster {}", data.display(), identity.node, identity.cluster);
+        println!("revision  {} (backup revision {})", source.revision + 1, source.backup_revision);
+        println!("holds     {accounts} accounts");
+        println!(
+            "dropped   {sessions} sessions, {api_keys} API keys and client secrets, {recovery_secrets} recovery secrets, \
+         {invitations} open invitations"
+        );
+        println!(
+            "waiting   {} directories without a key, {} paused webhooks, {} applications with stopped provisioning",
+            pending.directories_without_key, pending.paused_webhooks, pending.stopped_provisioning
+        );
+        if *ahead_ms >= 1_000 {
+            println!(
+                "time      moved back by {} s, to the present: the cluster was ahead of it",
+                ahead_ms / 1_000
+            );
+        }
+        print_next_steps(pending.is_test_copy, self.test_url.as_ref(), left_to_do);
+    }
+}
+
+fn print_next_steps(is_test_copy: bool, test_url: Option<&Label>, left_to_do: &str) {
     if let Some(url) = test_url {
         println!("url       {url}");
     }
@@ -157,11 +211,11 @@ fn print_next_steps(is_test_copy: bool, test_url: Option<&Label>, keep_api_keys:
     println!(
         "Start it with the same configuration; other nodes join as new nodes, with empty data directories."
     );
-    print!("\n{}", describe_left_to_do(keep_api_keys));
+    print!("\n{left_to_do}");
 }
 
 /// The interrupted command had its own flags.
-fn report_finished(config: &Config, wants_test_copy: bool, json: bool) -> Result<(), Failure> {
+pub(super) fn report_finished(config: &Config, wants_test_copy: bool, json: bool) -> Result<(), Failure> {
     let folder = config.data_dir.display().to_string();
     if wants_test_copy {
         let why = "has an earlier restore, which may not be a test copy: use an empty data directory";
@@ -182,7 +236,7 @@ type Moving = BTreeMap<(AccountId, bool), MovedTrail>;
 /// Writes the files of a backup into the folder of a cluster that begins at `present`. The old cluster had reached the
 /// time `was`.
 fn write_files(
-    files: impl Iterator<Item = Result<ArchivedFile, ArchiveError>>,
+    files: impl Iterator<Item = Result<ArchivedFile, Unusable>>,
     blobs: &Blobs,
     was: Timestamp,
     present: Timestamp,
@@ -204,7 +258,7 @@ fn write_files(
 }
 
 /// Checks whether the available keys decrypt the secrets in the rows. Otherwise the node would notice it only after its start.
-fn check_sealed(rows: &dyn Read, sealer: &Sealer) -> Result<(), Unusable> {
+pub(super) fn check_sealed(rows: &dyn Read, sealer: &Sealer) -> Result<(), Unusable> {
     let at_hand: BTreeSet<_> = sealer.key_ids().collect();
     let mut next = account::next(rows, None);
     while let Some(account) = next {
@@ -225,7 +279,7 @@ fn check_sealed(rows: &dyn Read, sealer: &Sealer) -> Result<(), Unusable> {
 /// Lists the backups in a folder, newest first.
 pub(super) fn list(config: &Config, folder: Option<PathBuf>, as_json: bool) -> Result<(), Failure> {
     let folder = folder.or_else(|| config.backup.as_ref().map(|backup| backup.folder.clone()));
-    let folder = folder.ok_or("specify a directory, or set backup_folder")?;
+    let folder = folder.ok_or("specify a directory, or set backup_folder or backup_target")?;
     let keys = KeyRing::given(KeySource::of(config))?;
     let failed = |error: std::io::Error| format!("{}: {error}", folder.display());
     let mut found = Vec::new();

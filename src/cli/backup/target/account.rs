@@ -1,0 +1,128 @@
+//! Restores one account from a target: writes it as a backup file, and uploads that to the running cluster.
+
+use std::fs::File;
+use std::io::{BufWriter, Write};
+use std::path::Path;
+
+use conclave_cluster::archive::{self, Origin, Part};
+use conclave_cluster::{Identity, NodeId};
+use serde::Deserialize;
+
+use super::OpenTarget;
+use super::point::RestorePoint;
+use super::scratch::Scratch;
+use super::summary::Summary;
+use crate::app::KeyRing;
+use crate::app::backups::target::Goal;
+use crate::backup::account::{Changes, DRY_RUN, prepare_route};
+use crate::backup::{RestoreArgs, off_runtime};
+use crate::config::Config;
+use crate::domain::restore::Rewound;
+use crate::domain::rows::prefix_of;
+use crate::domain::{AccountId, account};
+use crate::{Failure, operator, transfer};
+
+#[derive(Deserialize)]
+struct RunningCluster {
+    cluster: String,
+}
+
+#[derive(Deserialize)]
+struct RestoredAccount {
+    changes: Option<Changes>,
+}
+
+pub(super) async fn restore(config: &Config, account: AccountId, args: &RestoreArgs) -> Result<(), Failure> {
+    let options = args.options.to_options()?;
+    let RunningCluster { cluster } =
+        operator::read(&operator::ask(config, "GET", "/v1/cluster/members").await?)?;
+    let scratch = Scratch::create(&config.data_dir)?;
+    let target = OpenTarget::open(config, Some(&args.source)).await?;
+
+    let has_own = target.catalog.histories.iter().any(|history| history.cluster.to_string() == cluster);
+    let history =
+        target.select_history(args.point.history.as_deref().or(has_own.then_some(cluster.as_str())))?;
+    // The running cluster has the newest state of its own history, with all revocations and audit files.
+    let is_own = history.cluster.to_string() == cluster && !history.is_fork;
+    let point = if is_own {
+        target.replay(history, args.point.to.unwrap_or(Goal::Newest), None).await?
+    } else {
+        target.replay_and_rewind(history, args.point.to, Some(account), options, Some(scratch.path())).await?
+    };
+
+    point.summary.confirm(args).await?;
+    check_has_account(&point, account)?;
+    let keep_api_keys = !is_own && point.summary.offer_api_keys(args).await;
+    let route = prepare_route(config, account.as_str(), &args.options, keep_api_keys).await?;
+
+    let file = scratch.path().join("account.backup");
+    let path = file.clone();
+    let keys = target.keys;
+    let summary = off_runtime(move || write_backup(point, account, &keys, &path)).await?;
+    let response = transfer::post_file(config, &route, &file).await?;
+
+    let is_dry_run = args.options.dry_run;
+    if args.json {
+        println!("{}", summary.add_to_json(operator::read(&response)?, is_dry_run));
+        return Ok(());
+    }
+    let (verb, end) = if is_dry_run { ("would be", DRY_RUN) } else { ("is", "") };
+    let mut text = format!("account {account} {verb} restored to revision {}\n", summary.point.revision);
+    if let Some(changes) = operator::read::<RestoredAccount>(&response)?.changes {
+        changes.describe(&summary.describe_left_to_do(keep_api_keys), &mut text);
+    }
+    print!("{text}{end}");
+    Ok(())
+}
+
+/// An account that has not gone back would be uploaded in its newest state.
+fn check_has_account(point: &RestorePoint, account: AccountId) -> Result<(), Failure> {
+    let absent =
+        "it does not exist at that point. Select another with --to, or another history with --history";
+    let why = match point.summary.rewound.get(&account) {
+        Some(Rewound::Rejected(why)) => why.to_string(),
+        Some(Rewound::KeptClosed) => "it was closed since, and --keep-disabled keeps it closed".to_owned(),
+        Some(Rewound::Newer) => absent.to_owned(),
+        Some(Rewound::Restored(_) | Rewound::Reopened(_)) | None => {
+            match account::find(&point.state.view(), account) {
+                Ok(Some(_)) => return Ok(()),
+                Ok(None) => absent.to_owned(),
+                Err(why) => format!("it is unavailable at that point ({why}). Select another with --to"),
+            }
+        }
+    };
+    Err(format!("account {account} cannot be restored: {why}").into())
+}
+
+/// Consumes the rows, because the node on this machine needs the memory next.
+fn write_backup(
+    point: RestorePoint,
+    account: AccountId,
+    keys: &KeyRing,
+    path: &Path,
+) -> Result<Summary, Failure> {
+    let RestorePoint { state, audit_files, summary } = point;
+    let view = state.view();
+    let part = Part { name: account.to_string(), prefix: prefix_of(account) };
+    let origin = Origin {
+        identity: Identity { cluster: summary.cluster, node: NodeId(1) },
+        program: env!("CARGO_PKG_VERSION").to_owned(),
+        created: summary.complete_at,
+    };
+
+    let written = File::create_new(path).map(BufWriter::new).and_then(|mut out| {
+        archive::write(
+            &view,
+            Some(&part),
+            &origin,
+            keys,
+            &mut audit_files.read(&view, Some(account)),
+            &mut out,
+        )?;
+        out.flush()
+    });
+    written.map_err(|error| {
+        format!("cannot write {}: {error}. TMPDIR selects another directory", path.display())
+    })?;
+    Ok(summary)
+}

@@ -1,0 +1,91 @@
+//! Restores a target as a new cluster.
+
+use std::convert::Infallible;
+
+use conclave_cluster::offline;
+use serde_json::json;
+
+use super::OpenTarget;
+use super::point::RestorePoint;
+use super::scratch::Scratch;
+use crate::Failure;
+use crate::backup::account::DRY_RUN;
+use crate::backup::local::{self, RowSource, Unusable};
+use crate::backup::{RestoreArgs, off_runtime};
+use crate::config::Config;
+use crate::terminal::note;
+
+pub(super) async fn restore(config: Config, args: &RestoreArgs) -> Result<(), Failure> {
+    let test_url = args.copy.url(&config)?;
+    if args.options.dry_run {
+        return preview(&config, args).await;
+    }
+    if offline::finish(&config.data_dir)?.is_some() {
+        return local::report_finished(&config, test_url.is_some(), args.json);
+    }
+    offline::check_empty::<Infallible>(&config.data_dir)?;
+
+    let scratch = Scratch::create(&config.data_dir)?;
+    let target = OpenTarget::open(&config, Some(&args.source)).await?;
+    let RestorePoint { state, audit_files, summary } = reach_point(&target, args, Some(&scratch)).await?;
+    let keep_api_keys =
+        if test_url.is_some() { args.keep_api_keys } else { summary.offer_api_keys(args).await };
+
+    note(&format!("Writing {}", config.data_dir.display()));
+    let source = RowSource {
+        cluster: summary.cluster,
+        backup_revision: summary.point.revision,
+        revision: state.point().revision,
+        at: state.point().at,
+        created: summary.revocations_until,
+    };
+    let keys = target.keys;
+    let new = off_runtime(move || {
+        let view = state.view();
+        let files = audit_files.read(&view, None).map(|file| file.map_err(Unusable::from));
+        local::create_cluster(
+            &config,
+            keys,
+            source,
+            files,
+            state.rows().map(Ok),
+            keep_api_keys,
+            test_url.as_ref(),
+        )
+    })
+    .await?;
+
+    if args.json {
+        println!("{}", summary.add_to_json(new.to_json(), false));
+    } else {
+        new.print(&summary.describe_left_to_do(keep_api_keys));
+    }
+    Ok(())
+}
+
+async fn preview(config: &Config, args: &RestoreArgs) -> Result<(), Failure> {
+    let target = OpenTarget::open(config, Some(&args.source)).await?;
+    let point = reach_point(&target, args, None).await?;
+    local::check_sealed(&point.state.view(), &target.keys.sealer())?;
+
+    if args.json {
+        println!("{}", point.summary.add_to_json(json!({}), true));
+    } else {
+        println!("{}", DRY_RUN.trim());
+    }
+    Ok(())
+}
+
+async fn reach_point(
+    target: &OpenTarget,
+    args: &RestoreArgs,
+    scratch: Option<&Scratch>,
+) -> Result<RestorePoint, Failure> {
+    let history = target.select_history(args.point.history.as_deref())?;
+    let options = args.options.to_options()?;
+
+    let point =
+        target.replay_and_rewind(history, args.point.to, None, options, scratch.map(Scratch::path)).await?;
+    point.summary.confirm(args).await?;
+    Ok(point)
+}

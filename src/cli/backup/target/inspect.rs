@@ -1,0 +1,164 @@
+//! `backup check`, `list` and `verify` for a target.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use super::{OpenTarget, open_storage, progress};
+use crate::Failure;
+use crate::app::backups::target::{History, TargetError, Verified};
+use crate::clock::rfc3339;
+use crate::config::Config;
+use crate::terminal::{counted, note, printable, size};
+
+pub(crate) async fn check(config: &Config, location: Option<&Path>, as_json: bool) -> Result<(), Failure> {
+    let storage = open_storage(config, location)?;
+    storage.check().await?;
+
+    if as_json {
+        println!("{}", json!({"target": storage.to_string(), "usable": true}));
+    } else {
+        println!("{storage} is usable: this machine can write, read, list and delete there");
+    }
+    Ok(())
+}
+
+pub(crate) async fn list(config: &Config, location: Option<&Path>, as_json: bool) -> Result<(), Failure> {
+    let target = OpenTarget::open(config, location).await?;
+    if target.catalog.histories.is_empty() {
+        if !target.catalog.damage.is_empty() {
+            return Err(format!("{} has no readable history", target.name).into());
+        }
+        note(&format!("{} has no backups yet", target.name));
+    }
+
+    for history in &target.catalog.histories {
+        if as_json {
+            println!("{}", history_to_json(history));
+        } else {
+            print_history(history);
+        }
+    }
+    Ok(())
+}
+
+/// Verifies all histories, unless `id` names one.
+pub(crate) async fn verify(
+    config: &Config,
+    location: &Path,
+    id: Option<&str>,
+    as_json: bool,
+) -> Result<(), Failure> {
+    let target = OpenTarget::open(config, Some(location)).await?;
+    let mut damage = BTreeSet::new();
+    let histories = if id.is_some() || target.catalog.histories.is_empty() {
+        std::slice::from_ref(target.select_history(id)?)
+    } else {
+        damage.extend(target.catalog.damage.iter().map(ToString::to_string));
+        target.catalog.histories.as_slice()
+    };
+
+    let mut results = Vec::new();
+    let mut is_restorable = false;
+    for history in histories {
+        let verified = match target.reader.verify(history, progress::show()).await {
+            Err(TargetError::Empty) => {
+                note(&format!("warning: history {} has no full backup yet", history.id));
+                continue;
+            }
+            result => result?,
+        };
+        if !as_json {
+            print_verified(history, &verified);
+        }
+        is_restorable |= verified.reached.is_some();
+        damage.extend(verified.damage.iter().map(ToString::to_string));
+        results.push(json!({
+            "history": history.id.to_string(), "cluster": history.cluster.to_string(), "full_backups": verified.full_backups,
+            "changes": verified.changes, "revision": verified.reached.map(|point| point.revision), "gaps": history.gaps.len(),
+        }));
+    }
+
+    let name = &target.name;
+    let is_valid = is_restorable && damage.is_empty();
+    if as_json {
+        println!("{}", json!({"target": name, "valid": is_valid, "histories": results, "damage": damage}));
+    } else if is_valid {
+        println!("{name} is valid");
+    }
+
+    if !damage.is_empty() {
+        return Err(format!("{name} is damaged:\n  {}", Vec::from_iter(damage).join("\n  ")).into());
+    }
+    if is_restorable { Ok(()) } else { Err(format!("{name} has no full backup yet").into()) }
+}
+
+fn print_verified(history: &History, verified: &Verified) {
+    print_name(history);
+    println!(
+        "verified  {} and {}",
+        counted(verified.full_backups, "full backup"),
+        counted(verified.changes, "change")
+    );
+    if let Some(point) = verified.reached {
+        println!("reached   revision {} of {}", point.revision, rfc3339(point.at));
+    }
+    print_gaps(history);
+    println!();
+}
+
+fn print_history(history: &History) {
+    print_name(history);
+    for range in &history.ranges {
+        println!("range     {range}");
+    }
+    if history.ranges.is_empty() {
+        println!("range     none before the first full backup");
+    }
+    print_gaps(history);
+    for backup in &history.full_backups {
+        let created = rfc3339(backup.created);
+        let key = printable(&backup.key);
+        println!(
+            "full      {created}, revision {}, {}, key {key}",
+            backup.point.revision,
+            size(backup.bytes)
+        );
+    }
+    println!();
+}
+
+fn print_name(history: &History) {
+    let remark = if history.is_fork { " (forked: another history has the same cluster ID)" } else { "" };
+    println!("history   {} of cluster {}{remark}", history.id, history.cluster);
+}
+
+fn print_gaps(history: &History) {
+    for gap in &history.gaps {
+        let until = gap.until.map_or_else(|| "the next full backup".to_owned(), |point| rfc3339(point.at));
+        println!("gap       {} to {until}, after revision {}", rfc3339(gap.since), gap.after.revision);
+    }
+}
+
+fn history_to_json(history: &History) -> Value {
+    let ranges = history.ranges.iter().map(|range| {
+        json!({"from_revision": range.from.revision, "to_revision": range.to.revision,
+            "from": rfc3339(range.from.at), "to": rfc3339(range.complete_at)})
+    });
+    let gaps = history.gaps.iter().map(|gap| {
+        json!({"after_revision": gap.after.revision, "since": rfc3339(gap.since),
+            "until": gap.until.map(|point| rfc3339(point.at))})
+    });
+    let full_backups = history.full_backups.iter().map(|backup| {
+        json!({"revision": backup.point.revision, "created_at": rfc3339(backup.created), "bytes": backup.bytes,
+            "key": backup.key})
+    });
+
+    json!({
+        "history": history.id.to_string(), "cluster": history.cluster.to_string(), "fork": history.is_fork,
+        "revision": history.end.revision, "complete_at": rfc3339(history.complete_at),
+        "ranges": ranges.collect::<Vec<_>>(), "gaps": gaps.collect::<Vec<_>>(),
+        "full_backups": full_backups.collect::<Vec<_>>(),
+    })
+}
