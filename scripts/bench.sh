@@ -45,6 +45,8 @@
 #
 #   BIN=FILE SPAN=1 ROUNDS=1 BINDINGS=2000 RESOURCES=1000 USERS=1000 scripts/bench.sh decisions
 #
+# backup uploads to MinIO, also from conda-forge. It restores USERS (1000000) and CHANGES (100000) after their full backup.
+#
 # access lists the users of applications, groups and roles among USERS (300000), and exports them as CSV.
 #
 # provisioning disables users while an application is idle, and during a first sync of USERS (100000), for at most SYNC_S (90).
@@ -112,6 +114,12 @@ if [ $# -gt 0 ] && [ "$*" != plot ]; then
     opa=$here/target/opa-1.17.0
     [ -x "$opa/bin/opa" ] || micromamba create -y -q -p "$opa" --override-channels -c conda-forge opa=1.17.0
     PATH=$opa/bin:$PATH
+  fi
+  if runs backup && ! command -v minio > /dev/null; then
+    package=minio-server=2025.01.20.14.49.07
+    minio=$here/target/${package/=/-}
+    [ -x "$minio/bin/minio" ] || micromamba create -y -q -p "$minio" --override-channels -c conda-forge "$package"
+    PATH=$minio/bin:$PATH
   fi
   [ -n "${BIN:-}" ] || "$here/scripts/image.sh" binary
 fi

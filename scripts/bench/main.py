@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import access
+import backup
 import beside
 import bindings
 import burst
@@ -106,6 +107,7 @@ RUNS = {
     "config": (configuration.configuration, "`conclave config diff` and `apply` of 500 objects"),
     "rolling": (faults.rolling, "writes while each node is started again"),
     "large": (faults.large, "starts, a new node and a backup with USERS (100000) users"),
+    "backup": (backup.backup, "continuous backup: lag, writes, memory; a restore of USERS (1000000) and CHANGES (100000)"),
     "training": (training.training, "nothing: the work for scripts/profile.sh"),
     "plot": (plot, "nothing: puts the figures of target/bench into docs/internals/performance.md, as a table and a plot"),
 }
