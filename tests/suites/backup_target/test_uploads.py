@@ -106,7 +106,7 @@ class Uploads(Scenario):
         count = len(self.gateway.requests)
         time.sleep(130)
 
-        requests = self.gateway.requests[count:]
+        requests = [request for request in self.gateway.requests[count:] if request.method != "GET"]
         self.assertEqual({(request.method, request.path.split("/")[-2]) for request in requests}, {("PUT", "heads")})
         self.assertIn(len(requests), (2, 3))
         self.assertLess(max(len(request.body) for request in requests), 2048)

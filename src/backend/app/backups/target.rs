@@ -21,6 +21,7 @@ mod error;
 mod format;
 mod full;
 mod history;
+mod presence;
 mod replay;
 mod retention;
 mod status;
@@ -138,4 +139,18 @@ where
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;
     }
     request().await
+}
+
+/// Sends a second request if the first takes longer than `delay`. A dead connection would block until its timeout.
+async fn hedge<F: Future>(delay: Duration, request: impl Fn() -> F) -> F::Output {
+    let mut first = Box::pin(request());
+    if let Ok(result) = tokio::time::timeout(delay, &mut first).await {
+        return result;
+    }
+
+    let second = Box::pin(request());
+    tokio::select! {
+        result = first => result,
+        result = second => result,
+    }
 }

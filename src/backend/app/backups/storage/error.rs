@@ -181,4 +181,4 @@ fn is_identifier(text: &str) -> bool {
     (1..=48).contains(&text.len()) && text.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
 }
 
-const FULL: &str = "the target is full: free space, raise its quota, or lower backup_keep";
+const FULL: &str = "the target is full: free space or raise its quota, then consider a lower backup_keep";

@@ -29,6 +29,21 @@ pub(super) struct Heads {
     damaged: Vec<(Uuid, Damage)>,
 }
 
+impl Heads {
+    /// All timelines, except those that are known to be of a later term.
+    pub(super) fn list_timelines(&self, term: u64) -> Vec<Uuid> {
+        let mut timelines: BTreeSet<Uuid> = self.damaged.iter().map(|(timeline, _)| *timeline).collect();
+        for head in &self.readable {
+            if head.term <= term {
+                timelines.insert(head.current.timeline);
+            } else {
+                timelines.remove(&head.current.timeline);
+            }
+        }
+        Vec::from_iter(timelines)
+    }
+}
+
 impl Catalog {
     /// The only history, or the only one whose ID or cluster ID begins with `name`.
     pub fn select(&self, name: Option<&str>) -> Result<&History, TargetError> {

@@ -26,6 +26,8 @@ pub(super) struct Head {
     pub(super) full_needed_from: u64,
     /// Timelines that are being deleted. Readers ignore them.
     pub(super) expired: Vec<Uuid>,
+    /// Older timelines that this history does not use. Damage in them hides no newer change.
+    pub(super) bypassed: Vec<Uuid>,
 }
 
 /// Consecutive changes in one timeline. Each new leader and each gap begins a span.

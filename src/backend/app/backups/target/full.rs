@@ -26,6 +26,20 @@ impl Target {
         &self,
         directory: String,
         segment: u64,
+        chunks: mpsc::Receiver<io::Result<Bytes>>,
+    ) -> Result<FullBackup, TargetError> {
+        let result = self.store_and_verify(directory.clone(), segment, chunks).await;
+        if result.is_err() {
+            // The parts may have filled the target, and a sweep runs only while the log can be stored.
+            drop(self.delete_below(&directory, u64::MAX).await);
+        }
+        result
+    }
+
+    async fn store_and_verify(
+        &self,
+        directory: String,
+        segment: u64,
         mut chunks: mpsc::Receiver<io::Result<Bytes>>,
     ) -> Result<FullBackup, TargetError> {
         let mut full = FullBackup { directory, segment, ..FullBackup::default() };

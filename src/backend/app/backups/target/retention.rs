@@ -88,7 +88,7 @@ impl Target {
     }
 
     /// Deletes the objects of a directory whose numbers are lower than `end`.
-    async fn delete_below(&self, directory: &str, end: u64) -> Result<(), TargetError> {
+    pub(super) async fn delete_below(&self, directory: &str, end: u64) -> Result<(), TargetError> {
         let listing = self.storage.list(directory).await?;
         let names: Vec<String> = listing
             .objects

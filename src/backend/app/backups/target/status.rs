@@ -7,7 +7,7 @@ use conclave_cluster::LogTime;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use super::{FullBackup, Gap, History, Point};
+use super::{Damage, FullBackup, Gap, History, Point};
 use crate::app::App;
 use crate::app::nodes::messages::{NodeRequest, NodeResponse};
 
@@ -50,6 +50,8 @@ struct Known {
     measured_at: Instant,
     /// Whether this node has the setting.
     is_configured: bool,
+    /// Why this node could not use the target if it became the leader.
+    access_error: Option<String>,
 }
 
 impl TargetStatus {
@@ -60,12 +62,21 @@ impl TargetStatus {
         self.last_full_backup = history.full_backups.last().cloned();
         self.last_gap = history.gaps.last().copied();
     }
+
+    /// Claims no restorable point, because the target has lost an object.
+    pub(super) fn withdraw(&mut self, damage: &Damage) {
+        self.stored = None;
+        self.complete_at = None;
+        self.oldest = None;
+        self.last_error.get_or_insert_with(|| format!("{damage}: check the lifecycle rules or the mount"));
+    }
 }
 
 impl Shared {
     pub(super) fn configure(&self, target: String) {
         let status = TargetStatus { target, ..TargetStatus::default() };
-        *self.lock() = Some(Known { status, measured_at: Instant::now(), is_configured: true });
+        *self.lock() =
+            Some(Known { status, measured_at: Instant::now(), is_configured: true, access_error: None });
     }
 
     pub(super) fn clear(&self) {
@@ -78,6 +89,12 @@ impl Shared {
         }
     }
 
+    pub(super) fn set_access_error(&self, error: Option<String>) {
+        if let Some(known) = self.lock().as_mut() {
+            known.access_error = error.map(|error| format!("this node cannot use the target: {error}"));
+        }
+    }
+
     fn is_configured(&self) -> bool {
         self.lock().as_ref().is_some_and(|known| known.is_configured)
     }
@@ -86,10 +103,12 @@ impl Shared {
         let is_configured = self.is_configured();
         let mut known = self.lock();
         let counters = known.as_ref().map(|known| known.status.counters).unwrap_or_default();
+        let access_error = known.take().and_then(|known| known.access_error);
         *known = Some(Known {
             status: TargetStatus { counters, ..status },
             measured_at: Instant::now(),
             is_configured,
+            access_error,
         });
     }
 
@@ -113,7 +132,10 @@ impl App {
         let known = self.backups.target.lock().clone()?;
         let measured = self.cluster.is_leader().then(|| self.measure_unstored_age(&known.status)).flatten();
         let unstored_age = measured.unwrap_or_else(|| known.estimate_age());
-        Some(TargetStatus { unstored_age, ..known.status })
+        // The leader's uploads are more recent than its check.
+        let access_error = known.access_error.filter(|_| !self.cluster.is_leader());
+        let last_error = known.status.last_error.clone().or(access_error);
+        Some(TargetStatus { unstored_age, last_error, ..known.status })
     }
 
     /// The leader's response to other nodes.
@@ -167,10 +189,20 @@ const LEADER_WITHOUT_TARGET: &str =
 mod tests {
     use super::*;
 
+    #[test]
+    fn the_status_of_the_leader_does_not_hide_the_error_of_a_follower() {
+        let shared = Shared::default();
+        shared.configure(String::new());
+        shared.set_access_error(Some("denied".to_owned()));
+
+        shared.accept(TargetStatus::default());
+        assert!(shared.lock().as_ref().unwrap().access_error.is_some());
+    }
+
     #[tokio::test(start_paused = true)]
     async fn the_age_grows_while_the_leader_is_silent() {
         let status = TargetStatus { stored: Some(Point::default()), ..TargetStatus::default() };
-        let known = Known { status, measured_at: Instant::now(), is_configured: true };
+        let known = Known { status, measured_at: Instant::now(), is_configured: true, access_error: None };
 
         tokio::time::advance(Duration::from_secs(2)).await;
         assert_eq!(known.estimate_age(), Duration::ZERO);

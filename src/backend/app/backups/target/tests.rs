@@ -216,6 +216,10 @@ async fn each_damaged_object_is_named() {
             let cause = if bad.is_some() { DamageCause::Altered } else { DamageCause::Missing };
             let expected = [Damage { object: name.clone(), cause }];
 
+            let is_needed = name != head_name(CLUSTER, timeline);
+            let missing = source.target.find_missing(&writer.head).await.unwrap();
+            assert_eq!(missing.as_ref(), expected.first().filter(|_| is_needed && bad.is_none()));
+
             let history = source.history().await;
             let mut replayed = source.replay(&history, Goal::Newest).await.unwrap();
             assert_eq!((replayed.state.point(), replayed.loss.is_some()), (reached, is_loss), "{name}");
@@ -250,6 +254,59 @@ async fn a_gap_is_a_loss_until_a_full_backup_closes_it() {
     source.save_full(&mut writer).await;
     assert!(!source.root.join(oldest).exists());
     assert!(!source.root.join(segment_name(CLUSTER, writer.head.current.timeline, 0)).exists());
+}
+
+#[tokio::test]
+async fn a_full_backup_repairs_an_emptied_target() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut source = Source::new(directory.path());
+    let mut writer = source.elect().await;
+    source.save_full(&mut writer).await;
+    fs::remove_dir_all(source.root.join(CLUSTER.to_string())).unwrap();
+    assert!(source.target.find_missing(&writer.head).await.unwrap().is_some());
+
+    source.save_full(&mut writer).await;
+    assert_eq!(source.target.find_missing(&writer.head).await.unwrap(), None);
+    let replayed = source.replay(&source.history().await, Goal::Newest).await.unwrap();
+    assert_eq!((replayed.state.point(), replayed.loss), (source.now().point, None));
+}
+
+#[tokio::test]
+async fn a_failed_full_backup_leaves_no_parts() {
+    let directory = tempfile::tempdir().unwrap();
+    let source = Source::new(directory.path());
+    let (sender, chunks) = tokio::sync::mpsc::channel(2);
+    sender.try_send(Ok(Bytes::from(vec![0_u8; 10_000]))).unwrap();
+    sender.try_send(Err(io::Error::other("failed"))).unwrap();
+
+    source.target.store_full("full".to_owned(), 0, chunks).await.unwrap_err();
+    assert!(!source.root.join("full").exists());
+}
+
+#[tokio::test]
+async fn an_unreadable_head_is_no_loss_once_a_later_leader_has_written() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut source = Source::new(directory.path());
+    let mut writer = source.elect().await;
+    source.save_full(&mut writer).await;
+    fs::write(source.root.join(head_name(CLUSTER, Uuid::from_u128(7))), "damaged").unwrap();
+
+    for is_loss in [true, false, false] {
+        let replayed = source.replay(&source.history().await, Goal::Newest).await.unwrap();
+        assert_eq!(replayed.loss.is_some(), is_loss);
+        writer = source.elect().await;
+        source.upload(&mut writer).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_second_request_overtakes_only_a_hung_one() {
+    for (first_s, expected_s) in [(2, 2), (4, 4), (20, 5)] {
+        let next_s = std::cell::Cell::new(first_s);
+        let begun = tokio::time::Instant::now();
+        hedge(Duration::from_secs(3), || tokio::time::sleep(Duration::from_secs(next_s.replace(2)))).await;
+        assert_eq!(begun.elapsed().as_secs(), expected_s);
+    }
 }
 
 #[tokio::test]
@@ -407,11 +464,12 @@ fn heads_and_segments_keep_their_encoding() {
         current,
         full_needed_from: 14,
         expired: vec![CLUSTER.0],
+        bypassed: Vec::new(),
     };
 
     let id = format!("10{}", "01".repeat(16));
     let golden = format!(
-        "01 {id} 020300 {id} 0401 ac020506 000000 070809 01 ac020506 0a0b 016b 0164 0c 010d0d0d0d 0e 01{id}"
+        "01 {id} 020300 {id} 0401 ac020506 000000 070809 01 ac020506 0a0b 016b 0164 0c 010d0d0d0d 0e 01{id} 00"
     );
     let golden = golden.replace(' ', "");
     assert_eq!(hex(format::seal("name", &head, &*keys)), golden);

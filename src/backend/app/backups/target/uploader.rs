@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 use super::format::{Head, full_directory};
 use super::writer::{Confirmed, Writer};
-use super::{FullBackup, History, Point, Storage, Target, TargetError};
+use super::{Damage, FullBackup, History, Point, Storage, Target, TargetError};
 use crate::app::App;
 use crate::app::backups::schedule::{FIRST_LOOK, is_due};
 use crate::app::console::cluster::SavedBackup;
@@ -75,7 +75,7 @@ struct Uploader {
     settings: BackupTarget,
     target: Option<Target>,
     tenure: Option<Tenure>,
-    /// The check of the target at the start.
+    /// The check of the target at the start, which repeats until it succeeds.
     checks: JoinSet<()>,
     /// When a failure was last logged.
     logged_at: Option<Instant>,
@@ -93,6 +93,9 @@ struct Tenure {
     /// The stored head of the round before.
     previous_head: Option<Head>,
     sweep_at: Option<Instant>,
+    presence_check_at: Instant,
+    /// An object that the newest point needs, until a full backup has replaced it.
+    missing: Option<Damage>,
     full_not_before: Instant,
     full_attempts: u64,
     retry_pause: Duration,
@@ -101,7 +104,9 @@ struct Tenure {
 }
 
 enum Outcome {
-    FullBackup(Result<(FullBackup, Vec<History>), TargetError>),
+    /// With the cluster's histories, for the retention.
+    FullBackup(Result<FullBackup, TargetError>, Vec<History>),
+    PresenceCheck(Result<Option<Damage>, TargetError>),
     Sweep(Result<Vec<Uuid>, TargetError>),
 }
 
@@ -202,14 +207,13 @@ impl Uploader {
             return Ok(target.clone());
         }
 
-        let storage = self.open_storage()?;
+        let opened = self.open_storage();
+        self.app.backups.target.set_access_error(opened.as_ref().err().map(ToString::to_string));
+
+        let storage = opened?;
         let keys = Arc::clone(&self.app.keyring);
         let target = Target::new(storage.clone(), keys);
-        self.checks.spawn(async move {
-            if let Err(error) = storage.check().await {
-                tracing::error!(%storage, %error, "this node cannot use the backup target");
-            }
-        });
+        self.checks.spawn(check_access(Arc::clone(&self.app), storage));
         Ok(self.target.insert(target).clone())
     }
 
@@ -234,6 +238,8 @@ impl Tenure {
             unreported: None,
             previous_head: None,
             sweep_at: Some(Instant::now()),
+            presence_check_at: Instant::now(),
+            missing: None,
             full_not_before: Instant::now(),
             full_attempts: 0,
             retry_pause: UPLOAD_INTERVAL,
@@ -244,30 +250,43 @@ impl Tenure {
 
     fn collect_outcome(&mut self) {
         if let Some(joined) = self.task.try_join_next() {
-            self.outcome =
-                Some(joined.unwrap_or_else(|error| Outcome::FullBackup(Err(io::Error::other(error).into()))));
+            self.outcome = Some(joined.unwrap_or_else(|error| {
+                Outcome::FullBackup(Err(io::Error::other(error).into()), Vec::new())
+            }));
         }
     }
 
     /// Returns whether a task had finished.
     fn apply_outcome(&mut self, app: &App, settings: &BackupTarget) -> bool {
         let Some(outcome) = self.outcome.take() else { return false };
-        self.sweep_at = Some(Instant::now());
         match outcome {
-            Outcome::FullBackup(Ok((full, histories))) => {
+            Outcome::FullBackup(Ok(full), histories) => {
                 self.writer.add_full(full.clone());
-                self.writer.edit_head().expire(settings.keep, settings.every, &histories);
+                self.expire(settings, &histories);
+                self.missing = None;
                 self.unreported = Some(full);
                 self.retry_pause = UPLOAD_INTERVAL;
                 self.full_error = None;
             }
-            Outcome::FullBackup(Err(error)) => {
+            Outcome::FullBackup(Err(error), histories) => {
+                // A lower `backup_keep` must free a target that has no room for another backup.
+                self.expire(settings, if self.missing.is_none() { histories.as_slice() } else { &[] });
                 tracing::error!(%error, "a full backup cannot be stored in the backup target");
                 app.backups.stats.change(|stats| stats.failed += 1);
                 self.writer.counters.failures += 1;
                 self.full_not_before = Instant::now() + self.retry_pause;
                 self.retry_pause = (self.retry_pause * 2).min(MAX_RETRY_PAUSE);
                 self.full_error = Some(format!("the full backup failed: {error}"));
+            }
+            Outcome::PresenceCheck(Ok(None)) => {}
+            Outcome::PresenceCheck(Ok(Some(damage))) => {
+                tracing::error!(%damage, "the backup target has lost an object, so a full backup follows");
+                self.writer.counters.failures += 1;
+                self.missing = Some(damage);
+            }
+            Outcome::PresenceCheck(Err(error)) => {
+                tracing::warn!(%error, "the backup target cannot be checked for missing objects");
+                self.writer.counters.failures += 1;
             }
             Outcome::Sweep(Ok(deleted)) => {
                 self.writer.head.expired.retain(|timeline| !deleted.contains(timeline));
@@ -284,6 +303,11 @@ impl Tenure {
         true
     }
 
+    fn expire(&mut self, settings: &BackupTarget, histories: &[History]) {
+        self.writer.edit_head().expire(settings.keep, settings.every, histories);
+        self.sweep_at = Some(Instant::now());
+    }
+
     /// `confirmed_head` was stored before the leadership was last confirmed, and names all full backups.
     fn start_task(
         &mut self,
@@ -296,18 +320,28 @@ impl Tenure {
             self.task.spawn(async move { Outcome::Sweep(target.sweep(&head).await) });
         } else if self.is_full_due(app, settings) {
             self.full_attempts += 1;
-            let saving = save_full(Arc::clone(app), target, self.writer.head.clone(), self.full_attempts);
-            self.task.spawn(async move { Outcome::FullBackup(saving.await) });
+            let cluster = self.writer.head.cluster;
+            let saving =
+                save_full(Arc::clone(app), target.clone(), self.writer.head.clone(), self.full_attempts);
+            self.task.spawn(async move {
+                let result = saving.await;
+                // Without them, the retention waits for the next backup.
+                let histories = target.read_histories(cluster).await.unwrap_or_default();
+                Outcome::FullBackup(result, histories)
+            });
+        } else if self.missing.is_none() && self.presence_check_at <= Instant::now() {
+            let head = self.writer.head.clone();
+            self.presence_check_at = Instant::now() + head.presence_interval();
+            self.task.spawn(async move { Outcome::PresenceCheck(target.find_missing(&head).await) });
         }
     }
 
     fn is_full_due(&self, app: &App, settings: &BackupTarget) -> bool {
         let head = &self.writer.head;
         let key = app.keyring.sealer().key_ids().next().map(|id| id.to_string()).unwrap_or_default();
-        let last = head
-            .full_backups()
-            .last()
-            .filter(|full| full.point.revision >= head.full_needed_from && full.key == key);
+        let last = head.full_backups().last().filter(|full| {
+            self.missing.is_none() && full.point.revision >= head.full_needed_from && full.key == key
+        });
 
         self.full_not_before <= Instant::now()
             && is_due(last.map(|full| full.created), settings.every, app.cluster.wall_time())
@@ -344,6 +378,9 @@ impl Tenure {
             }
             status.target = target.storage.to_string();
             status.last_error = self.full_error.as_ref().or(self.sweep_error.as_ref()).cloned();
+            if let Some(damage) = &self.missing {
+                status.withdraw(damage);
+            }
             status.counters.segments += added.segments;
             status.counters.full_backups += added.full_backups;
             status.counters.bytes += added.bytes;
@@ -353,21 +390,28 @@ impl Tenure {
     }
 }
 
-/// Also returns the cluster's histories, for the retention.
+async fn check_access(app: Arc<App>, storage: Storage) {
+    let mut pause = UPLOAD_INTERVAL;
+    while let Err(error) = storage.check().await {
+        tracing::error!(%storage, %error, "this node cannot use the backup target");
+        app.backups.target.set_access_error(Some(error.to_string()));
+        sleep(pause).await;
+        pause = (pause * 2).min(MAX_RETRY_PAUSE);
+    }
+    app.backups.target.set_access_error(None);
+}
+
 async fn save_full(
     app: Arc<App>,
     target: Target,
     head: Head,
     attempt: u64,
-) -> Result<(FullBackup, Vec<History>), TargetError> {
+) -> Result<FullBackup, TargetError> {
     let outgoing = app.backup(None, Instant::now() + FIRST_LOOK).await.map_err(io::Error::other)?;
     let parent = full_directory(head.cluster, head.current.timeline);
     let directory = format!("{parent}/{}-{attempt}", outgoing.revision);
 
-    let full = target.store_full(directory, head.current.next_segment, outgoing.parts).await?;
-    // Without them, the retention waits for the next backup.
-    let histories = target.read_histories(head.cluster).await.unwrap_or_default();
-    Ok((full, histories))
+    target.store_full(directory, head.current.next_segment, outgoing.parts).await
 }
 
 /// The job of a node without the setting.

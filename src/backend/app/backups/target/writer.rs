@@ -2,13 +2,14 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use conclave_cluster::state::{Change, Journal};
 use conclave_cluster::{ClusterId, LogTime};
 
 use super::format::{self, Head, Segment, Span, head_name, segment_name};
-use super::{FullBackup, Point, Target, TargetCounters, TargetError, run_blocking};
+use super::{FullBackup, Point, Target, TargetCounters, TargetError, hedge, run_blocking};
 use crate::auth::mint::Mint;
 use crate::domain::Action;
 use crate::domain::restore::RestoreCommand;
@@ -52,16 +53,17 @@ impl Writer {
         journal: Journal,
         now: Confirmed,
     ) -> Result<Self, TargetError> {
-        let heads = target.read_heads(cluster).await?.readable;
+        let heads = target.read_heads(cluster).await?;
+        let mut bypassed = heads.list_timelines(now.term);
         let timeline = Mint::random().uuid().map_err(io::Error::other)?;
         let mut span = Span::after_gap(timeline, now.point, now.complete_at, 0);
 
         let is_in_journal = |end: Point| journal.read(end, now.point.revision, 0).is_some();
         let oldest_known = journal.start().revision.min(now.point.revision);
-        let parent = heads
-            .into_iter()
-            .enumerate()
-            .find(|(_, head)| is_in_journal(head.current.end) || head.current.end.revision < oldest_known);
+        let parent =
+            heads.readable.into_iter().enumerate().find(|(_, head)| {
+                is_in_journal(head.current.end) || head.current.end.revision < oldest_known
+            });
 
         let mut new_gap = None;
         let head = if let Some((rank, mut head)) = parent {
@@ -76,7 +78,8 @@ impl Writer {
                 // This is a fork, and the other history may have deleted what this head names.
                 head.full_needed_from = now.point.revision;
             }
-            Head { term: now.term, generation: head.generation + 1, ..head }
+            bypassed.retain(|other| !head.uses(*other));
+            Head { term: now.term, generation: head.generation + 1, bypassed, ..head }
         } else {
             Head {
                 cluster,
@@ -86,6 +89,7 @@ impl Writer {
                 current: span,
                 full_needed_from: 0,
                 expired: Vec::new(),
+                bypassed,
             }
         };
         Ok(Self {
@@ -139,7 +143,7 @@ impl Writer {
         let name = head_name(self.head.cluster, timeline);
         let bytes = format::seal(&name, &self.head, &*self.target.keys)?;
         let length = bytes.len() as u64;
-        self.target.storage.put(&name, bytes).await?;
+        self.put(&name, &bytes).await?;
 
         self.counters.bytes += length;
         self.stored_at = Some(complete_at);
@@ -172,9 +176,14 @@ impl Writer {
         &mut self.head
     }
 
+    async fn put(&self, name: &str, bytes: &Bytes) -> Result<(), TargetError> {
+        let delay = HEDGE_DELAY + Duration::from_secs(bytes.len() as u64 / SLOW_BYTES_PER_SECOND);
+        Ok(hedge(delay, || self.target.storage.put(name, bytes.clone())).await?)
+    }
+
     async fn store_pending(&mut self) -> Result<(), TargetError> {
         if let Some(segment) = &self.pending {
-            self.target.storage.put(&segment.name, segment.bytes.clone()).await?;
+            self.put(&segment.name, &segment.bytes).await?;
         }
         if let Some(segment) = self.pending.take() {
             self.counters.segments += 1;
@@ -208,14 +217,19 @@ impl Writer {
 
 /// A restored account may bring audit files, which do not pass through the log.
 fn restores_account(change: &Change) -> bool {
-    decode_command(&change.command).is_ok_and(|command| {
-        matches!(
-            command.action,
-            Action::FinishRestore(_)
-                | Action::Restore(RestoreCommand::Commit { .. } | RestoreCommand::Complete { .. })
-        )
+    decode_command(&change.command).is_ok_and(|command| match command.action {
+        Action::FinishRestore(_) => true,
+        Action::Restore(step) => match step {
+            RestoreCommand::Commit { .. }
+            | RestoreCommand::Complete { .. }
+            | RestoreCommand::CompleteWithApiKeys { .. } => true,
+            RestoreCommand::Stage(_) | RestoreCommand::Continue | RestoreCommand::Replace { .. } => false,
+        },
+        _ => false,
     })
 }
 
 const SEGMENT_BYTES: usize = if cfg!(test) { 1 << 10 } else { 4 << 20 };
+const HEDGE_DELAY: Duration = Duration::from_secs(3);
+const SLOW_BYTES_PER_SECOND: u64 = 128 << 10;
 const HEARTBEAT_MS: u64 = 60_000;
