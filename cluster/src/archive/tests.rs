@@ -341,3 +341,22 @@ fn write_to(
 ) -> io::Result<Contents> {
     write(&view(1_000), None, &origin(), &TestKeys::new(&[1]), files, out)
 }
+
+/// The envelope is built without `seal_object`, so that its writer and reader cannot change together.
+#[test]
+fn a_sealed_object_keeps_its_format() {
+    let keys = TestKeys::new(&[1]);
+    let key = DataKeyBytes::default();
+    let mut bytes = b"conclobj\x25\x00".to_vec();
+    bytes.extend(keys.wrap("object a/b", &key).unwrap());
+
+    let mut sealed = SealedWriter::begin(&mut bytes, &DataKey::new(&key)).unwrap();
+    // One stored block of raw DEFLATE.
+    sealed.write_all(b"\x01\x04\x00\xfb\xfftext").unwrap();
+    sealed.finish().unwrap();
+    let sum = crc32fast::hash(&bytes);
+    bytes.extend(sum.to_le_bytes());
+
+    assert_eq!(open_object("a/b", &bytes, &keys).unwrap(), b"text");
+    open_object("a/c", &bytes, &keys).unwrap_err();
+}
