@@ -52,6 +52,7 @@
 //!   An account with more than [`ROWS_AT_ONCE`] rows changes in steps instead, with the same result: see [`RestoreCommand`].
 
 mod end_dates;
+mod issuer;
 mod merge;
 mod pending;
 pub(crate) mod present;
@@ -90,6 +91,7 @@ use crate::{
     AccountId, Actor, Context, Lifetime, Origin, Principal, Read, Rejection, Reply, RestoreId, Rows, Sealed,
     Timestamp, end_date, membership, node, openid, operator, provisioning, subject_key,
 };
+pub use issuer::{find_inherited_issuer, inherit_issuer};
 #[cfg(test)]
 pub(crate) use merge::Cursor;
 use merge::{Merge, Mode};

@@ -19,7 +19,10 @@ use crate::machine::Machine;
 use crate::pki::Authority;
 use crate::raft::{StoredMembership, convert, membership};
 use crate::seal::{KeyWrapper, Vault};
-use crate::state::{Folder, Limits, LogPosition, Meta, Row, State, Store, Transaction};
+use crate::state::{Folder, Limits, LogPosition, Replay, State, Store, Transaction};
+
+/// Begins the name of a temporary directory, which an empty data folder may contain.
+pub const SCRATCH_PREFIX: &str = "conclave-restore-";
 
 /// What a new cluster is made from, beside its rows.
 pub struct Seed<'s> {
@@ -45,16 +48,16 @@ pub struct Seed<'s> {
 
 /// Makes the folder of a new one-node cluster whose state is these rows, after `change` has changed them at the next
 /// revision. After a crash, no start accepts the folder, and this call can be repeated. Blocks: do not call this on a
-/// runtime worker. All rows are in memory, as in every node.
+/// runtime worker. All rows are in memory, as in every node, and are not copied.
 ///
-/// `write_files` writes the files beside the rows, before the first row is read. It gets the same time as `change`.
+/// `write_files` writes the files beside the rows, before `load_rows` runs. It gets the same time as `change`.
 ///
 /// # Errors
 /// See [`OfflineError`]; the rows' own errors and those of the closures are passed on.
 pub fn seed<T, E>(
     seed: &Seed<'_>,
     write_files: impl FnOnce(LogTime, &Blobs) -> Result<(), E>,
-    rows: impl Iterator<Item = Result<Row, E>>,
+    load_rows: impl FnOnce() -> Result<Replay, E>,
     change: impl FnOnce(LogTime, u64, &mut Transaction<'_>) -> Result<T, E>,
 ) -> Result<(Identity, T), OfflineError<E>> {
     let data = seed.data;
@@ -68,11 +71,13 @@ pub fn seed<T, E>(
     let vault = Vault::new(unfinished.path(), identity, Arc::clone(&seed.keys));
     let at = seed.at.max(seed.now);
     write_files(at, &Blobs::open(&Arc::new(vault))?).map_err(OfflineError::Rows)?;
-    let meta = Meta { revision: seed.revision, at, ..Meta::default() };
-    let mut state = State::of_rows(seed.machine, seed.limits, rows, meta).map_err(OfflineError::Rows)?;
-    let done = state.amend(seed.machine, at, change).map_err(OfflineError::Rows)?;
-    // The new cluster has no history: it must not show the old values of the rows that `change` has changed.
-    let mut state = state.without_past(seed.machine);
+
+    // A replay has no history, so the new cluster cannot show the old values of the rows that `change` changes.
+    let mut rows = load_rows().map_err(OfflineError::Rows)?;
+    rows.restart_at(seed.revision, at);
+    let done = rows.amend(seed.machine, at, change).map_err(OfflineError::Rows)?;
+
+    let mut state = rows.into_state(seed.limits);
     let position = LogPosition { term: 1, node: node.0, index: 0 };
     become_alone(&mut state, position, seed.member.clone())?;
     build(&unfinished.path(), node, &state, &seed.keys, &authority, seed.now)?;
@@ -143,7 +148,11 @@ pub fn check_empty<E>(data: &Path) -> Result<(), OfflineError<E>> {
     for entry in entries {
         let name = entry.map_err(files::at(data))?.file_name();
         let name = name.to_string_lossy();
-        if !(name == "lock" || name == "lost+found" || swap::is_ours(&name)) {
+        if !(name == "lock"
+            || name == "lost+found"
+            || swap::is_ours(&name)
+            || name.starts_with(SCRATCH_PREFIX))
+        {
             return Err(OfflineError::NotEmpty(data.to_owned()));
         }
     }

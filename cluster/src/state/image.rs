@@ -5,14 +5,13 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use crate::clock::LogTime;
-use crate::machine::{Machine, RequestId};
+use crate::machine::RequestId;
 
 use super::history::History;
 use super::journal::Point;
 use super::meta::{LogPosition, Meta};
 use super::record::{Record, Space};
 use super::requests::{Remembered, Requests};
-use super::row::Row;
 use super::rows::Rows;
 use super::view::View;
 
@@ -79,35 +78,6 @@ impl State {
     #[must_use]
     pub fn empty(limits: Limits) -> Self {
         Self { limits, ..Self::default() }
-    }
-
-    /// The state of these rows and nothing else; revision, time and the rest are those of `meta`.
-    pub(crate) fn of_rows<E>(
-        machine: &dyn Machine,
-        limits: Limits,
-        rows: impl Iterator<Item = Result<Row, E>>,
-        meta: Meta,
-    ) -> Result<Self, E> {
-        let mut state = Self::empty(limits);
-        let mut digest = 0_u128;
-        for row in rows {
-            let row = row?;
-            let hash = Record::row(&row).hash();
-            digest = digest.wrapping_add(hash);
-            state.count_in_group(machine, row.key(), hash, true);
-            state.rows.insert(&row);
-        }
-        // Nothing is remembered of earlier revisions.
-        state.meta = Meta { digest, oldest: meta.revision, ..meta };
-        Ok(state)
-    }
-
-    /// The same without history and remembered requests.
-    pub(crate) fn without_past(&self, machine: &dyn Machine) -> Self {
-        let rows = self.rows.iter().map(|row| Ok::<_, std::convert::Infallible>(row.to_row()));
-        match Self::of_rows(machine, self.limits, rows, self.meta.clone()) {
-            Ok(state) => state,
-        }
     }
 
     /// The view of this state for reads.

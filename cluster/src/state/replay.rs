@@ -3,10 +3,10 @@
 use crate::clock::LogTime;
 use crate::machine::Machine;
 
-use super::image::State;
+use super::image::{Limits, State};
 use super::journal::{Change, Point};
 use super::record::Record;
-use super::row::{Row, RowRef};
+use super::row::Row;
 use super::rows::Rows;
 use super::transaction::Transaction;
 use super::view::View;
@@ -94,8 +94,13 @@ impl Replay {
         self.0.view()
     }
 
-    /// All rows, by key.
-    pub fn rows(&self) -> impl Iterator<Item = Row> + '_ {
-        self.0.rows.iter().map(RowRef::to_row)
+    /// Like [`Replay::skip_to`], but the time may go back.
+    pub(crate) fn restart_at(&mut self, revision: u64, at: LogTime) {
+        self.0.meta.at = at;
+        self.skip_to(revision, at);
+    }
+
+    pub(crate) fn into_state(self, limits: Limits) -> State {
+        State { limits, ..self.0 }
     }
 }

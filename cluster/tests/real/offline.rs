@@ -11,7 +11,7 @@ use std::time::Duration;
 use conclave_cluster::archive::{self, Archive, ArchiveError, ArchivedFile, Origin};
 use conclave_cluster::offline::{self, OfflineError, Recovered, Seed, Stopped, seed};
 use conclave_cluster::pki::Authority;
-use conclave_cluster::state::{Limits, Row, Transaction};
+use conclave_cluster::state::{Limits, Replay, Row, Transaction};
 use conclave_cluster::{
     Blobs, Clock, Cluster, Config, DataFolder, LogTime, Member, NodeId, StartError, SystemClock, Unavailable,
 };
@@ -65,7 +65,8 @@ fn from_archive(
         rows.put(b"restored", b"yes");
         Ok(())
     };
-    seed(&plan, write_files, rows, change).map(|(identity, ())| identity)
+    seed(&plan, write_files, || Replay::load(plan.machine, plan.revision, plan.at, rows), change)
+        .map(|(identity, ())| identity)
 }
 
 fn config(data: &Path, keys: &TestKeys) -> Config {
@@ -186,7 +187,7 @@ fn files_are_written_before_the_rows_are_read_and_get_the_time_of_the_change() {
             });
             let change = |at: LogTime, _: u64, _: &mut Transaction<'_>| Ok(at);
             wait_for_lock(&data);
-            seed(&plan, write_files, rows, change)
+            seed(&plan, write_files, || Replay::load(plan.machine, plan.revision, plan.at, rows), change)
         };
         assert!(matches!(make(Err("a row")), Err(OfflineError::Rows("a row"))));
         let refused = DataFolder::found(wait_for_lock(&data), SystemClock.now()).unwrap_err();

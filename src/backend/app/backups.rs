@@ -360,9 +360,14 @@ impl App {
     }
 
     /// This node must be able to decrypt the secrets that come from the backup: all for a new account, and otherwise those of
-    /// the providers that come back.
+    /// the providers that come back. A test copy takes none, because it would sign with the keys of production.
     fn check_sealed(&self, read: &Summary, is_new: bool) -> Result<(), NotRestored> {
         let sealed = if is_new { &read.sealed } else { &read.sealed_of_providers };
+        if !sealed.is_empty() && self.is_test_copy() {
+            let why = "a test copy cannot take the keys of an account or identity provider that it lacks: create a new copy";
+            return Err(Failure::from(Rejection::invalid("backup", why)).into());
+        }
+
         let sealer = self.keyring.sealer();
         for (kid, sealed) in sealed {
             match key_of(sealed.as_bytes()) {

@@ -260,7 +260,23 @@ impl App {
     /// The issuer of an account's tokens (RFC 9068). Each account has its own issuer, so that a token of one account is invalid
     /// in another.
     pub fn issuer(&self, account: AccountId) -> String {
-        format!("{}:{account}", self.settings().issuer)
+        format!("{}:{account}", self.issuer_prefix())
+    }
+
+    /// That of the settings, unless a restore has kept the original cluster's.
+    pub(super) fn issuer_prefix(&self) -> &str {
+        if let Some(known) = self.issuer_prefix.get() {
+            return known;
+        }
+
+        let own = &self.settings().issuer;
+        let view = self.cluster.view();
+        match crate::domain::restore::find_inherited_issuer(&view) {
+            Ok(Some(cluster)) => self.issuer_prefix.get_or_init(|| format!("urn:conclave:{cluster}")),
+            // A node that is joining has no rows yet.
+            Ok(None) if view.revision() > 0 => self.issuer_prefix.get_or_init(|| own.clone()),
+            Ok(None) | Err(_) => own,
+        }
     }
 
     /// The issuer of an account's tokens of a profile.

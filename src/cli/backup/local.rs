@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use conclave_cluster::archive::{self, Archive, ArchiveError, ArchivedFile};
 use conclave_cluster::offline::{self, Seed, seed};
-use conclave_cluster::state::{Limits, Row, Transaction};
+use conclave_cluster::state::{Limits, Replay, Transaction};
 use conclave_cluster::{Blobs, Clock, ClusterId, Identity, LogTime, Member, SystemClock};
 use serde_json::{Value, json};
 
@@ -90,7 +90,8 @@ pub(super) fn restore(
     let rows = std::iter::from_fn(|| archive.borrow_mut().next_row().map_err(Unusable::from).transpose());
     let archive::Header { cluster, revision, at, created, .. } = header;
     let source = RowSource { cluster, backup_revision: revision, revision, at, created };
-    let new = create_cluster(config, keys, source, files, rows, keep_api_keys, test_url)
+    let load_rows = || Replay::load(&Rules, revision, at, rows);
+    let new = create_cluster(config, keys, source, files, load_rows, keep_api_keys, test_url)
         .map_err(|error| failed(&error))?;
 
     if json {
@@ -101,13 +102,13 @@ pub(super) fn restore(
     Ok(())
 }
 
-/// Writes the data directory. Reads all `files` before the first row.
+/// Writes the data directory. Reads all `files` before it loads the rows.
 pub(super) fn create_cluster(
     config: &Config,
     keys: Arc<KeyRing>,
     source: RowSource,
     files: impl Iterator<Item = Result<ArchivedFile, Unusable>>,
-    rows: impl Iterator<Item = Result<Row, Unusable>>,
+    load_rows: impl FnOnce() -> Result<Replay, Unusable>,
     keep_api_keys: bool,
     test_url: Option<&Label>,
 ) -> Result<NewCluster, Failure> {
@@ -147,6 +148,8 @@ pub(super) fn create_cluster(
         restore::move_back(rows, Timestamp(source.at.0), Timestamp(at.0))?;
         let why = Renewal::Restored { keep_api_keys };
         let dropped = restore::renew(rows, Timestamp(at.0), revision, why, &detail)?;
+        let original = (keep_api_keys && test_url.is_none()).then_some(source.cluster.0);
+        restore::inherit_issuer(rows, original)?;
         if let Some(url) = test_url {
             app::test_copy::create(rows, Timestamp(at.0), revision, url, &sealer)?;
         }
@@ -154,7 +157,7 @@ pub(super) fn create_cluster(
     };
 
     let (identity, (dropped, pending)) =
-        seed(&plan, put_files, rows, change).map_err(|error| error.to_string())?;
+        seed(&plan, put_files, load_rows, change).map_err(|error| error.to_string())?;
     let data = config.data_dir.clone();
     Ok(NewCluster { data, identity, source, dropped, pending, ahead_ms, test_url: test_url.cloned() })
 }

@@ -40,7 +40,8 @@ pub(crate) struct PointArgs {
     /// cluster's.
     #[arg(long, value_name = "ID")]
     history: Option<String>,
-    /// Continue without a question if damage or a gap in the target loses changes, or if an account cannot go back.
+    /// Continue without a question if damage or a gap in the target loses changes, an account cannot go back, or --to
+    /// ignores a newer history.
     #[arg(long)]
     accept_loss: bool,
 }

@@ -621,6 +621,8 @@ pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);
 pub(crate) const USES_TRACKED_SINCE: GlobalTable<Timestamp> = GlobalTable::new(0x10);
 /// Only in a [test copy](crate::test_copy), at any feature level.
 pub(crate) const TEST_COPY: GlobalTable<()> = GlobalTable::new(0x6f);
+/// See [`crate::restore::inherit_issuer`].
+pub(crate) const INHERITED_ISSUER: GlobalTable<uuid::Uuid> = GlobalTable::new(0x6e);
 
 /// Sessions have new variants that nodes of an older release cannot decode.
 fn is_session(value: &[u8], level: u32) -> bool {

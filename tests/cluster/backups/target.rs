@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use support::browser::posted;
 use support::client::Client;
 use support::harness::{Account, OPENID_BASE, PASSWORD, eventually};
-use support::processes::{Processes, told};
+use support::processes::{Processes, program, stderr, told};
 use tempfile::TempDir;
 
 use super::{Single, key_sign_in, refused, setting, settings_beside, text};
@@ -112,6 +112,7 @@ async fn the_newest_point_keeps_client_secrets_and_disabled_users() {
     let application = account.send(client, 0, "POST", "/clients", new).await.is(201);
     account.user(client, "ann", &[]).await;
     account.ask(client, 0, "POST", "/users/ann/disable").await.is(200);
+    let issuer = account.ask(client, 0, "GET", "").await.is(200).text("issuer");
     let last = production.destroy().await;
 
     assert_eq!(told(&production.command("check", &[]))["usable"], true);
@@ -122,6 +123,7 @@ async fn the_newest_point_keeps_client_secrets_and_disabled_users() {
     refused(&production.command("restore", &[]), "not empty");
 
     let node = production.start_spare().await;
+    assert_eq!(production.account.ask(&node.client, 0, "GET", "").await.is(200).text("issuer"), issuer);
     let id = application.text("id");
     let secret = application.text("client_secret");
     let form = [("grant_type", "client_credentials"), ("client_id", &id), ("client_secret", &secret)];
@@ -237,4 +239,26 @@ async fn a_test_copy_writes_nothing_to_the_target() {
     eventually("the copy stops", async || node.child.try_wait().unwrap()).await;
 
     assert!(read_objects(Path::new(&production.target)).iter().eq(&before));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn going_back_in_a_history_that_a_restore_has_continued_must_be_accepted() {
+    let mut production = Production::start().await;
+    let to = production.destroy().await.to_string();
+    let settings = fs::read_to_string(&production.spare).unwrap();
+    fs::write(&production.spare, format!("backup_target = '{}'\n{settings}", production.target)).unwrap();
+    let restored = told(&production.command("restore", &[]));
+    let _node = production.start_spare().await;
+
+    let third = text(&production.folder.path().join("third"));
+    let flags =
+        ["--history", restored["backup_cluster"].as_str().unwrap(), "--to", &to, "--data-dir", &third];
+    let restore = production.command("restore", &flags);
+    eventually("the dry run names the newer history", async || {
+        let preview = program().args(&restore).arg("--dry-run").output().unwrap();
+        stderr(&preview).contains("is newer").then_some(())
+    })
+    .await;
+
+    refused(&restore, "--accept-loss");
 }

@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use conclave::auth::kek::Kek;
 use serde_json::{Value, json};
 use support::client::Client;
-use support::harness::{Account, PASSWORD, eventually};
+use support::console::Visitor;
+use support::harness::{Account, OPENID_BASE, PASSWORD, eventually};
 use support::mailbox::Mailbox;
 use support::processes::{Processes, program, told};
 
@@ -120,4 +121,65 @@ async fn a_test_copy_has_its_own_url_and_keys_and_reaches_only_listed_hosts() {
     let second = text(&write_settings(&cluster, folder.path(), "second", ""));
     assert_eq!(told(&["backup", "restore", &file, "--config", &second, "--json"])["test_copy"], true);
     assert!(being_saved.exists() && fs::read_dir(backups.path()).unwrap().count() == 1);
+}
+
+async fn read_saml_certificate(client: &Client, account: &Account) -> String {
+    let response = client.get(0, format!("/saml/{}/idp/chat/metadata", account.id)).await.is(200);
+    String::from_utf8_lossy(&response.body).split("X509Certificate>").nth(1).unwrap().to_owned()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_that_joins_a_test_copy_is_isolated_and_gets_no_key_of_production() {
+    let cluster = Processes::start(&format!("rate_limit_login = 'off'\n{SHARED}")).await;
+    let client = cluster.client();
+    let key = Kek::read_file(Path::new(&setting(cluster.settings(0), "key_file"))).unwrap();
+    let operator = key.operator_token().expose().clone();
+    let mut account = Account::open(&client).await;
+    let base = json!({"base": "https://production.stories.test"});
+    client.put(0, "/v1/cluster/openid").by(&operator).json(&base).await.is(200);
+    let saml = json!({"entity_id": "urn:chat", "acs_urls": ["https://chat.stories.test/acs"]});
+    let chat = json!({"id": "chat", "name": "Chat", "access": {"everyone": true}, "saml": saml});
+    account.send(&client, 0, "POST", "/clients", chat).await.is(201);
+    let real_certificate = read_saml_certificate(&client, &account).await;
+    let real_issuer = account.ask(&client, 0, "GET", "").await.is(200).text("issuer");
+
+    let folder = tempfile::tempdir().unwrap();
+    let file = text(&folder.path().join("all.backup"));
+    let real_settings = text(cluster.settings(0));
+    let save = ["backup", "save", &file, "--config", &real_settings];
+    let [first, second] =
+        ["first", "second"].map(|name| text(&write_settings(&cluster, folder.path(), name, "")));
+    let restore = ["backup", "restore", &file, "--config", &first, "--keep-api-keys"];
+    told(&save);
+    told(&[&restore[..], &["--test-copy", "--test-url", OPENID_BASE]].concat());
+    let founder = Single::start(Path::new(&first)).await;
+
+    let newer = Account::open(&client).await;
+    told(&save);
+    refused(&[&restore[..], &["--account", &newer.id]].concat(), "create a new copy");
+    told(&[&restore[..], &["--account", &account.id]].concat());
+
+    let token = eventually("a join token", async || {
+        let request = founder.client.post(0, "/v1/cluster/join-tokens").by(&operator);
+        Some(request.json(&json!({"expires_in_s": 600})).await).filter(|reply| reply.status == 201)
+    })
+    .await;
+    told(&["join", &token.text("token"), "--no-start", "--config", &second]);
+    let joined = Single::start(Path::new(&second)).await;
+    let copy = &joined.client;
+    account.token = account.sign_in(copy, 0, &account.email, PASSWORD).await.is(200).text("access_token");
+    assert_ne!(read_saml_certificate(copy, &account).await, real_certificate);
+    assert_ne!(account.ask(copy, 0, "GET", "").await.is(200).text("issuer"), real_issuer);
+    Visitor::enter(copy, &account, &account.email).await.get("/users").await.says("This is a test copy");
+
+    let directory = TcpListener::bind("127.0.0.1:0").unwrap();
+    directory.set_nonblocking(true).unwrap();
+    let provider = json!({
+        "id": "corp", "kind": "ldap", "name": "Corp", "preset": "openldap", "users_base": "dc=corp",
+        "urls": [format!("ldap://{}", directory.local_addr().unwrap())], "bind_dn": "cn=conclave", "bind_password": PASSWORD,
+    });
+    account.send(copy, 0, "POST", "/identity-providers", provider).await.is(201);
+    let result = account.ask(copy, 0, "POST", "/identity-providers/corp/test").await.is(200);
+    assert!(result.text("detail").contains("test_copy_allow"), "{}", result.json);
+    assert_eq!(directory.accept().unwrap_err().kind(), ErrorKind::WouldBlock);
 }

@@ -233,7 +233,7 @@ impl App {
         let date = self.ahead(view).date(self.now(view));
         Ok(openid::base(view)?.map(|base| Expected {
             audience: IssuerUrls::of(&base, account).issuer,
-            native_issuer: self.settings().issuer.clone(),
+            native_issuer: self.issuer_prefix().to_owned(),
             base,
             date,
         }))

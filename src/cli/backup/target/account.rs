@@ -44,12 +44,15 @@ pub(super) async fn restore(config: &Config, account: AccountId, args: &RestoreA
         target.select_history(args.point.history.as_deref().or(has_own.then_some(cluster.as_str())))?;
     // The running cluster has the newest state of its own history, with all revocations and audit files.
     let is_own = history.cluster.to_string() == cluster && !history.is_fork;
-    let point = if is_own {
+    let mut point = if is_own {
         target.replay(history, args.point.to.unwrap_or(Goal::Newest), None).await?
     } else {
         target.replay_and_rewind(history, args.point.to, Some(account), options, Some(scratch.path())).await?
     };
 
+    if !is_own {
+        target.report_later_histories(history, Some(&cluster), args.point.to.is_some(), &mut point.summary);
+    }
     point.summary.confirm(args).await?;
     check_has_account(&point, account)?;
     let keep_api_keys = !is_own && point.summary.offer_api_keys(args).await;

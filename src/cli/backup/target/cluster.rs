@@ -43,15 +43,7 @@ pub(super) async fn restore(config: Config, args: &RestoreArgs) -> Result<(), Fa
     let new = off_runtime(move || {
         let view = state.view();
         let files = audit_files.read(&view, None).map(|file| file.map_err(Unusable::from));
-        local::create_cluster(
-            &config,
-            keys,
-            source,
-            files,
-            state.rows().map(Ok),
-            keep_api_keys,
-            test_url.as_ref(),
-        )
+        local::create_cluster(&config, keys, source, files, || Ok(state), keep_api_keys, test_url.as_ref())
     })
     .await?;
 
@@ -84,8 +76,9 @@ async fn reach_point(
     let history = target.select_history(args.point.history.as_deref())?;
     let options = args.options.to_options()?;
 
-    let point =
+    let mut point =
         target.replay_and_rewind(history, args.point.to, None, options, scratch.map(Scratch::path)).await?;
+    target.report_later_histories(history, None, args.point.to.is_some(), &mut point.summary);
     point.summary.confirm(args).await?;
     Ok(point)
 }

@@ -72,8 +72,42 @@ impl OpenTarget {
         let Some(goal) = to else { return self.replay(history, Goal::Newest, scratch).await };
 
         let earlier = self.replay(history, goal, None).await?;
-        let newest = self.replay(history, Goal::Newest, scratch).await?;
+        let mut newest = self.replay(history, Goal::Newest, scratch).await?;
+        if !newest.summary.losses.is_empty() {
+            newest.summary.losses.push("A secret that a lost change has revoked can work again".to_owned());
+        }
         off_runtime(move || newest.rewind(earlier, account, options)).await
+    }
+
+    /// Names the histories that may continue this one, as that of a restored cluster does. Going back promises to revive no
+    /// secret, so it then needs a confirmation. The `running` cluster applies its own revocations.
+    pub(super) fn report_later_histories(
+        &self,
+        history: &History,
+        running: Option<&str>,
+        goes_back: bool,
+        summary: &mut Summary,
+    ) {
+        for other in &self.catalog.histories {
+            let is_later =
+                other.complete_at > history.complete_at && other.end.revision > summary.point.revision;
+            if !is_later || running == Some(other.cluster.to_string().as_str()) {
+                continue;
+            }
+
+            let warning = format!(
+                "history {} of cluster {} is newer, up to {}. If it continues this one, secrets that it has revoked can work \
+                 again: restore it instead, and then each account from this history with --account",
+                other.id,
+                other.cluster,
+                rfc3339(other.complete_at)
+            );
+            if goes_back {
+                summary.losses.push(warning);
+            } else {
+                note(&format!("warning: {warning}"));
+            }
+        }
     }
 }
 

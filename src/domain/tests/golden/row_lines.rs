@@ -320,6 +320,8 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("USES_TRACKED_SINCE", rows, text);
     tables::TEST_COPY.put(rows, &[], &()).unwrap();
     put("TEST_COPY", rows, text);
+    tables::INHERITED_ISSUER.put(rows, &[], &uuid::Uuid::from_u128(1)).unwrap();
+    put("INHERITED_ISSUER", rows, text);
 }
 
 /// Removes the only row and writes it to the text.
