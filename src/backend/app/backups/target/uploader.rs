@@ -178,7 +178,7 @@ impl Uploader {
     async fn confirm(&mut self, is_last: bool) -> Option<Confirmed> {
         let cluster = &self.app.cluster;
         // Before the read, so that a deposed leader claims nothing.
-        let mut complete_at = cluster.wall_time();
+        let complete_at = cluster.wall_time();
         let deadline = Instant::now() + POLL_INTERVAL + cluster.network_delay();
         let latest = if cluster.is_leader() { cluster.read_barrier(deadline).await.ok() } else { None };
         let is_confirmed = latest.is_some() && cluster.is_leader();
@@ -186,16 +186,24 @@ impl Uploader {
 
         let term = term_of(&view);
         self.tenure.take_if(|tenure| tenure.writer.head.term != term);
-        if !is_confirmed {
-            // Applied changes are committed, so a leader that has lost its quorum still stores them.
-            let tenure = self.tenure.as_mut()?;
-            tenure.previous_head = None;
-            complete_at = tenure.writer.head.current.complete_at;
-            if !is_last && tenure.writer.head.current.end.digest == view.state().point().digest {
-                return None;
-            }
+        let point = view.state().point();
+        if is_confirmed {
+            return Some(Confirmed { term, point, complete_at });
         }
-        Some(Confirmed { term, point: view.state().point(), complete_at })
+
+        // Applied changes are committed, so the last leader stores them without a quorum, even if it has never had a round.
+        let Some(tenure) = &mut self.tenure else {
+            let was_leader =
+                view.applied().is_some_and(|position| position.node == cluster.identity().node.0);
+            return was_leader.then(|| Confirmed { term, point, complete_at: complete_at.min(point.at) });
+        };
+        tenure.previous_head = None;
+        let stored = &tenure.writer.head.current;
+        (is_last || stored.end.digest != point.digest).then_some(Confirmed {
+            term,
+            point,
+            complete_at: stored.complete_at,
+        })
     }
 
     fn open_storage(&self) -> Result<Storage, TargetError> {

@@ -217,16 +217,17 @@ impl Writer {
 
 /// A restored account may bring audit files, which do not pass through the log.
 fn restores_account(change: &Change) -> bool {
-    decode_command(&change.command).is_ok_and(|command| match command.action {
-        Action::FinishRestore(_) => true,
-        Action::Restore(step) => match step {
-            RestoreCommand::Commit { .. }
-            | RestoreCommand::Complete { .. }
-            | RestoreCommand::CompleteWithApiKeys { .. } => true,
-            RestoreCommand::Stage(_) | RestoreCommand::Continue | RestoreCommand::Replace { .. } => false,
-        },
-        _ => false,
-    })
+    let Ok(command) = decode_command(&change.command) else { return false };
+    let Action::Restore(step) = &command.action else {
+        return matches!(command.action, Action::FinishRestore(_));
+    };
+
+    match step {
+        RestoreCommand::Commit { .. }
+        | RestoreCommand::Complete { .. }
+        | RestoreCommand::CompleteWithApiKeys { .. } => true,
+        RestoreCommand::Stage(_) | RestoreCommand::Continue | RestoreCommand::Replace { .. } => false,
+    }
 }
 
 const SEGMENT_BYTES: usize = if cfg!(test) { 1 << 10 } else { 4 << 20 };
