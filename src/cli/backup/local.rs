@@ -51,6 +51,8 @@ pub(super) struct RowSource {
     pub(super) at: LogTime,
     /// When they were stored, by the node's clock.
     pub(super) created: LogTime,
+    /// Whether kept API keys also keep the issuer. A file gets a new one, as scripts for earlier releases expect.
+    pub(super) may_keep_issuer: bool,
 }
 
 /// A cluster that a restore has created.
@@ -89,7 +91,8 @@ pub(super) fn restore(
     let files = std::iter::from_fn(|| archive.borrow_mut().next_file().map_err(Unusable::from).transpose());
     let rows = std::iter::from_fn(|| archive.borrow_mut().next_row().map_err(Unusable::from).transpose());
     let archive::Header { cluster, revision, at, created, .. } = header;
-    let source = RowSource { cluster, backup_revision: revision, revision, at, created };
+    let source =
+        RowSource { cluster, backup_revision: revision, revision, at, created, may_keep_issuer: false };
     let load_rows = || Replay::load(&Rules, revision, at, rows);
     let new = create_cluster(config, keys, source, files, load_rows, keep_api_keys, test_url)
         .map_err(|error| failed(&error))?;
@@ -148,7 +151,8 @@ pub(super) fn create_cluster(
         restore::move_back(rows, Timestamp(source.at.0), Timestamp(at.0))?;
         let why = Renewal::Restored { keep_api_keys };
         let dropped = restore::renew(rows, Timestamp(at.0), revision, why, &detail)?;
-        let original = (keep_api_keys && test_url.is_none()).then_some(source.cluster.0);
+        let original =
+            (source.may_keep_issuer && keep_api_keys && test_url.is_none()).then_some(source.cluster.0);
         restore::inherit_issuer(rows, original)?;
         if let Some(url) = test_url {
             app::test_copy::create(rows, Timestamp(at.0), revision, url, &sealer)?;

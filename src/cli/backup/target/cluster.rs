@@ -38,6 +38,7 @@ pub(super) async fn restore(config: Config, args: &RestoreArgs) -> Result<(), Fa
         revision: state.point().revision,
         at: state.point().at,
         created: summary.revocations_until,
+        may_keep_issuer: true,
     };
     let keys = target.keys;
     let new = off_runtime(move || {
