@@ -114,7 +114,9 @@ impl Storage {
         let content = Bytes::from(name.clone());
         match &self.0 {
             // A write would create a mistyped bucket on some servers, or leave a probe that cannot be deleted.
-            Backend::Bucket(_) => self.delete(&name).await?,
+            Backend::Bucket(bucket) => {
+                bucket.delete(&name).await.map_err(|error| self.locate(&error, "use", ""))?;
+            }
             Backend::Directory(directory) => {
                 directory.delete_abandoned_files().await.map_err(|error| self.locate(&error, "list", ""))?;
             }

@@ -132,7 +132,7 @@ impl StorageError {
                 Self::permanent("redirects are not followed: set backup_s3_endpoint to the URL of the S3 API")
             }
             (_, 401 | 403, _) => Self::permanent(
-                "access is denied: allow s3:PutObject, s3:GetObject, s3:DeleteObject and s3:ListBucket",
+                "access is denied: allow s3:GetObject and s3:ListBucket, and for nodes s3:PutObject and s3:DeleteObject",
             ),
             (name, ..) if matches!(name, "" | "NoSuchKey") || message.contains("api port") => {
                 Self::permanent(

@@ -16,7 +16,9 @@ pub enum TargetError {
     Damaged(#[from] Damage),
     #[error("{0} was written by a newer release of Conclave: use a newer release")]
     NewerRelease(String),
-    #[error("the backup target contains no full backup")]
+    #[error(
+        "the backup target contains no full backup: name it exactly as in `backup_target`, with its prefix"
+    )]
     Empty,
     #[error("the backup target has no history {0}")]
     NoSuchHistory(String),

@@ -130,6 +130,9 @@ impl Uploader {
             }
             if is_open && let Err(error) = self.run_round(is_last).await {
                 self.report_failure(&error);
+                if is_last {
+                    tracing::warn!(%error, "the node stops, and its last changes may be missing in the backup target");
+                }
             }
             if is_last {
                 return;
