@@ -8,6 +8,7 @@ use super::labels::class;
 use crate::app::backups::target::TargetStatus;
 use crate::app::console::cluster::SavedBackup;
 use crate::app::console::cluster_health::{Health, of_backup, of_backup_target};
+use crate::clock::rfc3339;
 use crate::domain::Timestamp;
 use crate::numbers::{bytes, grouped, span};
 use crate::time::Moment;
@@ -22,9 +23,11 @@ pub(super) struct DataLoss {
 /// What a backup target contains.
 pub(super) struct TargetFacts {
     pub(super) location: String,
-    pub(super) range: Option<(Moment, Moment)>,
+    /// The location as an argument of a command.
+    pub(super) argument: String,
+    pub(super) range: Option<(String, String)>,
     pub(super) full_backup: Option<(Moment, String)>,
-    pub(super) gap: Option<(Moment, Option<Moment>)>,
+    pub(super) gap: Option<(String, Option<String>)>,
 }
 
 impl DataLoss {
@@ -56,10 +59,8 @@ impl DataLoss {
         Self {
             health: of_backup(Some((age, Duration::from_millis(backup.every.0)))).max(Health::Warning),
             title: describe_age(age),
-            text: format!(
-                "This assumes that the last backup of node {} has a copy outside the cluster.",
-                backup.node
-            ),
+            text: "This counts from the last full backup, and assumes that it exists outside the cluster."
+                .to_owned(),
         }
     }
 
@@ -80,10 +81,27 @@ impl TargetFacts {
 
         Self {
             location: status.target.clone(),
-            range: status.oldest.zip(status.complete_at).map(|(from, to)| (moment(from.at), moment(to))),
+            argument: format_argument(&status.target),
+            range: status.oldest.zip(status.complete_at).map(|(from, to)| format_range(from.at, to)),
             full_backup,
-            gap: status.last_gap.map(|gap| (moment(gap.since), gap.until.map(|point| moment(point.at)))),
+            gap: status.last_gap.map(|gap| (rfc3339(gap.since), gap.until.map(|point| rfc3339(point.at)))),
         }
+    }
+}
+
+/// Not rounded, because `--to` refuses a time just outside the range or in a gap.
+fn format_range(from: LogTime, to: LogTime) -> (String, String) {
+    (rfc3339(from), rfc3339(to.max(from)))
+}
+
+/// One word for a shell, or a placeholder if the location is unknown.
+fn format_argument(location: &str) -> String {
+    if location.is_empty() {
+        "TARGET".to_owned()
+    } else if location.chars().all(|c| c.is_ascii_alphanumeric() || "/:._-".contains(c)) {
+        location.to_owned()
+    } else {
+        format!("'{}'", location.replace('\'', r"'\''"))
     }
 }
 
@@ -110,6 +128,23 @@ mod tests {
         let loss = DataLoss::without_target(Some(&backup), Timestamp(7 * 3_600_000));
         assert_eq!(loss.title, "The last 7 hours of changes would be lost now");
         assert_eq!(loss.health, Health::Warning);
+        assert!(loss.text.contains("from the last full backup"), "{}", loss.text);
+    }
+
+    #[test]
+    fn both_ends_of_the_range_are_exact() {
+        let (from, to) = format_range(LogTime(1_200), LogTime(1_900));
+
+        assert_eq!(from, "1970-01-01T00:00:01.200Z");
+        assert_eq!(to, "1970-01-01T00:00:01.900Z");
+        assert_eq!(format_range(LogTime(1_200), LogTime(1_100)).1, from);
+    }
+
+    #[test]
+    fn the_target_is_one_word_for_a_shell() {
+        assert_eq!(format_argument("s3://backups/prod"), "s3://backups/prod");
+        assert_eq!(format_argument("/mnt/Jo's $disk"), r"'/mnt/Jo'\''s $disk'");
+        assert_eq!(format_argument(""), "TARGET");
     }
 
     #[test]
