@@ -76,7 +76,10 @@ pub(super) async fn run(
             let (node_answers, of_cluster) = cluster::look(&config).await;
             checks.extend(of_cluster);
             if node_answers {
-                checks.extend(backup_target::check(&config).await);
+                // A test copy ignores `backup_target`.
+                if !checks.iter().any(|check| check.name == pending::TEST_COPY) {
+                    checks.extend(backup_target::check(&config).await);
+                }
                 let (emails, sign_up) = tokio::join!(mails::look(&config), sign_up::look(&config));
                 checks.extend(emails.into_iter().chain(sign_up.into_iter().flatten()));
             }

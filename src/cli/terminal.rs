@@ -84,6 +84,18 @@ impl Prompt {
         answered.await.unwrap_or_default()
     }
 
+    /// Asks a question without a default, until the answer is yes or no. `None` at the end of the input.
+    pub(super) async fn decide(self, question: &str) -> Option<bool> {
+        drop(Progress::new());
+        let _ = write!(io::stderr(), "{question} [y/n] ");
+
+        let (answer, answered) = oneshot::channel();
+        std::thread::spawn(move || {
+            let _ = answer.send(read_decision(BufReader::new(self.0), io::stderr()));
+        });
+        answered.await.ok().flatten()
+    }
+
     /// Asks for a line without showing it.
     pub(super) fn secret(mut self, question: &str) -> Result<Secret<String>, Failure> {
         let before = tcgetattr(&self.0)?;
@@ -159,6 +171,19 @@ pub(super) fn size(bytes: u64) -> String {
     format!("{}.{} {name}", number(bytes / unit), bytes % unit * 10 / unit)
 }
 
+fn read_decision(input: impl BufRead, mut output: impl Write) -> Option<bool> {
+    for line in input.lines().map_while(Result::ok) {
+        match line.trim().to_lowercase().as_str() {
+            "y" | "yes" => return Some(true),
+            "n" | "no" => return Some(false),
+            _ => write!(output, "Answer yes or no: ").ok()?,
+        }
+    }
+
+    let _ = writeln!(output);
+    None
+}
+
 fn bar(done: u64, total: u64) -> String {
     let percent = (done.min(total).saturating_mul(100)).checked_div(total).unwrap_or(100);
     let filled = "#".repeat(usize::try_from(percent).unwrap_or_default() * BAR_WIDTH / 100);
@@ -175,6 +200,12 @@ mod tests {
         assert_eq!([1, 999, 1_050, 3_299_999].map(size), ["1 byte", "999 bytes", "1.0 kB", "3.2 MB"]);
         assert_eq!(bar(25_000, 100_000), "[######------------------]  25%  25,000 of 100,000");
         assert_eq!(bar(0, 0), "[########################] 100%  0 of 0");
+    }
+
+    #[test]
+    fn only_yes_or_no_is_a_decision() {
+        let read = |typed: &str| read_decision(typed.as_bytes(), io::sink());
+        assert_eq!(["yse\n\nYes\n", "n\n", "yse\n", ""].map(read), [Some(true), Some(false), None, None]);
     }
 
     #[test]

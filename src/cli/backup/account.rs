@@ -42,7 +42,7 @@ struct Restored {
 
 #[derive(Debug, Deserialize, Serialize)]
 pub(super) struct Changes {
-    new_account: bool,
+    pub(super) new_account: bool,
     enabled: List,
     regained: List,
     disabled: List,
@@ -66,6 +66,7 @@ struct Item {
 
 /// The items of a list in the text output.
 const SHOWN: usize = 20;
+pub(super) const DELETES_NEWER: &str = "Going back deletes all users, service accounts, groups, roles, applications and API keys created after that point.";
 pub(super) const DRY_RUN: &str = "\nThis was a dry run: nothing has changed.\n";
 
 pub(super) async fn restore(
@@ -179,8 +180,11 @@ impl Changes {
         if self.new_account {
             let _ = write!(text, "\nThe account is new to this cluster. {left_to_do}");
         } else {
-            text.push_str(
-                "\nOther passwords are those of the backup. Tell users who have changed theirs since.\n",
+            let passwords = if self.protected.total == 0 { "Passwords" } else { "Other passwords" };
+            let _ = writeln!(text, "\n{DELETES_NEWER}");
+            let _ = writeln!(
+                text,
+                "{passwords} are those of the backup. Tell users who have changed theirs since."
             );
         }
     }

@@ -35,9 +35,22 @@ pub(super) enum Unusable {
     #[error("the rows of the backup: {0}")]
     Rows(#[from] Rejection),
     #[error("the test copy cannot be created: {0}")]
-    TestCopy(#[from] app::Failure),
+    TestCopy(app::Failure),
+    #[error("{0}: set it with --test-url")]
+    TestUrl(String),
     #[error("{what} is encrypted with key {id}: add that key to the key file")]
     SealedOtherwise { what: String, id: String },
+}
+
+impl From<app::Failure> for Unusable {
+    fn from(failure: app::Failure) -> Self {
+        if let app::Failure::Rejected(Rejection::Invalid { field, rule }) = &failure
+            && field == "url"
+        {
+            return Self::TestUrl(rule.clone());
+        }
+        Self::TestCopy(failure)
+    }
 }
 
 /// Where the rows of a new cluster come from.

@@ -86,6 +86,11 @@ impl OpenTarget {
         let reader = Target::new(storage, Arc::<KeyRing>::clone(&keys));
 
         let catalog = reader.read_catalog().await?;
+        // Without a readable history, no command can continue.
+        if catalog.histories.is_empty() && !catalog.damage.is_empty() {
+            let causes: Vec<String> = catalog.damage.iter().map(ToString::to_string).collect();
+            return Err(format!("{name} has no readable history:\n  {}", causes.join("\n  ")).into());
+        }
         for damage in &catalog.damage {
             note(&format!("warning: {damage}"));
         }

@@ -34,7 +34,7 @@ pub(super) async fn check(config: &Config) -> Option<Check> {
         Ok(Some(state)) => Some(judge(&state)),
         _ if config.backup_target.is_none() => None,
         Ok(None) => {
-            let remedy = "restart the node, unless this cluster is a test copy";
+            let remedy = "restart the node";
             Some(Check::is(NAME, Health::Warn, "configured, but the running node does not use it", remedy))
         }
         Err(error) => {

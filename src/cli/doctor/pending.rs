@@ -17,12 +17,15 @@ pub(super) struct Pending {
     is_test_copy: bool,
 }
 
+/// The name of the check that only a test copy gets.
+pub(super) const TEST_COPY: &str = "test copy";
+
 pub(super) fn judge(pending: &Pending) -> Vec<Check> {
     if pending.is_test_copy {
         let figure =
             "this cluster contacts only the hosts in test_copy_allow, and saves no scheduled backups";
         let remedy = "for production, restore a backup of the original without --test-copy";
-        return vec![Check::is("test copy", Health::Warn, figure, remedy)];
+        return vec![Check::is(TEST_COPY, Health::Warn, figure, remedy)];
     }
 
     let mut checks = Vec::new();

@@ -84,7 +84,10 @@ async fn a_test_copy_has_its_own_url_and_keys_and_reaches_only_listed_hosts() {
     );
     let settings = text(&write_settings(&cluster, folder.path(), "copy", &more));
     let restore = ["backup", "restore", &file, "--config", &settings, "--test-copy", "--json"];
-    refused(&[&restore[..], &["--test-url", URL]].concat(), "another URL");
+    refused(
+        &[&restore[..], &["--test-url", URL]].concat(),
+        "another URL than the original: set it with --test-url",
+    );
     refused(&[&restore[..], &["--test-url", "staging"]].concat(), "begins with https://");
     assert_eq!(told(&restore)["test_copy"], true);
 

@@ -25,6 +25,7 @@ use crate::{Failure, operator, transfer};
 #[derive(Deserialize)]
 struct RunningCluster {
     cluster: String,
+    revision: u64,
 }
 
 #[derive(Deserialize)]
@@ -34,8 +35,7 @@ struct RestoredAccount {
 
 pub(super) async fn restore(config: &Config, account: AccountId, args: &RestoreArgs) -> Result<(), Failure> {
     let options = args.options.to_options()?;
-    let RunningCluster { cluster } =
-        operator::read(&operator::ask(config, "GET", "/v1/cluster/members").await?)?;
+    let cluster = fetch_cluster(config).await?.cluster;
     let scratch = Scratch::create(&config.data_dir)?;
     let target = OpenTarget::open(config, Some(&args.source)).await?;
 
@@ -55,13 +55,15 @@ pub(super) async fn restore(config: &Config, account: AccountId, args: &RestoreA
     }
     point.summary.confirm(args).await?;
     check_has_account(&point, account)?;
-    let keep_api_keys = !is_own && point.summary.offer_api_keys(args).await;
+    let keep_api_keys = !is_own && point.summary.offer_api_keys(args).await?;
     let route = prepare_route(config, account.as_str(), &args.options, keep_api_keys).await?;
 
     let file = scratch.path().join("account.backup");
     let path = file.clone();
     let keys = target.keys;
     let summary = off_runtime(move || write_backup(point, account, &keys, &path)).await?;
+    // The revision in the response is too late: a large account is restored in many steps.
+    let undo_revision = fetch_cluster(config).await?.revision;
     let response = transfer::post_file(config, &route, &file).await?;
 
     let is_dry_run = args.options.dry_run;
@@ -71,11 +73,29 @@ pub(super) async fn restore(config: &Config, account: AccountId, args: &RestoreA
     }
     let (verb, end) = if is_dry_run { ("would be", DRY_RUN) } else { ("is", "") };
     let mut text = format!("account {account} {verb} restored to revision {}\n", summary.point.revision);
-    if let Some(changes) = operator::read::<RestoredAccount>(&response)?.changes {
+    let changes = operator::read::<RestoredAccount>(&response)?.changes;
+    if let Some(changes) = &changes {
         changes.describe(&summary.describe_left_to_do(keep_api_keys), &mut text);
+    }
+    if changes.is_none_or(|changes| !changes.new_account) {
+        text.push_str(&describe_undo(undo_revision, is_own));
     }
     print!("{text}{end}");
     Ok(())
+}
+
+async fn fetch_cluster(config: &Config) -> Result<RunningCluster, Failure> {
+    operator::read(&operator::ask(config, "GET", "/v1/cluster/members").await?)
+}
+
+fn describe_undo(revision: u64, is_own: bool) -> String {
+    let source =
+        if is_own { "" } else { " from the running cluster's own history, if it has a backup target" };
+    format!(
+        "\nTo undo the restore, restore the account with --to {revision}{source}.\n\
+         That does not bring back sessions, invitations, or deleted API keys, client secrets, federated credentials,\n\
+         app passwords, recovery codes and SAML keys.\n"
+    )
 }
 
 /// An account that has not gone back would be uploaded in its newest state.

@@ -29,7 +29,7 @@ pub(super) async fn restore(config: Config, args: &RestoreArgs) -> Result<(), Fa
     let target = OpenTarget::open(&config, Some(&args.source)).await?;
     let RestorePoint { state, audit_files, summary } = reach_point(&target, args, Some(&scratch)).await?;
     let keep_api_keys =
-        if test_url.is_some() { args.keep_api_keys } else { summary.offer_api_keys(args).await };
+        if test_url.is_some() { args.keep_api_keys } else { summary.offer_api_keys(args).await? };
 
     note(&format!("Writing {}", config.data_dir.display()));
     let source = RowSource {

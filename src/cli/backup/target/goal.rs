@@ -1,7 +1,7 @@
 //! Reads the value of `--to`.
 
 use crate::app::backups::target::Goal;
-use crate::clock::{LogTime, moment, split_zone};
+use crate::clock::{DATE_LENGTH, LogTime, moment, split_zone};
 
 pub(super) fn parse(text: &str, now: LogTime) -> Result<Goal, &'static str> {
     let text = text.trim();
@@ -23,7 +23,12 @@ fn subtract(now: LogTime, duration: &str) -> Option<LogTime> {
 
 /// The zone is never guessed: that of a rescue machine is rarely the operator's.
 fn parse_time(text: &str) -> Result<LogTime, &'static str> {
-    let text = text.to_ascii_uppercase().replace("UTC", "Z");
+    let mut text = text.to_ascii_uppercase().replace("UTC", "Z");
+    // PostgreSQL omits the minutes of an offset.
+    if text.rfind(['+', '-']).is_some_and(|at| at > DATE_LENGTH && text.len() - at == "+09".len()) {
+        text.push_str(":00");
+    }
+
     let (local, zone) =
         split_zone(&text).filter(|(local, _)| !local.contains(['Z', '+'])).ok_or(UNREADABLE)?;
     let seconds = if local.matches(':').count() == 1 { ":00" } else { "" };
@@ -53,6 +58,9 @@ mod tests {
             "2026-03-02 09:14 UTC",
             "2026-03-02T10:14+01:00",
             "2026-03-02 03:44:00 -0530",
+            "2026-03-02 18:14:00+09",
+            "2026-03-02 04:14-05",
+            "2026-03-02 09:14:00.00045+00",
             "10m ago",
             "10 minutes ago",
         ] {

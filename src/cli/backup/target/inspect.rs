@@ -27,9 +27,6 @@ pub(crate) async fn check(config: &Config, location: Option<&Path>, as_json: boo
 pub(crate) async fn list(config: &Config, location: Option<&Path>, as_json: bool) -> Result<(), Failure> {
     let target = OpenTarget::open(config, location).await?;
     if target.catalog.histories.is_empty() {
-        if !target.catalog.damage.is_empty() {
-            return Err(format!("{} has no readable history", target.name).into());
-        }
         note(&format!("{} has no backups yet", target.name));
     }
 
@@ -39,6 +36,9 @@ pub(crate) async fn list(config: &Config, location: Option<&Path>, as_json: bool
         } else {
             print_history(history);
         }
+    }
+    if !as_json && !target.catalog.histories.is_empty() {
+        note("This list does not check the objects: `conclave backup verify` does.");
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use conclave_cluster::state::Replay;
 use super::summary::Summary;
 use super::{OpenTarget, progress};
 use crate::Failure;
-use crate::app::backups::target::{AuditFiles, Goal, History, Replayed};
+use crate::app::backups::target::{AuditFiles, Goal, History, Replayed, TargetError};
 use crate::backup::off_runtime;
 use crate::clock::{Clock, SystemClock, rfc3339};
 use crate::domain::restore::{self, RestoreOptions, Rewind};
@@ -36,7 +36,7 @@ impl OpenTarget {
             Goal::Revision(revision) => format!("revision {revision}"),
         };
         note(&format!("Reading cluster {} up to {wanted}", history.cluster));
-        let plan = history.plan(goal)?;
+        let plan = history.plan(goal).map_err(|error| self.add_remedies(&error, history, goal))?;
         let Replayed { state, cluster, complete_at, audit_files, bypassed, loss, .. } =
             self.reader.replay(&plan, scratch, progress::show()).await?;
 
@@ -52,12 +52,33 @@ impl OpenTarget {
             target: self.name.clone(),
             cluster,
             point: state.point(),
+            newest_revision: state.point().revision,
             complete_at,
             revocations_until: complete_at,
             losses: loss.iter().map(ToString::to_string).collect(),
             rewound: BTreeMap::new(),
         };
         Ok(RestorePoint { state, audit_files, summary })
+    }
+
+    fn add_remedies(&self, error: &TargetError, history: &History, goal: Goal) -> String {
+        let mut text = error.to_string();
+        if !matches!(error, TargetError::NotRestorable(_)) {
+            return text;
+        }
+
+        let is_after_newest = history.ranges.last().is_some_and(|range| match goal {
+            Goal::Newest => false,
+            Goal::Time(time) => time > range.complete_at,
+            Goal::Revision(revision) => revision > range.to.revision,
+        });
+        if is_after_newest {
+            text.push_str("\nTo restore the newest point, omit --to.");
+        }
+        if self.catalog.histories.len() > 1 {
+            text.push_str("\nAnother history may have that point: select it with --history ID. `conclave backup list` shows them.");
+        }
+        text
     }
 
     /// The newest rows, taken back to `to` if there is one. Secrets that were revoked in between stay revoked.
@@ -136,6 +157,6 @@ impl RestorePoint {
                 restore::rewind(rows, Timestamp(at.0), revision, &to)
             })?;
         }
-        Ok(Self { summary, ..self })
+        Ok(Self { summary: Summary { newest_revision, ..summary }, ..self })
     }
 }

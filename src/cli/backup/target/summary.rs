@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::Failure;
 use crate::backup::RestoreArgs;
-use crate::backup::account::Changes;
+use crate::backup::account::{Changes, DELETES_NEWER};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::AccountId;
 use crate::domain::restore::Rewound;
@@ -19,6 +19,8 @@ pub(super) struct Summary {
     pub(super) target: String,
     pub(super) cluster: ClusterId,
     pub(super) point: Point,
+    /// The revision from which the accounts in `rewound` go back.
+    pub(super) newest_revision: u64,
     /// The point has every change that was acknowledged before this time.
     pub(super) complete_at: LogTime,
     /// Secrets that were revoked before this time stay revoked.
@@ -31,26 +33,26 @@ impl Summary {
     /// Prints the point. If something is lost, fails unless the operator accepts that.
     pub(super) async fn confirm(&self, args: &RestoreArgs) -> Result<(), Failure> {
         if !args.json {
-            println!("{}", self.describe());
+            println!("{}", self.describe(args));
         }
 
         let Some(loss) = self.describe_loss() else { return Ok(()) };
         note(&format!("warning: {loss}"));
-        if args.options.dry_run || args.point.accept_loss || ask(args, "Restore anyway?").await {
+        if args.options.dry_run || args.point.accept_loss || ask(args, "Restore anyway?").await? {
             return Ok(());
         }
         Err("nothing was restored. To restore in spite of this, add --accept-loss".into())
     }
 
     /// Whether API keys and client secrets are kept. A script must say so with the flag.
-    pub(super) async fn offer_api_keys(&self, args: &RestoreArgs) -> bool {
+    pub(super) async fn offer_api_keys(&self, args: &RestoreArgs) -> Result<bool, Failure> {
         let until = rfc3339(self.revocations_until);
         let scope = if args.account.is_some() { ", if the account is new to this cluster" } else { "" };
         let question = format!(
             "The target is complete up to {until}. A secret that was revoked after that would work again.\n\
              Keep API keys and client secrets{scope}, so that applications keep working?"
         );
-        args.keep_api_keys || ask(args, &question).await
+        Ok(args.keep_api_keys || ask(args, &question).await?)
     }
 
     /// `result` with the fields that describe the point.
@@ -86,7 +88,7 @@ impl Summary {
         )
     }
 
-    fn describe(&self) -> String {
+    fn describe(&self, args: &RestoreArgs) -> String {
         let mut text = format!("target    {}, cluster {}\n", self.target, self.cluster);
         let _ = writeln!(text, "point     revision {} of {}", self.point.revision, rfc3339(self.point.at));
         let _ = writeln!(text, "complete  up to {}", rfc3339(self.complete_at));
@@ -106,6 +108,15 @@ impl Summary {
                 rfc3339(self.revocations_until)
             );
         }
+        if !self.rewound.is_empty() && args.account.is_none() {
+            let _ = writeln!(
+                text,
+                "\n{DELETES_NEWER}\n\
+                 To undo the restore, restore this history (--history) with --to {} into an empty data directory.\n\
+                 That does not bring back sessions, invitations, or changes made in the new cluster.",
+                self.newest_revision
+            );
+        }
         text
     }
 
@@ -121,10 +132,10 @@ impl Summary {
 }
 
 /// The answer is no in a script and in a dry run.
-async fn ask(args: &RestoreArgs, question: &str) -> bool {
+async fn ask(args: &RestoreArgs, question: &str) -> Result<bool, Failure> {
     match Prompt::open(false).filter(|_| !args.options.dry_run) {
-        Some(prompt) => prompt.confirm(question).await,
-        None => false,
+        Some(prompt) => prompt.decide(question).await.ok_or_else(|| "no answer: nothing was restored".into()),
+        None => Ok(false),
     }
 }
 
