@@ -1250,6 +1250,14 @@ class Client(BaseClient):
         )
         return cast("types.ChangedMembership", self._json(call))
 
+    def get_backup_status(self, **options: Unpack[CallOptions]) -> types.BackupStatus:
+        """Shows the status of the continuous backup.
+
+        Shows what the leader last reported, without reading the target. Works without a leader too.
+        """
+        call = Call("GET", "/v1/cluster/backup-target", CallOptions, options)
+        return cast("types.BackupStatus", self._json(call))
+
     def get_cluster_mail(self, **options: Unpack[CallOptions]) -> types.ClusterMail:
         """Shows the SMTP server and the delivery status.
 
@@ -1478,6 +1486,7 @@ class Client(BaseClient):
         *,
         dry_run: bool | None = None,
         keep_disabled: bool | None = None,
+        keep_api_keys: bool | None = None,
         providers: str | None = None,
         **options: Unpack[CallOptions],
     ) -> types.RestoredAccount:
@@ -1494,6 +1503,9 @@ class Client(BaseClient):
 
         `keep_disabled`: Users and service accounts that are disabled or deleted now are disabled afterwards.
 
+        `keep_api_keys`: If the account is new to the cluster, keeps its API keys, client secrets, federated
+        credentials and app passwords, including those that were revoked after the backup.
+
         `providers`: The IDs of deleted identity providers to restore with their identities, separated by commas.
         """
         call = Call(
@@ -1502,7 +1514,12 @@ class Client(BaseClient):
             CallOptions,
             options,
             path_values={"account": account},
-            query={"dry_run": dry_run, "keep_disabled": keep_disabled, "providers": providers},
+            query={
+                "dry_run": dry_run,
+                "keep_disabled": keep_disabled,
+                "keep_api_keys": keep_api_keys,
+                "providers": providers,
+            },
             upload=body,
             repeatable=False,
             is_transfer=True,

@@ -467,6 +467,56 @@ class AuthzenSubject(TypedDict):
     """`user`, `service_account`, or `identity` for the `sub` of any token."""
 
 
+class BackupGap(TypedDict):
+    """A period in which no point can be restored."""
+
+    since: str
+    """When it began (RFC 3339)."""
+    until: NotRequired[str | None]
+    """When a full backup closed it (RFC 3339). `null` while it is open."""
+
+
+class BackupPoint(TypedDict):
+    """A point that can be restored."""
+
+    at: str
+    """The time of that revision (RFC 3339)."""
+    revision: int
+    """The revision of the data."""
+
+
+class BackupStatus(TypedDict):
+    target: NotRequired[BackupTarget | None]
+    """`null` if neither this node nor the leader has a `backup_target`, and in a test copy."""
+
+
+class BackupTarget(TypedDict):
+    """The state of a backup target."""
+
+    complete_at: NotRequired[str | None]
+    """The target has every change that was acknowledged before this time (RFC 3339)."""
+    error: NotRequired[str | None]
+    """The cause of the current failure, for people. `null` once the target works again."""
+    health: str
+    """`ok`, `warn` or `fail`, as in `conclave doctor`."""
+    last_full_backup: NotRequired[FullBackup | None]
+    """The newest full backup in the target."""
+    last_gap: NotRequired[BackupGap | None]
+    """The newest gap within the retention."""
+    location: str
+    """The bucket or directory. Empty if its settings cannot be used."""
+    newest: NotRequired[BackupPoint | None]
+    """The newest point that can be restored. `null` before the first full backup, and until the target has been
+    reached.
+    """
+    oldest: NotRequired[BackupPoint | None]
+    """The oldest point that can be restored."""
+    unstored_age_ms: int
+    """The age of the oldest change that is not stored, or 0. It also grows while the leader is silent. Without
+    `newest`, more may be lost.
+    """
+
+
 class Binding(TypedDict):
     created_at: str
     """When it was created (RFC 3339)."""
@@ -1560,6 +1610,17 @@ class FirstAdmin(TypedDict):
     """
     username: str
     """The name that the user signs in with."""
+
+
+class FullBackup(TypedDict):
+    """A full backup in a target."""
+
+    created_at: str
+    """When it was saved (RFC 3339)."""
+    revision: int
+    """The revision of the data."""
+    size_bytes: int
+    """Its size in bytes."""
 
 
 class GetSigningKeysResponse(TypedDict):
@@ -3918,6 +3979,8 @@ class PendingWork(TypedDict):
     """The number of enabled SCIM directories without a valid key."""
     first_directories: list[str]
     """The first five of them, as `ACCOUNT/NAME`."""
+    is_test_copy: bool
+    """Whether the cluster is a test copy, in which nobody needs to act on these."""
     paused_webhooks: int
     """The number of webhooks that are still paused after a restore."""
     stopped_provisioning: int

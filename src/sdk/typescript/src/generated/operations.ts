@@ -583,6 +583,15 @@ export abstract class Operations {
   }
 
   /**
+   * Shows the status of the continuous backup
+   *
+   * Shows what the leader last reported, without reading the target. Works without a leader too.
+   */
+  getBackupStatus(options?: c.CallOptions): c.Call<t.BackupStatus> {
+    return this.call({ method: "GET", path: () => path`/v1/cluster/backup-target`, response: "json" }, options);
+  }
+
+  /**
    * Shows the SMTP server and the delivery status
    *
    * Also works without a leader.

@@ -441,6 +441,55 @@ export interface AuthzenSubject {
   type: string;
 }
 
+/** A period in which no point can be restored. */
+export interface BackupGap {
+  /** When it began (RFC 3339). */
+  since: string;
+  /** When a full backup closed it (RFC 3339). `null` while it is open. */
+  until?: string | null;
+}
+
+/** A point that can be restored. */
+export interface BackupPoint {
+  /** The time of that revision (RFC 3339). */
+  at: string;
+  /** The revision of the data. */
+  revision: number;
+}
+
+export interface BackupStatus {
+  /** `null` if neither this node nor the leader has a `backup_target`, and in a test copy. */
+  target?: BackupTarget | null;
+}
+
+/** The state of a backup target. */
+export interface BackupTarget {
+  /** The target has every change that was acknowledged before this time (RFC 3339). */
+  complete_at?: string | null;
+  /** The cause of the current failure, for people. `null` once the target works again. */
+  error?: string | null;
+  /** `ok`, `warn` or `fail`, as in `conclave doctor`. */
+  health: string;
+  /** The newest full backup in the target. */
+  last_full_backup?: FullBackup | null;
+  /** The newest gap within the retention. */
+  last_gap?: BackupGap | null;
+  /** The bucket or directory. Empty if its settings cannot be used. */
+  location: string;
+  /**
+   * The newest point that can be restored. `null` before the first full backup, and until the target has been
+   * reached.
+   */
+  newest?: BackupPoint | null;
+  /** The oldest point that can be restored. */
+  oldest?: BackupPoint | null;
+  /**
+   * The age of the oldest change that is not stored, or 0. It also grows while the leader is silent. Without
+   * `newest`, more may be lost.
+   */
+  unstored_age_ms: number;
+}
+
 export interface Binding {
   /** When it was created (RFC 3339). */
   created_at: string;
@@ -1532,6 +1581,16 @@ export interface FirstAdmin {
   link?: string;
   /** The name that the user signs in with. */
   username: string;
+}
+
+/** A full backup in a target. */
+export interface FullBackup {
+  /** When it was saved (RFC 3339). */
+  created_at: string;
+  /** The revision of the data. */
+  revision: number;
+  /** Its size in bytes. */
+  size_bytes: number;
 }
 
 export interface GetSigningKeysResponse {
@@ -3873,6 +3932,8 @@ export interface PendingWork {
   directories_without_key: number;
   /** The first five of them, as `ACCOUNT/NAME`. */
   first_directories: string[];
+  /** Whether the cluster is a test copy, in which nobody needs to act on these. */
+  is_test_copy: boolean;
   /** The number of webhooks that are still paused after a restore. */
   paused_webhooks: number;
   /** The number of applications with provisioned users that are disabled, paused, or sent only removals. */
@@ -6023,6 +6084,11 @@ export interface RestoreAccountQuery {
   dry_run?: boolean;
   /** Users and service accounts that are disabled or deleted now are disabled afterwards. */
   keep_disabled?: boolean;
+  /**
+   * If the account is new to the cluster, keeps its API keys, client secrets, federated credentials and app
+   * passwords, including those that were revoked after the backup.
+   */
+  keep_api_keys?: boolean;
   /** The IDs of deleted identity providers to restore with their identities, separated by commas. */
   providers?: string;
 }
