@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use crate::root;
 
 /// Where a comparison may stand that looks like one of a secret: file, what the line holds, why.
-const COMPARED: [(&str, &str, &str); 18] = [
+const COMPARED: [(&str, &str, &str); 19] = [
     ("auth/cache.rs", "entry.token", "keyed hashes of whole tokens, which nobody can steer"),
     ("domain/audit/", "", "the chain is shown to its readers"),
     ("cli/audit/verify.rs", "", "the chain is shown to its readers"),
@@ -27,6 +27,7 @@ const COMPARED: [(&str, &str, &str); 18] = [
     ("import/export/round_trip.rs", "", "a test"),
     ("fuzzing", "", "targets of fuzzing"),
     ("client/", "", "what a client holds is its own"),
+    ("target/audit_files.rs", "hash == next.previous", "the hashes of an audit chain are public"),
     (
         "auth/join_token.rs",
         "check_of(content) != check",
