@@ -242,10 +242,10 @@ impl Census {
                     Forecast::Updated => preview.updated.add(example),
                     Forecast::Reactivated => preview.reactivated.add(example),
                     Forecast::Held(HoldReason::Match | HoldReason::UncheckedCreation) => {
-                        preview.held_matches.add(example)
+                        preview.held_matches.add(example);
                     }
                     Forecast::Held(HoldReason::Reactivation | HoldReason::RestoredCreation) => {
-                        preview.held_reactivations.add(example)
+                        preview.held_reactivations.add(example);
                     }
                 }
 
