@@ -1,5 +1,8 @@
 """Restores of one account, of one history among several, as a test copy, and with other keys."""
 
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+
 from machines import start_nodes, stop_nodes
 from scenario import Scenario, list_groups
 from tenant import Tenant
@@ -74,6 +77,51 @@ class Restores(Scenario):
         self.expect_all_restored(load)
         self.restore("--to", str(revision), machine=with_both_keys)
         self.assertIn("not in the key file", outdated.run("backup", "restore", self.target, succeeds=False))
+
+    def test_a_full_backup_repairs_an_emptied_bucket(self):
+        self.start_cluster(1)
+        groups = list_groups(self.tenant)
+        for name in self.bucket.list_names(self.prefix):
+            self.bucket.call("DELETE", name)
+
+        wait_for("another full backup", lambda: self.nodes[0].read_metric("backup_saved_total"), 2)
+        self.destroy_cluster()
+        self.assertEqual(list_groups(self.restore()), groups)
+
+    def test_a_data_directory_that_was_rolled_back_is_another_history(self):
+        self.start_cluster(1)
+        (node,) = self.nodes
+        stop_nodes(node)
+        earlier = shutil.copytree(node.data, self.directory / "earlier")
+        start_nodes(node)
+        original = self.store_marker()
+        stop_nodes(node)
+
+        shutil.rmtree(node.data)
+        shutil.move(earlier, node.data)
+        start_nodes(node)
+        self.tenant.create_group("Forked")
+        wait_for("the fork's full backup", lambda: node.read_metric("backup_saved_total"), 1)
+        stop_nodes(node)
+
+        self.assertIn("--history", self.create_machine().run("backup", "restore", self.target, succeeds=False))
+        restored = [list_groups(self.restore("--history", history["history"])) for history in self.list_histories()]
+        self.assertCountEqual([groups & {original, "Forked"} for groups in restored], [{original}, {"Forked"}])
+
+    def test_audit_records_that_were_archived_after_the_full_backup_are_restored(self):
+        self.start_cluster(1)
+        with ThreadPoolExecutor(16) as pool:
+            list(pool.map(self.tenant.create_group, (f"team-{number}" for number in range(3_200))))
+        wait_for("an archived file", lambda: any(self.nodes[0].data.rglob(f"*{self.tenant.id}*")))
+        self.store_marker()
+        self.store_marker()
+        self.destroy_cluster()
+
+        machine = self.create_machine()
+        self.restore(machine=machine)
+        self.assertTrue(any(machine.data.rglob(f"*{self.tenant.id}*")))
+        machine.run("audit", "export", "--account", self.tenant.id, "--out", "audit")
+        self.assertIn(", 1 to ", machine.run("audit", "verify", "audit"))
 
     def change_keys(self, command):
         self.nodes[0].run("keys", command)
