@@ -116,7 +116,7 @@ if [ $# -gt 0 ] && [ "$*" != plot ]; then
     PATH=$opa/bin:$PATH
   fi
   if runs backup && ! command -v minio > /dev/null; then
-    package=minio-server=2025.01.20.14.49.07
+    package='minio-server=2025.01.20.14.49.07'
     minio=$here/target/${package/=/-}
     [ -x "$minio/bin/minio" ] || micromamba create -y -q -p "$minio" --override-channels -c conda-forge "$package"
     PATH=$minio/bin:$PATH
