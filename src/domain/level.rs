@@ -169,7 +169,7 @@ pub const LIST_IDS: u32 = 8;
 pub const INVITATION_END_DATES: u32 = 8;
 /// Who granted operator rights.
 pub const OPERATOR_GRANTORS: u32 = 8;
-/// An account that is restored into another cluster can keep its API keys.
+/// An account that is restored into another cluster can keep its API keys. One that a restore reopens loses them.
 pub const RESTORED_API_KEYS: u32 = 8;
 
 /// The feature level of the cluster.

@@ -9,7 +9,7 @@
 //! | users, passwords, roles, settings, names | as in the backup | as in the backup |
 //! | password and address after a takeover or a new LDAP password | as in the backup | as in the cluster, see `revoked.rs` |
 //! | sessions and their refresh tokens | none | those live in both, as in the cluster; none of browsers or applications |
-//! | API keys, keys of subjects | none, unless the operator keeps them | those that exist in both, as in the cluster |
+//! | API keys, keys of subjects | none, unless the operator keeps them | those in both, as in the cluster; see `reopening.rs` |
 //! | the key that owns an account | as in the backup | as in the cluster |
 //! | its recovery secret | none | as in the cluster |
 //! | lockouts | as in the backup | as in the cluster, for users that exist there |
@@ -56,6 +56,7 @@ mod issuer;
 mod merge;
 mod pending;
 pub(crate) mod present;
+mod reopening;
 mod report;
 mod revoked;
 mod rewind;
@@ -102,6 +103,8 @@ pub use rewind::{Rewind, Rewound, rewind};
 use staged::{Backup, part_key};
 pub(crate) use steps::{Progress, passes_gate};
 pub use steps::{RestoreCommand, Running, find_running};
+#[cfg(test)]
+pub(crate) use terms::ApiKeys;
 pub use terms::RestoreOptions;
 pub(crate) use terms::Terms;
 
@@ -560,6 +563,10 @@ fn forget(rows: &mut dyn Rows, account: AccountId, restore: &Restore) -> Result<
         tables::RESTORE_PART.delete(rows, &part_key(account, number));
     }
     Ok(())
+}
+
+fn is_of_api_keys(table: u8) -> bool {
+    API_KEY_TABLES.contains(&table) || API_KEY_INDEXES.contains(&table)
 }
 
 /// Returns their number.

@@ -14,8 +14,8 @@ use uuid::Uuid;
 
 use super::end_dates::EndDates;
 use super::revoked::Revoked;
-use super::terms::{CopiedRows, RestoreOptions, Terms, copy_provider};
-use super::{API_KEY_INDEXES, API_KEY_TABLES, below, is_needed, is_of_trail};
+use super::terms::{ApiKeys, CopiedRows, RestoreOptions, Terms, copy_provider};
+use super::{below, is_needed, is_of_api_keys, is_of_trail, reopening};
 use crate::account::{self, Account, Owner};
 use crate::directory::restore::Sides;
 use crate::effective::grantor;
@@ -150,10 +150,11 @@ impl Merge<'_> {
             };
             mode.is_known &= !is_foreign && replaced.is_none_or(|replaced| replaced.is_known);
 
-            // A cluster that has the account knows which keys were revoked.
-            let keeps_api_keys = options.keeps_api_keys && !mode.is_known;
-            let mut terms = Terms { is_foreign, keeps_api_keys, ..Terms::default() };
+            let mut terms = Terms { is_foreign, ..Terms::default() };
             if mode.is_known {
+                terms.api_keys =
+                    reopening::decide_api_keys(self.now, self.backup, self.account, options, replaced)?;
+
                 let deleted = options.find_deleted(self.now, self.backup, self.account)?;
                 for provider in &deleted {
                     providers.extend(copy_provider(self.backup, self.account, provider)?);
@@ -164,6 +165,9 @@ impl Merge<'_> {
                     .providers
                     .extend(replaced.iter().flat_map(|old| &old.terms).flat_map(|old| old.providers.clone()));
                 terms.providers.extend(deleted.iter().map(Provider::reference));
+            } else if options.keeps_api_keys {
+                // Only here: a cluster that has the account knows which keys were revoked.
+                terms.api_keys = ApiKeys::Saved;
             }
             mode.terms = Some(terms);
         }
@@ -299,6 +303,9 @@ impl Merge<'_> {
                 writes.extend(revoked.index_logins(table.tag, value.as_deref())?);
                 writes.extend(end_dates.index((table.tag, rest), value.as_deref())?);
                 writes.extend(end_dates.find_successor((table.tag, rest), &row, value.as_deref())?);
+            }
+            if mode.drops_api_keys() {
+                value = reopening::drop_credentials(table.tag, value)?;
             }
 
             let dropped = row.current.as_deref().filter(|_| table.tag == SESSION && value.is_none());
@@ -547,9 +554,12 @@ impl Mode {
         self.terms.as_ref().is_some_and(|terms| terms.is_foreign)
     }
 
+    pub(super) fn drops_api_keys(&self) -> bool {
+        self.terms.as_ref().is_some_and(|terms| terms.api_keys == ApiKeys::Dropped)
+    }
+
     fn takes_saved_keys(&self, table: u8) -> bool {
-        self.terms.as_ref().is_some_and(|terms| terms.keeps_api_keys)
-            && (API_KEY_TABLES.contains(&table) || API_KEY_INDEXES.contains(&table))
+        self.terms.as_ref().is_some_and(|terms| terms.api_keys == ApiKeys::Saved) && is_of_api_keys(table)
     }
 
     /// Whether the merge takes no row of this table from the backup.

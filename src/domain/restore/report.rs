@@ -8,7 +8,7 @@ use super::merge::Merge;
 use super::revoked::{Revoked, group_in, user_in};
 use super::staged::{Backup, Staged};
 use super::terms::{RestoreOptions, Terms};
-use super::{API_KEY_TABLES, RestoredRow, below, merge_at_once};
+use super::{API_KEY_TABLES, RestoredRow, below, merge_at_once, reopening};
 use crate::authority::Caller;
 use crate::binding::{BindingKey, Grantee};
 use crate::credential::tombstone;
@@ -25,7 +25,7 @@ use crate::{
 pub struct Report {
     /// Whether the cluster had nothing to compare the backup with. Then only `left_out` has items.
     pub is_new: bool,
-    /// Users, service accounts and applications that were disabled or deleted, and are enabled afterwards.
+    /// Users, service accounts and applications that were disabled or deleted, and are enabled afterwards. Also a closed account.
     pub enabled: Items,
     /// Who gets a group or a role back, which role a permission, and which resource a parent.
     pub regained: Items,
@@ -140,6 +140,11 @@ pub(super) fn compare(
     let mut report = Report { is_new: !is_known, ..Report::default() };
 
     if is_known {
+        let halted = super::steps::halted_mode(before, account)?;
+        if reopening::is_reopened(sides.before, backup, account, halted.as_ref())? {
+            report.enabled.add(describe_reopening(after, account));
+        }
+
         sides.compare_users(terms.as_ref(), at, &mut report)?;
         sides.compare_programs(&mut report)?;
         sides.list_regained(&mut report.regained)?;
@@ -150,10 +155,23 @@ pub(super) fn compare(
     Ok(report)
 }
 
+fn describe_reopening(after: &dyn Read, account: AccountId) -> Item {
+    // They stay only below level 8.
+    let detail = if has_api_keys(after, account) {
+        "was closed; its users regain access, and its API keys and client secrets work again"
+    } else {
+        "was closed; its users regain access, but it has no API keys, client secrets, federated credentials or app passwords"
+    };
+    Item::new("account", &account, account.as_str()).with(detail)
+}
+
+fn has_api_keys(rows: &dyn Read, account: AccountId) -> bool {
+    API_KEY_TABLES.into_iter().any(|table| rows.count(&below(account, table), 1) > 0)
+}
+
 /// What an account that is new to the cluster does not get, whether the backup has it or not.
 fn list_cluster_data(after: &dyn Read, account: AccountId, is_foreign: bool, left_out: &mut Items) {
-    let has_api_keys = API_KEY_TABLES.into_iter().any(|table| after.count(&below(account, table), 1) > 0);
-    let credentials = if has_api_keys {
+    let credentials = if has_api_keys(after, account) {
         "sessions and recovery codes"
     } else {
         "sessions, API keys, client secrets, federated credentials, app passwords and recovery codes"
@@ -321,7 +339,9 @@ impl Sides<'_> {
             if tables::OPENID_CLIENT.get(after, account, key)?.is_some_and(|row| row.value.keys != known.keys)
             {
                 let item = Item::new("application_keys", &known.id, known.name.as_str());
-                left_out.add(item.with("changed since the backup; set `jwks` or `jwks_uri` again"));
+                left_out.add(item.with(
+                    "changed since the backup, or the account was closed; set `jwks` or `jwks_uri` again",
+                ));
             }
             Ok(())
         })?;

@@ -6,7 +6,7 @@
 //! |---|---|---|
 //! | rows of the cluster: operators, slugs, URL, SMTP server, feature level | the newest | they grant access, or hold secrets |
 //! | an account that was created since | unchanged | it has no earlier state, and no restore erases an audit log |
-//! | an account that was closed since | open, without API keys | closing has revoked them |
+//! | an account that was closed since | open, without API keys | see `reopening.rs` |
 //! | a restore in steps, at either point | counts as finished | it was committed |
 //! | a halted one in the newest rows | replaced | it waits for that |
 
@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use super::report::compare;
-use super::{Report, RestoreOptions, WholeRestore, below, drop_api_keys, merge_at_once, steps};
+use super::{Report, RestoreOptions, WholeRestore, below, drop_api_keys, merge_at_once, reopening, steps};
 use crate::authority::Caller;
 use crate::leader_work::{self, Work};
 use crate::rows::overlay::{Changes, Overlay};
@@ -129,7 +129,8 @@ impl Rewind<'_> {
 
 fn rewind_account(context: &mut Context<'_>, to: &Rewind<'_>) -> Result<Option<Rewound>, Rejection> {
     let account = context.account;
-    if steps::halted_mode(context.rows, account)?.is_none() {
+    let halted = steps::halted_mode(context.rows, account)?;
+    if halted.is_none() {
         let finished = finish_restore(context, context.rows, context.revision)?;
         finished.commit(context.rows);
     }
@@ -138,19 +139,20 @@ fn rewind_account(context: &mut Context<'_>, to: &Rewind<'_>) -> Result<Option<R
     let finished = finish_restore(context, to.earlier, to.earlier_revision)?;
     let earlier = Overlay { base: to.earlier, changes: &finished, revision: to.earlier_revision };
 
-    let Some(current) = account::find(&Ungated(context.rows), account)? else { return Ok(None) };
-    let Some(saved) = account::find(&earlier, account)? else { return Ok(Some(Rewound::Newer)) };
-    let reopens = saved.value.is_open() && !current.value.is_open();
+    if account::find(&Ungated(context.rows), account)?.is_none() {
+        return Ok(None);
+    }
+    if account::find(&earlier, account)?.is_none() {
+        return Ok(Some(Rewound::Newer));
+    }
+
+    let reopens = reopening::is_reopened(&Ungated(context.rows), &earlier, account, halted.as_ref())?;
     if reopens && to.options.keeps_disabled {
         return Ok(Some(Rewound::KeptClosed));
     }
 
-    let Some(report) = merge_account(context, &earlier, to)? else { return Ok(None) };
-    if reopens {
-        drop_api_keys(context.rows, account)?;
-        return Ok(Some(Rewound::Reopened(report)));
-    }
-    Ok(Some(Rewound::Restored(report)))
+    let Some(report) = merge_account(context, &earlier, to, reopens)? else { return Ok(None) };
+    Ok(Some(if reopens { Rewound::Reopened(report) } else { Rewound::Restored(report) }))
 }
 
 /// What the remaining steps of the account's restore change in `base`.
@@ -168,6 +170,7 @@ fn merge_account(
     context: &mut Context<'_>,
     earlier: &dyn Read,
     to: &Rewind<'_>,
+    reopens: bool,
 ) -> Result<Option<Report>, Rejection> {
     let account = context.account;
     let before: &dyn Read = &*context.rows;
@@ -184,6 +187,11 @@ fn merge_account(
         let why = "the account was replaced by that of another cluster, so its revocations are unknown";
         return Err(Rejection::invalid("to", why));
     }
+    // Below level 8, the merge keeps them, as older nodes do.
+    if reopens && !mode.drops_api_keys() {
+        drop_api_keys(trial.rows, account)?;
+    }
+
     let whole =
         WholeRestore { id: RestoreId::new(Uuid::nil()), parts: 0, rows: 0, backup: to.earlier_revision };
     steps::record(&mut trial, whole, &mode)?;

@@ -28,7 +28,6 @@ pub struct RestoreOptions {
 /// The decisions of a restore that has begun at [`level::GUARDS`] or later. An earlier one has none, and keeps the
 /// rules of its release to its end.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(clippy::struct_excessive_bools, reason = "a stored type")]
 pub(crate) struct Terms {
     pub(crate) keeps_disabled: bool,
     /// The deleted providers that come back.
@@ -37,9 +36,21 @@ pub(crate) struct Terms {
     pub(crate) is_foreign: bool,
     /// Whether a restore in steps has stopped, and waits for the one that replaces it.
     pub(crate) is_halted: bool,
-    /// Stored only if set, so that older nodes write the same bytes.
-    #[serde(deserialize_with = "added", skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) keeps_api_keys: bool,
+    /// The default is not stored, so that older nodes write the same bytes.
+    #[serde(deserialize_with = "added", skip_serializing_if = "is_default")]
+    pub(crate) api_keys: ApiKeys,
+}
+
+/// Which API keys and similar credentials the account has afterwards. New variants go at the end.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum ApiKeys {
+    /// Those that both the cluster and the backup have.
+    #[default]
+    InBoth,
+    /// Those of the backup.
+    Saved,
+    /// None, because the account was closed.
+    Dropped,
 }
 
 impl RestoreOptions {
@@ -101,7 +112,7 @@ impl Terms {
     pub(super) fn describe(&self) -> String {
         let mut parts = Vec::new();
         parts.extend(self.keeps_disabled.then(|| "keep disabled".to_owned()));
-        parts.extend(self.keeps_api_keys.then(|| "keep API keys".to_owned()));
+        parts.extend((self.api_keys == ApiKeys::Saved).then(|| "keep API keys".to_owned()));
         parts.extend(self.providers.iter().map(|provider| format!("identity-provider/{}", provider.id)));
         parts.join(", ")
     }
@@ -129,4 +140,8 @@ pub(super) fn copy_provider(
 
     let with_value = |key: Vec<u8>| backup.get(&key).map(|row| (key, row.value.to_vec()));
     Ok(keys.into_iter().filter_map(with_value).collect())
+}
+
+fn is_default<V: Default + PartialEq>(value: &V) -> bool {
+    *value == V::default()
 }

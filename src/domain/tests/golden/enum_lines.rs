@@ -13,6 +13,7 @@ use super::{
 use crate::Rejection;
 use crate::mail::text::TextKind;
 use crate::operator::Rights;
+use crate::restore::ApiKeys;
 
 pub(super) fn lines() -> String {
     let mut text = String::new();
@@ -144,6 +145,7 @@ fn access_lines(text: &mut String) {
     variants_of("SessionSelection", &purges::selections(), text);
     variants_of("VoidRange", &purges::ranges(), text);
     variants_of("EndDateCommand", &end_dates::commands(), text);
+    variants_of("RestoredApiKeys", &[ApiKeys::InBoth, ApiKeys::Saved, ApiKeys::Dropped], text);
     variants_of("RevocationSweep", &openid::revocation_sweeps(), text);
     variants_of("Source", &access::sources(), text);
     variants_of("Destination", &access::destinations(), text);

@@ -14,7 +14,7 @@ use crate::key::KeyState;
 use crate::level::LEVEL;
 use crate::membership::Membership;
 use crate::operator::Rights;
-use crate::restore::{Cursor, Progress, Restore, RestorePart, Terms, WholeRestore};
+use crate::restore::{ApiKeys, Cursor, Progress, Restore, RestorePart, Terms, WholeRestore};
 use crate::rows::{is_row, prefix_of, tables};
 use crate::testing::MemoryRows;
 
@@ -302,8 +302,13 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     tables::RESTORE_PROGRESS.put(rows, b"account", &progress).unwrap();
     put("RESTORE_PROGRESS", rows, text);
     let providers = vec![federation::provider().reference()];
-    let terms =
-        Terms { keeps_disabled: true, providers, is_foreign: false, is_halted: true, keeps_api_keys: false };
+    let terms = Terms {
+        keeps_disabled: true,
+        providers,
+        is_foreign: false,
+        is_halted: true,
+        api_keys: ApiKeys::InBoth,
+    };
     tables::RESTORE_TERMS.put(rows, b"account", &terms).unwrap();
     put("RESTORE_TERMS", rows, text);
     tables::SIGN_UP.put(rows, &[], &setup::SIGN_UP).unwrap();

@@ -4,16 +4,22 @@ use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 
-use super::pools::{ACCOUNTS, account};
+use super::pools::{ACCOUNTS, account, service, session, user};
 use super::restores::{accepted, backup, check_restored, execute, restore, steps_up_to};
 use super::stepped_restores::{commit, drain, stage, without};
 use super::steps::Step;
 use super::world::World;
-use super::{config, indexes, trail};
-use crate::restore::{Renewal, RestoreCommand, RestoreOptions, RestoredRow, Rewind, Rewound, renew, rewind};
-use crate::rows::{RestoreRule, check_available, tables};
+use super::{config, directories, indexes, trail};
+use crate::openid::OpenIdCommand;
+use crate::openid::client::{ClientId, ClientKeys, ClientSetting, ClientType, NewClient};
+use crate::restore::{
+    NewPart, Renewal, RestoreCommand, RestoreOptions, RestoredRow, Rewind, Rewound, WholeRestore, preview,
+    renew, rewind,
+};
+use crate::rows::{RestoreRule, Ungated, check_available, is_row, tables};
+use crate::service::NewServiceAccount;
 use crate::testing::MemoryRows;
-use crate::{AccountId, Action, Actor, RestoreId, operator};
+use crate::{AccountId, Action, Actor, Label, Principal, RestoreId, UserName, level, operator};
 
 fn play(world: &mut World, steps: &[Step]) -> MemoryRows {
     for step in steps {
@@ -71,6 +77,30 @@ fn restore_with_api_keys(
     is_done
 }
 
+/// Closes the first account, with the keys of a service account, a SCIM client and an application. Returns the rows before that.
+fn close_with_keys(world: &mut World) -> MemoryRows {
+    let of = account(0);
+    let root = Actor::SignedIn { principal: Principal::User(user(0)), session: session(0) };
+    world.must(of, &root, directories::create(directories::FIRST));
+
+    let name = UserName::parse("robot").unwrap();
+    let new =
+        NewServiceAccount { id: service(0), name, roles: Vec::new(), key: directories::key(0), client: None };
+    world.must(of, &Actor::System, Action::CreateServiceAccount(new));
+
+    let id = ClientId::parse("keyed").unwrap();
+    let settings = vec![
+        ClientSetting::Name(Label::parse("Keyed").unwrap()),
+        ClientSetting::Keys(ClientKeys::Inline("{}".to_owned())),
+    ];
+    let new = NewClient { id, client_type: ClientType::Confidential, settings, secret: None };
+    world.must(of, &Actor::System, Action::OpenId(OpenIdCommand::CreateClient(new)));
+
+    let earlier = world.rows.clone();
+    world.must(of, &Actor::System, Action::DeleteUser { user: user(0) });
+    earlier
+}
+
 proptest! {
     #![proptest_config(config())]
 
@@ -118,12 +148,10 @@ proptest! {
 
         let mut running = newest.clone();
         if restore(&mut running, world.at, of, &backup(&earlier, of)).is_ok() {
-            let outcomes = go_back(&mut world, &earlier, Some(of), false);
+            go_back(&mut world, &earlier, Some(of), false);
             check_restored(&newest, &world.rows, of, world.at);
-            if !matches!(outcomes.get(&of), Some(Rewound::Reopened(_))) {
-                prop_assert_eq!(list_data(&world.rows, of), list_data(&running, of));
-                prop_assert_eq!(list_api_keys(&world.rows, of), list_api_keys(&running, of));
-            }
+            prop_assert_eq!(list_data(&world.rows, of), list_data(&running, of));
+            prop_assert_eq!(list_api_keys(&world.rows, of), list_api_keys(&running, of));
         }
     }
 
@@ -164,14 +192,90 @@ fn a_newer_account_stays_and_unchanged_ones_are_not_reported() {
 #[test]
 fn a_closed_account_reopens_unless_the_disabled_are_kept() {
     let of = account(0);
-    let mut world = World::new();
-    let earlier = world.rows.clone();
-    let user = crate::account::open_account(&earlier, of).unwrap().root().unwrap();
-    world.must(of, &Actor::System, Action::DeleteUser { user });
+    for level in [level::GUARDS, level::LEVEL] {
+        let mut world = World::new();
+        tables::LEVEL.put(&mut world.rows, &[], &level).unwrap();
+        let earlier = close_with_keys(&mut world);
 
-    assert_eq!(go_back(&mut world, &earlier, None, true)[&of], Rewound::KeptClosed);
-    assert!(matches!(go_back(&mut world, &earlier, None, false)[&of], Rewound::Reopened(_)));
-    assert!(crate::account::open_account(&world.rows, of).is_ok());
+        assert_eq!(go_back(&mut world, &earlier, None, true)[&of], Rewound::KeptClosed);
+        assert!(matches!(go_back(&mut world, &earlier, None, false)[&of], Rewound::Reopened(_)));
+        assert!(crate::account::open_account(&world.rows, of).is_ok());
+        assert!(list_api_keys(&world.rows, of).is_empty());
+    }
+}
+
+#[test]
+fn a_running_cluster_reopens_an_account_without_its_keys() {
+    let of = account(0);
+    for rows_per_step in [None, Some(3)] {
+        let mut world = World::new();
+        let saved = backup(&close_with_keys(&mut world), of);
+
+        let report = preview(&world.rows, of, world.at, saved.clone(), &RestoreOptions::default()).unwrap();
+        assert!(report.enabled.items[0].detail.contains("no API keys"), "{report:?}");
+        assert!(restore_with_api_keys(&mut world, of, &saved, rows_per_step));
+
+        assert!(crate::account::open_account(&world.rows, of).is_ok());
+        assert!(list_api_keys(&world.rows, of).is_empty());
+        let client = tables::OPENID_CLIENT.get(&world.rows, of, b"keyed").unwrap().unwrap();
+        assert_eq!(client.value.keys, ClientKeys::None);
+        indexes::check(&world);
+    }
+}
+
+#[test]
+fn a_running_cluster_keeps_an_account_closed_with_the_disabled() {
+    let of = account(0);
+    for rows_per_step in [None, Some(3)] {
+        let mut world = World::new();
+        let saved = backup(&close_with_keys(&mut world), of);
+        let whole = stage(&mut world.rows, world.at, of, &saved);
+        let options = RestoreOptions { keeps_disabled: true, ..RestoreOptions::default() };
+
+        let rejection = preview(&world.rows, of, world.at, saved, &options).unwrap_err();
+        assert!(rejection.to_string().contains("stays closed"), "{rejection}");
+
+        let action = Action::Restore(RestoreCommand::complete(whole, options, rows_per_step));
+        assert_eq!(world.rows.apply(world.at, &execute(of, action)).err(), Some(rejection));
+        assert!(!crate::account::find(&world.rows, of).unwrap().unwrap().value.is_open());
+    }
+}
+
+#[test]
+fn below_level_8_a_reopened_account_has_its_keys_and_the_report_says_so() {
+    let of = account(0);
+    let mut world = World::new();
+    tables::LEVEL.put(&mut world.rows, &[], &level::GUARDS).unwrap();
+    let earlier = close_with_keys(&mut world);
+    let mut saved = backup(&earlier, of);
+    saved.retain(|row| is_row(&row.key, &row.value, level::GUARDS));
+
+    let report = preview(&world.rows, of, world.at, saved.clone(), &RestoreOptions::default()).unwrap();
+    restore(&mut world.rows, world.at, of, &saved).unwrap();
+
+    assert!(report.enabled.items[0].detail.contains("work again"), "{report:?}");
+    assert_eq!(list_api_keys(&world.rows, of), list_api_keys(&earlier, of));
+}
+
+#[test]
+fn a_restore_that_replaces_a_reopening_drops_the_keys_too() {
+    let of = account(0);
+    let mut world = World::new();
+    let earlier = close_with_keys(&mut world);
+    let whole = stage(&mut world.rows, world.at, of, &backup(&earlier, of));
+    world.rows.apply(world.at, &commit(of, &whole, 1)).unwrap();
+    while !crate::account::find(&Ungated(&world.rows), of).unwrap().unwrap().value.is_open() {
+        world.must(of, &Actor::System, Action::Restore(RestoreCommand::Continue));
+    }
+    world.must(of, &Actor::System, Action::Restore(RestoreCommand::Replace { id: whole.id }));
+    assert!(!list_api_keys(&world.rows, of).is_empty());
+
+    let part = NewPart { id: whole.id, number: 0, rows: backup(&earlier, of) };
+    world.must(of, &Actor::System, Action::Restore(RestoreCommand::Stage(part)));
+    world.rows.apply(world.at, &commit(of, &WholeRestore { parts: 1, ..whole }, 50)).unwrap();
+    drain(&mut world.rows, world.at, of);
+
+    assert!(list_api_keys(&world.rows, of).is_empty());
 }
 
 #[test]
