@@ -161,6 +161,7 @@ impl Node {
         let forwards = leader.clone();
         let settings = app_settings(config, &cluster, breached.map(Arc::new));
         let app = Arc::new(App::new(cluster.clone(), leader, hasher, keyring, settings, clock)?);
+        app.isolate_traces();
 
         forwards.serve(Arc::new(NodeRequestHandler(Arc::downgrade(&app))));
         cluster.set_enrol_handler(Arc::new(EnrolmentHandler(Arc::downgrade(&app))));
@@ -294,6 +295,7 @@ async fn watch_over(
         loop {
             match app.open_secrets(ATTEMPT_TIMEOUT).await {
                 Ok(()) => {
+                    app.isolate_traces();
                     match &admin {
                         Some(bootstrap) => admin::make(&app, bootstrap).await,
                         None if founds => admin::offer(&app).await,

@@ -25,7 +25,7 @@ use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 
 use crate::config::{Config, LogFormat};
-pub use export::{ExportStats, stats as export_stats};
+pub use export::{ExportStats, restrict_export, stats as export_stats};
 use lines::Named;
 pub use queue::LogOutput;
 use queue::LogQueue;

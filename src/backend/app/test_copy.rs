@@ -48,6 +48,13 @@ impl App {
         test_copy::is_active(&self.cluster.view())
     }
 
+    /// Keeps the traces of a test copy away from production's collector. A node that joins must repeat this once it has rows.
+    pub fn isolate_traces(&self) {
+        if self.is_test_copy() {
+            crate::telemetry::restrict_export(&self.settings().test_copy_allow);
+        }
+    }
+
     /// Logs what a test copy does differently, if this is one.
     pub fn warn_of_test_copy(&self) {
         if self.is_test_copy() {

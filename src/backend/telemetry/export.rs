@@ -21,6 +21,7 @@
 use std::future::pending;
 use std::hash::{BuildHasher, RandomState};
 use std::io;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -48,7 +49,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use super::trace;
-use crate::config::Otlp;
+use crate::config::{ListedHost, Otlp};
 
 /// Capacity of the queue. Spans beyond it are dropped and counted.
 const QUEUE: usize = 4096;
@@ -83,6 +84,14 @@ pub struct ExportStats {
 static EXPORTED: AtomicU64 = AtomicU64::new(0);
 static DROPPED: AtomicU64 = AtomicU64::new(0);
 static FAILED: AtomicU64 = AtomicU64::new(0);
+
+/// Set only in a test copy. The export starts before the rows are read.
+static ALLOWED: OnceLock<Vec<ListedHost>> = OnceLock::new();
+
+/// From now on, this process exports spans only if its collector is one of these hosts.
+pub fn restrict_export(allowed: &[ListedHost]) {
+    ALLOWED.get_or_init(|| allowed.to_vec());
+}
 
 /// Returns the numbers so far.
 pub fn stats() -> ExportStats {
@@ -276,7 +285,13 @@ impl Collector {
     async fn send(&self, body: Bytes) -> Result<u64, Refused> {
         let lost = |error: io::Error| Refused::ForNow(error, None);
         let host = self.url.host().unwrap_or_default().trim_matches(['[', ']']);
-        let stream = TcpStream::connect((host, self.url.port_u16().unwrap_or(80))).await.map_err(lost)?;
+        let port = self.url.port_u16().unwrap_or(80);
+        if ALLOWED.get().is_some_and(|allowed| !allowed.iter().any(|entry| entry.matches(host, port))) {
+            let why = "this cluster is a test copy, and the collector is not in `test_copy_allow`";
+            return Err(Refused::ForGood(io::Error::other(why)));
+        }
+
+        let stream = TcpStream::connect((host, port)).await.map_err(lost)?;
         let (mut sender, connection) =
             http1::handshake(TokioIo::new(stream)).await.map_err(|error| lost(io::Error::other(error)))?;
         let authority = self.url.authority().map_or("", |authority| authority.as_str());

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::io::ErrorKind;
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 
 use conclave::auth::kek::Kek;
@@ -225,19 +227,27 @@ async fn a_damaged_segment_is_named_and_its_loss_must_be_accepted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_test_copy_writes_nothing_to_the_target() {
+async fn a_test_copy_writes_nothing_to_the_target_or_the_collector() {
     let mut production = Production::start().await;
     production.destroy().await;
     let before = read_objects(Path::new(&production.target));
-    let settings = fs::read_to_string(&production.spare).unwrap();
+    let collector = TcpListener::bind("127.0.0.1:0").unwrap();
+    collector.set_nonblocking(true).unwrap();
+    let settings = format!(
+        "otlp_endpoint = 'http://{}'\notlp_sample_ratio = '1'\n{}",
+        collector.local_addr().unwrap(),
+        fs::read_to_string(&production.spare).unwrap()
+    );
     fs::write(&production.spare, format!("backup_target = '{}'\n{settings}", production.target)).unwrap();
 
     assert_eq!(told(&production.command("restore", &["--test-copy"]))["test_copy"], true);
     let mut node = production.start_spare().await;
-    // A graceful stop would store the sign-in.
+    refused(&production.command("check", &[]), "is a test copy");
+    // A graceful stop would store the sign-in, and export its spans.
     drop(node.child.stdin.take());
     eventually("the copy stops", async || node.child.try_wait().unwrap()).await;
 
+    assert_eq!(collector.accept().unwrap_err().kind(), ErrorKind::WouldBlock);
     assert!(read_objects(Path::new(&production.target)).iter().eq(&before));
 }
 

@@ -6,14 +6,17 @@ use std::path::Path;
 use serde_json::{Value, json};
 
 use super::{OpenTarget, open_storage, progress};
-use crate::Failure;
 use crate::app::backups::target::{History, TargetError, Verified};
 use crate::clock::rfc3339;
 use crate::config::Config;
 use crate::terminal::{counted, note, printable, size};
+use crate::{Failure, operator};
 
 pub(crate) async fn check(config: &Config, location: Option<&Path>, as_json: bool) -> Result<(), Failure> {
     let storage = open_storage(config, location)?;
+    if is_test_copy(config).await {
+        return Err("this cluster is a test copy, which writes to no backup target: `conclave backup list` only reads".into());
+    }
     storage.check().await?;
 
     if as_json {
@@ -22,6 +25,13 @@ pub(crate) async fn check(config: &Config, location: Option<&Path>, as_json: boo
         println!("{storage} is usable: this machine can write, read, list and delete there");
     }
     Ok(())
+}
+
+/// Only a running node can tell. The check must work without one, too.
+async fn is_test_copy(config: &Config) -> bool {
+    let Ok(response) = operator::ask(config, "GET", "/v1/cluster/reports").await else { return false };
+    operator::read::<Value>(&response)
+        .is_ok_and(|reports| reports.pointer("/pending/is_test_copy") == Some(&Value::Bool(true)))
 }
 
 pub(crate) async fn list(config: &Config, location: Option<&Path>, as_json: bool) -> Result<(), Failure> {
