@@ -11,6 +11,7 @@
 //! The files are only in the memory of one node: on disk they would be unsealed hashes. Each imported thing leaves a
 //! mark instead, so sending the same files again continues where the last import stopped.
 
+mod chosen_ids;
 mod definitions;
 mod end_dates;
 mod grants;
@@ -40,12 +41,15 @@ use crate::{
     AccountId, Context, ImportId, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, SessionId,
     Timestamp, audit, level, mail,
 };
+pub(crate) use chosen_ids::find_early_importers;
 pub use definitions::is_role_deleted;
 pub use end_dates::ImportedEndDates;
 pub use grants::may_copy_role;
 pub use marks::arrived_at;
 pub(crate) use marks::{UserMark, forget_user};
-pub use recognition::{is_known_only_by_id, is_known_only_without_id, is_renumbered, needs_password};
+pub use recognition::{
+    is_known_only_by_id, is_known_only_without_id, is_renumbered, is_same_person, needs_password,
+};
 pub use record::{
     DetailedRecord, Digests, EmailState, Entry, ImportedGrantee, ImportedUser, Record, Unstated,
 };

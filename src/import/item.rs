@@ -33,12 +33,15 @@ pub struct Position {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct User {
     pub position: Position,
     /// The ID at the source, as applications know it.
     pub id: Option<String>,
     /// Whether `id` is read only because of [`crate::Options::is_source_named`].
     pub has_list_id: bool,
+    /// Whether `id` may be a row number, and is read only because the table has passwords.
+    pub has_unproven_id: bool,
     /// Only for the format `conclave`, where `id` is a UUID: the ID at an earlier source.
     pub legacy_id: Option<String>,
     pub name: Option<String>,

@@ -81,6 +81,28 @@ pub fn is_known_only_by_id(
     Ok(!has_same_login && find_main_holder(rows, account, user)? != Some(mark.user))
 }
 
+/// For a record that [`is_known_only_by_id`]: whether its email address or its salted hash shows that it is about the ID's user.
+pub fn is_same_person(
+    rows: &dyn Read,
+    account: AccountId,
+    source: &Source,
+    new: &ImportedUser,
+    has_salted_hash: bool,
+) -> Result<bool, Rejection> {
+    let Some(id) = &new.source_id else { return Ok(false) };
+    let Some((_, mark)) = marks::resolve_user(rows, account, marks::id_key(source, id))? else {
+        return Ok(false);
+    };
+    if is_kept(mark.digests.email, new.digests.email) {
+        return Ok(true);
+    }
+
+    // The hash of an initial password may have been copied, so a user with one of the logins counts more.
+    let holder = find_main_holder(rows, account, new)?.or(user::find_as_written(rows, account, new.login())?);
+    let has_same_hash = has_salted_hash && is_kept(mark.digests.password, new.digests.password);
+    Ok(holder.map_or(has_same_hash, |holder| holder == mark.user))
+}
+
 /// Who has the record's username, or without one its email address.
 fn find_main_holder(
     rows: &dyn Read,

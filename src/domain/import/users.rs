@@ -5,7 +5,7 @@ use uuid::Uuid;
 use super::marks::{self, Key, UserMark};
 use super::report::{Part, Reason};
 use super::step::{Step, attempt, recoverable};
-use super::{Digests, EmailState, ImportedUser, Unstated, invitations, recognition};
+use super::{Digests, EmailState, ImportedUser, Unstated, chosen_ids, invitations, recognition};
 use crate::authority::permission;
 use crate::federation::identity::AddedBy;
 use crate::openid::{self, legacy_id};
@@ -59,6 +59,9 @@ impl Step<'_> {
             created_at: new.created_at.map_or(at, |then| then.min(at)),
             updated_at: at,
         };
+        if self.outcome.tally.created == 0 {
+            chosen_ids::record_cutoff(&mut self.context)?;
+        }
         user::store_new(&mut self.context, &user, new.password.clone())?;
         if new.is_disabled || user.created_at != at {
             marks::set_arrival(&mut self.context, id, at)?;

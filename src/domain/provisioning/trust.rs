@@ -7,6 +7,7 @@
 //! | a directory, or the cluster | yes |
 //! | anybody, if it is an email address that its owner or an identity provider has confirmed | yes |
 //! | any other administrator, or the user | no |
+//! | for an ID: an import from before [`level::EVIDENCE`] that is no longer kept | no |
 //!
 //! # Why not the authors of credentials
 //! They are forgotten once they cannot sign in as the user, and say nothing about attributes. They only stand in for a missing row,
@@ -63,6 +64,12 @@ pub fn is_match_trusted(
 
     let untrusted = find_untrusted(rows, account, &user)?;
     // A login can be the ID.
+    let has_login =
+        user.name.is_some() || (user.email.is_some() && !email::is_claimed(rows, account, &user)?);
+    let is_by_id = *source == Source::Id || (*source == Source::Login && !has_login);
+    if is_by_id && has_doubtful_importer(rows, account, &user)? {
+        return Ok(false);
+    }
     if *source == Source::Id || (*source == Source::Login && untrusted.has_id) {
         return Ok(!untrusted.has_id);
     }
@@ -246,6 +253,17 @@ fn may_have_imported(
 ) -> Result<bool, Rejection> {
     let arrival = import::arrived_at(rows, account, user.id)?.unwrap_or(user.created_at);
     Ok(authors.since <= arrival && tables::IMPORTED_USER.count(rows, account, &[], 1) > 0)
+}
+
+/// Whether an import from before [`level::EVIDENCE`] may have chosen the ID, and its author is unknown or not trusted.
+fn has_doubtful_importer(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+    let Some(importers) = import::find_early_importers(rows, account, user)? else { return Ok(false) };
+    for importer in &importers {
+        if !may_provision(rows, account, importer, None)? {
+            return Ok(true);
+        }
+    }
+    Ok(importers.is_empty())
 }
 
 fn is_caller_trusted(context: &Context<'_>) -> Result<bool, Rejection> {

@@ -14,6 +14,7 @@ pub(super) fn identify(cells: Cells<'_>) -> User {
         position: cells.row.position,
         id: read_id(cells),
         has_list_id: header.reads_any_id && may_be_row_number(cells),
+        has_unproven_id: has_unproven_id(cells),
         name: text::some(&cells.name(Field::Username)),
         email: text::some(if header.is_own { email } else { address(email) }),
         ..User::default()
@@ -65,6 +66,20 @@ pub(super) fn may_be_row_number(cells: Cells<'_>) -> bool {
     let id = text::whole_number(cells.text(Field::Id));
 
     is_list && !id.is_empty() && !has(Field::Id, Origin::Assigned) && !text::is_uuid(id)
+}
+
+/// A table with passwords usually comes from a database. But `7` or `R-0007` may still only number its rows.
+pub(super) fn has_unproven_id(cells: Cells<'_>) -> bool {
+    let header = cells.header;
+    let id = text::whole_number(cells.text(Field::Id));
+    let digits = id.bytes().filter(u8::is_ascii_digit).count();
+    let is_short = if digits == id.len() { id.trim_start_matches('0').len() < 10 } else { id.len() < 20 };
+
+    digits > 0
+        && is_short
+        && header.format.is_plain_table()
+        && header.column(Field::Id).is_some_and(|column| column.origin != Origin::Assigned)
+        && !may_be_row_number(cells)
 }
 
 /// Whether the IDs of these rows count up from 0 or 1, in any order.

@@ -156,8 +156,10 @@ impl Table<'_> {
                 let usual = field_at(&by_heading, index, rows);
                 let mut choices = list_choices(field, usual);
                 if usual == Field::Id
-                    && by_heading.reads_any_id
-                    && rows.iter().any(|row| logins::may_be_row_number(Cells::new(&by_heading, row)))
+                    && rows.iter().map(|row| Cells::new(&by_heading, row)).any(|cells| {
+                        logins::has_unproven_id(cells)
+                            || (by_heading.reads_any_id && logins::may_be_row_number(cells))
+                    })
                 {
                     offer_assigned_id(&mut choices, header.column_at(index));
                 }

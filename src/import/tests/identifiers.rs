@@ -35,3 +35,18 @@ fn the_principal_name_of_a_guest_is_no_email_address() {
     }
     assert_eq!(lines(format!("UPN,Username\n{guest},olu\n")), ["warn guest_without_email olu", "olu"]);
 }
+
+#[test]
+fn only_a_short_id_in_a_plain_table_with_passwords_is_unproven() {
+    for (heading, id, is_unproven) in [
+        ("password", "7", true),
+        ("password", "R-0007", true),
+        ("password", "000000000007", true),
+        ("password", "108234567890", false),
+        ("password", "0b0e7c1c-5f0e-4d55-9a43-1c2d3e4f5a6b", false),
+        ("encrypted_password", "7", false),
+    ] {
+        let read = read_all(&[format!("id,email,{heading}\n{id},a@x.io,{BCRYPT}\n")]);
+        assert_eq!(read.users()[0].has_unproven_id, is_unproven, "{heading} {id}");
+    }
+}

@@ -2,7 +2,7 @@
 
 use support::harness::World;
 
-use super::counts;
+use super::{HASH, NEW_HASH, counts};
 
 #[tokio::test]
 async fn a_future_expiry_is_counted_and_becomes_the_end_date() {
@@ -91,6 +91,38 @@ async fn only_an_assigned_id_renames_a_user() {
         assert!(account.report(&world, &import).await[0].starts_with("2 id_reused"));
 
         upload(row).field("columns", "ID=id").run().await;
+        assert_eq!(account.ask(&world, 1, "GET", "/users/olu").await.is(200).text("id"), ada);
+    }
+}
+
+#[tokio::test]
+async fn a_row_number_beside_a_password_needs_a_login_or_the_same_salted_hash() {
+    const UNSALTED: &str = "{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=";
+    let world = World::new();
+
+    for (first_hash, email, hash, is_renamed) in [
+        (HASH, "olu@example.com", NEW_HASH, false),
+        ("", "olu@example.com", "", false),
+        (UNSALTED, "olu@example.com", UNSALTED, false),
+        (HASH, "olu@example.com", HASH, true),
+        (HASH, "ada@example.com", NEW_HASH, true),
+    ] {
+        let account = world.account().await;
+        let upload = |row: &str| {
+            account
+                .import(&world, "source=hr&update=true")
+                .file("hr.csv", format!("ID,username,email,password_hash\n{row}\n"))
+        };
+        upload(&format!("1,ada,ada@example.com,{first_hash}")).run().await;
+        let ada = account.ask(&world, 1, "GET", "/users/ada").await.is(200).text("id");
+
+        let row = format!("1,olu,{email},{hash}");
+        let import = upload(&row).run().await;
+        if !is_renamed {
+            assert_eq!(counts(&import), [0, 0, 0, 1], "{row}");
+            assert!(account.report(&world, &import).await[0].starts_with("2 id_reused"));
+            upload(&row).field("columns", "ID=id").run().await;
+        }
         assert_eq!(account.ask(&world, 1, "GET", "/users/olu").await.is(200).text("id"), ada);
     }
 }

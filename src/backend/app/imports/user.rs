@@ -131,15 +131,27 @@ impl Screen<'_> {
         Ok(())
     }
 
-    /// No value shows that an ID is more than a row number. So unless its column is assigned, it renames nobody.
+    /// No value shows that an ID is more than a row number. So unless its column is assigned, it alone renames nobody.
     pub(super) fn may_be_another_person(&self, user: &User, new: &ImportedUser) -> Result<bool, Failure> {
-        Ok(user.has_list_id
-            && import::is_known_only_by_id(
-                &self.app.cluster.view(),
-                self.account,
-                &self.list_source()?,
-                new,
-            )?)
+        // Without a named source, `apply` skips a short number, and disables nobody: it may come from another system.
+        let is_left_to_apply = self.new.source_name.is_none()
+            && user
+                .id
+                .as_ref()
+                .is_some_and(|id| id.len() < 10 && id.bytes().all(|byte| byte.is_ascii_digit()));
+        let needs_proof = user.has_list_id || (user.has_unproven_id && !is_left_to_apply);
+        if !needs_proof {
+            return Ok(false);
+        }
+
+        let source = self.list_source()?;
+        let view = self.app.cluster.view();
+        if !import::is_known_only_by_id(&view, self.account, &source, new)? {
+            return Ok(false);
+        }
+
+        let has_salted_hash = user.password.as_ref().is_some_and(hash::is_salted);
+        Ok(user.has_list_id || !import::is_same_person(&view, self.account, &source, new, has_salted_hash)?)
     }
 
     fn list_source(&self) -> Result<Source, Rejection> {

@@ -1,5 +1,6 @@
 //! The life of an import: its steps, its end and its expiry. Also the IDs that it gives, and its updates.
 
+mod chosen_ids;
 mod cost;
 mod end_dates;
 mod guards;

@@ -114,7 +114,7 @@ fn an_imported_id_is_trusted_only_if_its_author_is() {
             Ok(is_trusted)
         );
 
-        // The last release has left only the authors and a mark.
+        // The last release has left only the authors and a mark, and neither names a trusted importer.
         let mark = UserMark {
             user: id,
             is_matched: false,
@@ -130,10 +130,7 @@ fn an_imported_id_is_trusted_only_if_its_author_is() {
         tables::UNTRUSTED_VALUES.set(&mut stage.rows, stage.account, &key, None).unwrap();
         tables::IMPORT_ARRIVAL.put(&mut stage.rows, stage.account, &key, &stage.at).unwrap();
         tables::IMPORTED_USER.put(&mut stage.rows, stage.account, &key, &mark).unwrap();
-        assert_eq!(
-            provisioning::is_match_trusted(&stage.rows, stage.account, id, &Source::Id),
-            Ok(is_trusted)
-        );
+        assert_eq!(provisioning::is_match_trusted(&stage.rows, stage.account, id, &Source::Id), Ok(false));
     }
 }
 
