@@ -151,18 +151,6 @@ pub fn form_name(password: &Password) -> &'static str {
     }
 }
 
-/// Whether this is a stored form that differs for two people with the same password.
-pub fn is_salted(password: &Password) -> bool {
-    let Password::Hash(text) = password else { return false };
-    Hash::parse(text.text()).is_ok_and(|hash| match hash {
-        Hash::Bcrypt { .. } | Hash::ShaCrypt { .. } => true,
-        Hash::Yescrypt { .. } => !text.text().contains("$$"),
-        Hash::Argon2(parts) | Hash::Wrapped { outer: parts, .. } => !parts.salt.is_empty(),
-        Hash::Scrypt(scrypt) | Hash::Firebase { scrypt, .. } => !scrypt.salt.is_empty(),
-        Hash::Pbkdf2 { salt, .. } => !salt.is_empty(),
-    })
-}
-
 /// Names a key by its content, so that the same file gives the same hashes again. The ID is short, because it is stored
 /// in clear and should say little about the key.
 fn key(bytes: &[u8]) -> HashKey {

@@ -24,6 +24,9 @@ pub(crate) fn find_early_importers(
     if tables::IMPORT_ARRIVAL.get(rows, account, CUTOFF)?.is_some_and(|row| row.value <= arrival) {
         return Ok(None);
     }
+    if tables::IMPORTED_USER.count(rows, account, &[], MAX_SEARCHED_MARKS + 1) > MAX_SEARCHED_MARKS {
+        return Ok(Some(Vec::new()));
+    }
     let Some(key) = find_creation_key(rows, account, user.id)? else { return Ok(None) };
 
     let imports = list(rows, account)?;
@@ -78,5 +81,7 @@ fn find_creation_key(
     Ok(found)
 }
 
+/// Each user of a first sync searches them. With more, all users from before the cutoff count as imported.
+const MAX_SEARCHED_MARKS: usize = 2_000;
 /// The key in `IMPORT_ARRIVAL` of the time from which no user comes from such an import.
 const CUTOFF: &[u8] = &[];

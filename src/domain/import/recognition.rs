@@ -81,13 +81,13 @@ pub fn is_known_only_by_id(
     Ok(!has_same_login && find_main_holder(rows, account, user)? != Some(mark.user))
 }
 
-/// For a record that [`is_known_only_by_id`]: whether its email address or its salted hash shows that it is about the ID's user.
+/// For a record that [`is_known_only_by_id`]: whether its email address shows that it is about the ID's user. The same hash
+/// shows nothing, because that of an initial password is often copied.
 pub fn is_same_person(
     rows: &dyn Read,
     account: AccountId,
     source: &Source,
     new: &ImportedUser,
-    has_salted_hash: bool,
 ) -> Result<bool, Rejection> {
     let Some(id) = &new.source_id else { return Ok(false) };
     let Some((_, mark)) = marks::resolve_user(rows, account, marks::id_key(source, id))? else {
@@ -97,10 +97,8 @@ pub fn is_same_person(
         return Ok(true);
     }
 
-    // The hash of an initial password may have been copied, so a user with one of the logins counts more.
     let holder = find_main_holder(rows, account, new)?.or(user::find_as_written(rows, account, new.login())?);
-    let has_same_hash = has_salted_hash && is_kept(mark.digests.password, new.digests.password);
-    Ok(holder.map_or(has_same_hash, |holder| holder == mark.user))
+    Ok(holder == Some(mark.user))
 }
 
 /// Who has the record's username, or without one its email address.

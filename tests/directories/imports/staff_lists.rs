@@ -96,15 +96,13 @@ async fn only_an_assigned_id_renames_a_user() {
 }
 
 #[tokio::test]
-async fn a_row_number_beside_a_password_needs_a_login_or_the_same_salted_hash() {
-    const UNSALTED: &str = "{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=";
+async fn a_row_number_beside_a_password_needs_a_common_login() {
     let world = World::new();
 
     for (first_hash, email, hash, is_renamed) in [
         (HASH, "olu@example.com", NEW_HASH, false),
         ("", "olu@example.com", "", false),
-        (UNSALTED, "olu@example.com", UNSALTED, false),
-        (HASH, "olu@example.com", HASH, true),
+        (HASH, "olu@example.com", HASH, false),
         (HASH, "ada@example.com", NEW_HASH, true),
     ] {
         let account = world.account().await;

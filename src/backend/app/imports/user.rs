@@ -150,8 +150,7 @@ impl Screen<'_> {
             return Ok(false);
         }
 
-        let has_salted_hash = user.password.as_ref().is_some_and(hash::is_salted);
-        Ok(user.has_list_id || !import::is_same_person(&view, self.account, &source, new, has_salted_hash)?)
+        Ok(user.has_list_id || !import::is_same_person(&view, self.account, &source, new)?)
     }
 
     fn list_source(&self) -> Result<Source, Rejection> {
