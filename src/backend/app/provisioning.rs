@@ -15,6 +15,7 @@
 
 mod account_index;
 mod agenda;
+mod caution;
 mod compare;
 mod creation;
 mod deactivate;

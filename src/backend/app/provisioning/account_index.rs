@@ -13,6 +13,12 @@ use crate::domain::UserId;
 pub(super) struct AccountIndex {
     /// That of the settings.
     revision: u64,
+    /// That of the state before the first page. The list says nothing about identifiers that were set later.
+    state_revision: u64,
+    /// When a user first needed all pages.
+    needed_at: Option<Instant>,
+    /// A list serves for as long as it took, so that steady edits leave time for the users whom it covers.
+    renewable_at: Option<Instant>,
     expires_at: Option<Instant>,
     cursor: UserCursor,
     is_rejected: bool,
@@ -68,7 +74,7 @@ impl<H: Host> Worker<H> {
         let revision = self.target.revision;
         let kept = self.agenda.with(|agenda| agenda.account_index.take());
         kept.filter(|index| index.revision == revision && !index.is_expired())
-            .unwrap_or_else(|| AccountIndex { revision, ..AccountIndex::default() })
+            .unwrap_or_else(|| self.begin_index())
     }
 
     /// Whether an empty search by email address proves anything. Some applications find nothing by a filter that they do not know.
@@ -92,18 +98,38 @@ impl<H: Host> Worker<H> {
         Ok(index.has_email_filter == Some(true))
     }
 
-    /// The listed accounts that still have one of the user's identifiers.
-    pub(super) async fn search_index(
+    /// Finishes a list that began at the revision `set_in` or later, or returns how long to wait for one.
+    pub(super) async fn complete_index(
         &self,
         scim: &mut Scim<H>,
         index: &mut AccountIndex,
         user: UserId,
-        intended: &User,
-    ) -> Result<Vec<RemoteUser>, Halt> {
+        set_in: u64,
+    ) -> Result<Option<Duration>, Halt> {
+        let now = Instant::now();
+        let is_renewable = index.needed_at.is_none() || index.renewable_at.is_some_and(|at| at <= now);
+        if index.state_revision < set_in && is_renewable {
+            *index = AccountIndex { has_email_filter: index.has_email_filter, ..self.begin_index() };
+        }
+
+        let needed_at = *index.needed_at.get_or_insert(now);
         while !index.is_finished() {
             self.index_page(scim, index, user).await?;
         }
 
+        let pause = needed_at.elapsed().min(LIFETIME);
+        let renewable_at = *index.renewable_at.get_or_insert(Instant::now() + pause);
+        Ok((index.state_revision < set_in).then(|| renewable_at.saturating_duration_since(Instant::now())))
+    }
+
+    /// The listed accounts that still have one of the user's identifiers.
+    pub(super) async fn search_index(
+        &self,
+        scim: &mut Scim<H>,
+        index: &AccountIndex,
+        user: UserId,
+        intended: &User,
+    ) -> Result<Vec<RemoteUser>, Halt> {
         let id = user.to_string();
         let email = intended.value(&Field::EMAIL);
         let keys = [id.as_str(), intended.user_name(), email.unwrap_or(id.as_str())].map(to_key);
@@ -127,6 +153,11 @@ impl<H: Host> Worker<H> {
         Ok(accounts)
     }
 
+    fn begin_index(&self) -> AccountIndex {
+        let state_revision = self.host.view().revision();
+        AccountIndex { revision: self.target.revision, state_revision, ..AccountIndex::default() }
+    }
+
     async fn index_page(
         &self,
         scim: &mut Scim<H>,
@@ -141,6 +172,7 @@ impl<H: Host> Worker<H> {
                 for account in other? {
                     index.shows_inactive |= account.active() == Some(false);
                     index.add(&account);
+                    self.note_listed(&account);
                 }
             }
         }

@@ -68,6 +68,8 @@ pub(super) struct Agenda {
     /// The users whom a search has just not found, and who can be created without another one, with its `creation_id`.
     pub(super) absent: BTreeMap<UserId, String>,
     pub(super) account_index: Option<AccountIndex>,
+    /// The revision of the settings under which a search or a list has had an inactive account.
+    pub(super) inactive_shown_under: Option<u64>,
     /// The users whose link announces a creation, although none can have arrived.
     pub(super) uncreated: BTreeSet<UserId>,
     /// By `userName`, the remote ID of another link that a creation has returned. Repeating it would activate that account again.
@@ -127,6 +129,7 @@ impl SharedAgenda {
             claimed: BTreeSet::new(),
             absent: BTreeMap::new(),
             account_index: None,
+            inactive_shown_under: None,
             uncreated: BTreeSet::new(),
             returned_ids: BTreeMap::new(),
             sync: None,

@@ -5,10 +5,13 @@
 //! | has an untrusted email address | a filter that works, or a whole list, shows no such account |
 //! | has an untrusted ID | a whole list shows none |
 //! | comes from a restored backup | a whole list shows none, although it has inactive accounts |
+//!
+//! A list counts only if it began after the user's identifiers were set. [`super::caution`] deals with hidden accounts.
 
 use conclave_cluster::state::View;
 use conclave_scim::outbound::{EmailSearch, Field, RemoteUser, User};
 use sha2::{Digest, Sha256};
+use tokio::time::Duration;
 
 use super::account_index::AccountIndex;
 use super::target::Target;
@@ -17,6 +20,7 @@ use crate::app::Failure;
 use crate::domain::offboarding::last_use;
 use crate::domain::openid::mapping::Source;
 use crate::domain::provisioning::{self, HoldReason};
+use crate::domain::user::{self, attributes};
 use crate::domain::{Lifetime, Rejection, UserId, level};
 
 /// Why an empty search for the user's name is not enough.
@@ -25,15 +29,19 @@ pub(super) struct Doubts {
     has_untrusted_email: bool,
     has_untrusted_id: bool,
     is_restored: bool,
+    /// The last revision that may have changed the user's identifiers.
+    set_in: u64,
 }
 
 pub(super) enum Clearance {
     Granted,
     Found(Vec<RemoteUser>),
     Held(HoldReason),
+    /// Until a new list may begin.
+    Postponed(Duration),
 }
 
-/// Provisioning that is set up this soon after a restore may replace one that was lost. A later one has an ordinary first sync.
+/// Provisioning that is set up this soon after a restore may replace one that was lost. A later one only creates cautiously.
 const RECOVERY: Lifetime = Lifetime::from_secs(30 * 24 * 3_600);
 const MAX_SHOWN_CHARS: usize = 100;
 
@@ -71,20 +79,26 @@ impl Target {
             && self.template.trusts_field(rows, user, &Field::EMAIL)?;
         let is_unsearched = email.is_some() && intended.match_email().is_none();
 
+        let user_revision = user::find(rows, self.account, user)?.map_or(0, |row| row.revision);
+        let attributes_revision = attributes::find(rows, self.account, user)?.map_or(0, |row| row.revision);
+
         let restore = self.find_unchecked_restore(rows, user, &self.evidence_of(rows, user)?)?;
         Ok(Doubts {
             has_untrusted_email: is_unsearched && !is_trusted,
             has_untrusted_id: !provisioning::is_match_trusted(rows, self.account, user, &Source::Id)?,
             is_restored: restore.is_some_and(|at| self.settings.created_at <= at.plus(RECOVERY)),
+            set_in: user_revision.max(attributes_revision),
         })
     }
 
-    /// Whether a sign-in, a rejection or an earlier match points to an account with another name. A search by email address for
+    /// Whether a sign-in, a rejection, a restore or an earlier match points to an account with another name. A search by email address for
     /// everybody would add half to the requests of a first sync.
     pub(super) fn may_have_own_account(&self, rows: &View, user: UserId) -> Result<bool, Rejection> {
+        let evidence = self.evidence_of(rows, user)?;
         Ok(last_use::may_have_signed_in(rows, self.account, user, &self.client)?
             || self.find_link(rows, user)?.is_some_and(|row| row.value.error.is_some())
-            || self.evidence_of(rows, user)?.is_match_held())
+            || self.find_unchecked_restore(rows, user, &evidence)?.is_some()
+            || evidence.is_match_held())
     }
 }
 
@@ -121,6 +135,9 @@ impl<H: Host> Worker<H> {
             }
         }
 
+        if let Some(delay) = self.complete_index(scim, index, user, doubts.set_in).await? {
+            return Ok(Clearance::Postponed(delay));
+        }
         let accounts = self.search_index(scim, index, user, intended).await?;
         if !accounts.is_empty() {
             return Ok(Clearance::Found(accounts));

@@ -2,6 +2,7 @@
 
 mod actors;
 mod attributes;
+mod caution;
 mod creations;
 mod evidence;
 mod failures;

@@ -48,6 +48,9 @@ impl Server {
             }
             (Method::Get, ["Users"]) => self.search(ResourceType::User, query),
             (Method::Get, ["Groups"]) => self.search(ResourceType::Group, query),
+            (Method::Post, ["Users"]) if self.has(Quirk::CreatesActive) => {
+                self.create_user(&body.replace(r#""active":false"#, r#""active":true"#))
+            }
             (Method::Post, ["Users"]) => self.create_user(&body),
             (Method::Post, ["Groups"]) => self.create_group(&body),
             (method, ["Users", id]) => self.handle_user(method, id, &body),

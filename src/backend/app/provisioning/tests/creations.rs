@@ -83,3 +83,37 @@ async fn after_a_restore_a_creation_waits_if_inactive_accounts_may_be_hidden() {
         assert_eq!(find_reason(&world, 1), None);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_list_says_nothing_about_a_later_address() {
+    let world = World::with_users(0).await;
+    world.application.set_quirks(&[Quirk::NoEmailFilter, Quirk::UpsertsByEmail]);
+    world.create_help_desk();
+    world.try_as(HELP_DESK, Action::CreateUser(new_user(0, &email(0)))).unwrap();
+    pass(10).await;
+
+    world.insert_own_account(1);
+    let before = world.application.user("user1");
+    world.try_as(HELP_DESK, Action::CreateUser(new_user(1, &email(1)))).unwrap();
+    pass(10).await;
+    assert_eq!(world.application.user("user1"), before);
+    assert_eq!(find_reason(&world, 1), Some(HoldReason::Match));
+}
+
+#[tokio::test(start_paused = true)]
+async fn steady_arrivals_share_lists_and_starve_nobody() {
+    let world = World::with_users(30).await;
+    world.application.set_quirks(&[Quirk::NoEmailFilter, Quirk::CapsPages]);
+    world.application.set_rate_limit(Some(limit(5, 1)));
+    world.create_help_desk();
+    for number in 30..90 {
+        world.try_as(HELP_DESK, Action::CreateUser(new_user(number, &email(number)))).unwrap();
+        pass(2).await;
+    }
+    assert!(world.active_users().len() >= 35);
+
+    pass(5 * MINUTE).await;
+    assert_eq!(world.active_users(), emails(0..90));
+    let lists = world.take_sent().iter().filter(|(_, request)| mentions(request, "startIndex=1&")).count();
+    assert!(lists <= 30, "{lists}");
+}

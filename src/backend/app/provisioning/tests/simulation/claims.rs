@@ -36,7 +36,7 @@ struct Backup {
     groups: Vec<usize>,
 }
 
-const MANAGEABLE: [Quirk; 11] = [
+const MANAGEABLE: [Quirk; 14] = [
     Quirk::NoPatch,
     Quirk::IgnoresPatch,
     Quirk::PatchNotFound,
@@ -48,6 +48,9 @@ const MANAGEABLE: [Quirk; 11] = [
     Quirk::DeletesDeactivated,
     Quirk::UniqueEmails,
     Quirk::NoEmailFilter,
+    Quirk::FindsNoEmails,
+    Quirk::UpsertsByEmail,
+    Quirk::HidesInactive,
 ];
 const OBSTINATE: [&[Quirk]; 3] = [
     &[Quirk::DropsActive],
