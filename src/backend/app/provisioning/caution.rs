@@ -89,21 +89,24 @@ impl<H: Host> Worker<H> {
         mut found: Match,
         is_new: bool,
     ) -> Result<(), Halt> {
+        let is_created = found.ownership == Ownership::Created;
         if is_new {
             // This only saves later users their extra requests, so it may fail.
             let _ = self.search_inactive(scim, draft, &found.account).await;
-        } else if found.ownership != Ownership::Created {
-            found.ownership = Ownership::Doubtful;
-        } else if !self.test_visibility(scim, draft, &found.account).await? {
-            // Confirming an account that is gone would only lead here again.
-            if self.is_gone(scim, draft.user, &found.account.id).await {
-                draft.unlink();
-                draft.hold(HoldReason::UncheckedCreation, &creation_id(intended), self.host.now());
-                return Ok(());
-            }
-            found.ownership = Ownership::Doubtful;
+        }
+        let is_proven = is_new || (is_created && self.test_visibility(scim, draft, &found.account).await?);
+
+        // Activating an account that is gone would only lead here again. A new one gets one attempt, because reads may lag.
+        let may_be_gone = is_created && !self.shows_inactive() && (!is_new || draft.link.error.is_some());
+        if may_be_gone && self.is_gone(scim, draft.user, &found.account.id).await {
+            draft.unlink();
+            draft.hold(HoldReason::UncheckedCreation, &creation_id(intended), self.host.now());
+            return Ok(());
         }
 
+        if !is_proven {
+            found.ownership = Ownership::Doubtful;
+        }
         if self.adopt(draft, &found) {
             draft.release();
         }

@@ -4,7 +4,7 @@
 //! A link without a remote ID means that a creation may have arrived, so whoever has its name there is deactivated with the user.
 //! It is stored only after a search has found nobody. So a leaver whose turn never came is not touched.
 
-use conclave_scim::outbound::{Creation, EmailSearch, Field, RemoteUser, User};
+use conclave_scim::outbound::{Creation, EmailSearch, Error, Field, RemoteUser, User};
 
 use super::creation::{Clearance, creation_id};
 use super::draft::{Draft, Next};
@@ -161,6 +161,7 @@ impl<H: Host> Worker<H> {
         let may_have_own_account = self.target.may_have_own_account(&self.host.view(), draft.user)?;
 
         let found = if let Some(account) = named {
+            self.note_listed(&account);
             draft.set_name(intended);
             Some(self.judge_match(draft.user, account)?.ok_or_else(|| reject_match(draft, TAKEN))?)
         } else if doubts.is_any() {
@@ -235,7 +236,8 @@ impl<H: Host> Worker<H> {
             self.agenda.with(|agenda| agenda.uncreated.insert(draft.user));
             draft.unlink();
         }
-        if is_cautious && is_rejected {
+        // A conflict is not about `active`, and the next search may resolve it.
+        if is_cautious && matches!(&result, Err(Halt::Remote(Error::Rejected { .. }))) {
             draft.hold(HoldReason::UncheckedCreation, &creation_id(intended), self.host.now());
             return Ok(());
         }

@@ -148,7 +148,13 @@ impl<H: Host> Worker<H> {
                 draft.replace_link(link);
                 return Ok(());
             }
-            Step::Link(intended) => Box::pin(self.link_user(scim, draft, &intended)).await?,
+            Step::Link(intended) => {
+                Box::pin(self.link_user(scim, draft, &intended)).await?;
+                if matches!(draft.next, Next::After(_)) {
+                    // A held user who waits for a new list is still unchecked.
+                    return Ok(());
+                }
+            }
             Step::Update { remote_id, intended } => {
                 self.update_user(scim, draft, &remote_id, &intended).await?;
             }

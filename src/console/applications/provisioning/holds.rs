@@ -21,13 +21,15 @@ impl HeldAccount {
         let hold = user.hold.as_ref()?;
         let reason = match hold.reason {
             HoldReason::Match => {
-                "may be somebody else’s: whoever set the matching value may not change provisioning."
+                "may be somebody else’s: whoever set the matching value may not change provisioning, \
+                 or its creation may have overwritten a hidden account."
             }
             HoldReason::Reactivation => {
                 "is inactive or gone, so the user may have left since the restored backup."
             }
             HoldReason::UncheckedCreation => {
-                "may exist as somebody else’s: the application cannot be searched for its address."
+                "may exist as somebody else’s: the application cannot be searched for its address, \
+                 or has rejected or dropped an account that was created inactive."
             }
             HoldReason::RestoredCreation => {
                 "may be inactive and hidden, so the user may have left since the restored backup."

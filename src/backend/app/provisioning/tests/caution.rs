@@ -117,6 +117,36 @@ async fn a_rejected_inactive_creation_is_held() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_conflict_is_shown_and_retried() {
+    let world = World::with_help_desk(&[]).await;
+    world.application.reject_user(&email(0), Some(409));
+    world.create_untrusted(0);
+    pass(10).await;
+    assert!(world.evidence_of(0).hold.is_none() && world.find_link(0).unwrap().error.is_some());
+
+    world.application.reject_user(&email(0), None);
+    pass(2 * HOUR).await;
+    assert_eq!(world.active_users(), emails([0]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn new_accounts_that_vanish_end_in_a_hold() {
+    let world = World::with_help_desk(&[]).await;
+    let application = world.application.clone();
+    let body = json!({"id": "gone", "active": false, "meta": {"created": "1970-01-01T00:01:00Z"}});
+    world.set_fate(move |request| {
+        if request.method == Method::Post {
+            application.queue_faults([Some(Fault::Respond(Response::new(201, body.to_string())))]);
+        }
+        QUICK
+    });
+
+    world.create_untrusted(0);
+    pass(MINUTE).await;
+    assert_eq!(world.evidence_of(0).hold.unwrap().reason, HoldReason::UncheckedCreation);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_setup_long_after_a_restore_holds_users_only_where_accounts_are_hidden() {
     for (quirks, active) in [(HIDING, 0), (&[][..], 2)] {
         let mut world = World::with_users(0).await;
