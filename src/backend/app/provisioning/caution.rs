@@ -65,6 +65,7 @@ impl<H: Host> Worker<H> {
 
         let mut is_trusted =
             provisioning::is_match_trusted(&rows, self.target.account, draft.user, &Source::Id)?;
+        is_trusted &= !self.target.template.is_known_by_username(&rows, draft.user)?;
         for field in [Field::USER_NAME, Field::EMAIL] {
             if intended.value(&field).is_some() {
                 is_trusted &= self.target.template.trusts_field(&rows, draft.user, &field)?;

@@ -69,6 +69,16 @@ impl Template {
         provisioning::is_match_trusted(view, self.account, user, source)
     }
 
+    /// Whether the application knows the user by a username, which people choose themselves.
+    pub(super) fn is_known_by_username(&self, view: &View, user: UserId) -> Result<bool, Rejection> {
+        Ok(self.sources.get(&self.searched_field()) == Some(&Source::Login)
+            && user::find(view, self.account, user)?.is_some_and(|row| row.value.name.is_some()))
+    }
+
+    const fn searched_field(&self) -> Field {
+        if self.dialect.matches_by_email() { Field::EMAIL } else { Field::USER_NAME }
+    }
+
     pub(super) fn maps_manager(&self) -> bool {
         self.sources.contains_key(&Field::MANAGER)
     }
@@ -83,7 +93,7 @@ impl Template {
         intended: &User,
         found: &RemoteUser,
     ) -> Result<bool, Failure> {
-        let searched_by = if self.dialect.matches_by_email() { Field::EMAIL } else { Field::USER_NAME };
+        let searched_by = self.searched_field();
         if self.sources.get(&searched_by) != Some(&Source::Login) {
             return Ok(true);
         }

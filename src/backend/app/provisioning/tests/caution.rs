@@ -6,11 +6,13 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::actors::HELP_DESK;
-use super::{Fate, HOUR, MINUTE, QUICK, World, client, email, emails, mentions, new_user, pass};
+use super::{Fate, HOUR, MINUTE, QUICK, World, client, email, emails, label, mentions, new_user, pass};
+use crate::domain::openid::mapping::Source;
 use crate::domain::provisioning::{
-    HoldReason, ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, State, Token,
+    AttributeMapping, HoldReason, ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, State, Token,
 };
-use crate::domain::{Action, ProvisioningId, Sealed};
+use crate::domain::user::NewUser;
+use crate::domain::{Action, ProvisioningId, Sealed, UserName};
 
 const HIDING: &[Quirk] = &[Quirk::HidesInactive, Quirk::UpsertsByEmail];
 const ACTIVATING: &[Quirk] = &[Quirk::HidesInactive, Quirk::UpsertsByEmail, Quirk::CreatesActive];
@@ -53,6 +55,21 @@ async fn a_conforming_application_gets_one_inactive_creation() {
         assert_eq!(world.active_users(), emails(0..2));
         let writes = world.take_writes();
         assert_eq!(writes.iter().filter(|request| mentions(request, r#""active":false"#)).count(), 1);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_chosen_username_activates_no_account_without_evidence() {
+    for (quirks, is_active) in [(HIDING, false), (&[][..], true)] {
+        let world = World::with_help_desk(quirks).await;
+        let attributes = Some(vec![AttributeMapping { name: label("userName"), source: Source::Login }]);
+        world.change_settings(ProvisioningChanges { attributes, ..ProvisioningChanges::default() });
+        pass(5).await;
+
+        let name = UserName::parse("admin").ok();
+        world.must(Action::CreateUser(NewUser { name, ..new_user(0, &email(0)) }));
+        pass(MINUTE).await;
+        assert_eq!(world.application.is_active("admin"), Some(is_active));
     }
 }
 
