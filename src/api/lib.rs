@@ -98,6 +98,7 @@ impl Api {
 
         let aliases = Routes::new(openid::root::routes())?;
         all.extend(openid::root::PATHS.map(|path| as_openid(aliases.surface(self, path))));
+        all.extend(openid::realm::surfaces(self)?);
 
         let probes = Routes::new(health::routes())?;
         let paths = ["/health", "/ready", "/readyz", "/ping", "/metrics"];

@@ -438,10 +438,7 @@ async fn execute(
             let AdminCommand::Create { place, .. } = &command;
             admin::run(&settings(place)?, &command).await
         }
-        Command::OpenId(command) => {
-            let openid::OpenIdCliCommand::Base { place, .. } = &command;
-            openid::run(&settings(place)?, &command).await
-        }
+        Command::OpenId(command) => openid::run(&settings(command.place())?, &command).await,
         Command::Operator(command) => operators::run(&settings(command.place())?, &command).await,
         Command::Mail(command) => mail::run(&settings(command.place())?, &command).await,
         Command::Manage(command) => Box::pin(command.run(recipe_client)).await,

@@ -1,5 +1,7 @@
 //! `conclave openid`: sets the address where applications and browsers reach the cluster.
 
+mod realm;
+
 use std::io::{self, Write};
 
 use clap::Subcommand;
@@ -27,16 +29,33 @@ pub(super) enum OpenIdCliCommand {
         #[arg(long)]
         confirm: bool,
     },
+    /// Take over the issuers of Keycloak realms.
+    #[command(subcommand)]
+    Realm(realm::RealmCommand),
+}
+
+impl OpenIdCliCommand {
+    pub(super) const fn place(&self) -> &PlaceArgs {
+        match self {
+            Self::Base { place, .. } => place,
+            Self::Realm(command) => command.place(),
+        }
+    }
 }
 
 pub(super) async fn run(config: &Config, command: &OpenIdCliCommand) -> Result<(), Failure> {
-    let OpenIdCliCommand::Base { address, root, passkey_domain, confirm, .. } = command;
-    let base = (address != "none").then_some(address.trim_end_matches('/'));
-    let body = json!({"base": base, "root": root, "passkey_domain": passkey_domain, "confirm": confirm});
-    operator::send(config, "PUT", "/v1/cluster/openid", Some(&body.to_string())).await?;
-    let said = match base {
-        Some(base) => format!("issuers are {base}/oidc/ACCOUNT"),
-        None => "OpenID Connect is off".to_owned(),
-    };
-    Ok(writeln!(io::stdout(), "{said}")?)
+    match command {
+        OpenIdCliCommand::Realm(command) => realm::run(config, command).await,
+        OpenIdCliCommand::Base { address, root, passkey_domain, confirm, .. } => {
+            let base = (address != "none").then_some(address.trim_end_matches('/'));
+            let body =
+                json!({"base": base, "root": root, "passkey_domain": passkey_domain, "confirm": confirm});
+            operator::send(config, "PUT", "/v1/cluster/openid", Some(&body.to_string())).await?;
+            let said = match base {
+                Some(base) => format!("issuers are {base}/oidc/ACCOUNT"),
+                None => "OpenID Connect is off".to_owned(),
+            };
+            Ok(writeln!(io::stdout(), "{said}")?)
+        }
+    }
 }

@@ -60,6 +60,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/cluster/settings", operator => settings::show),
         page!(POST "/console/cluster/settings/sign-up", operator => settings::set_sign_up),
         page!(POST "/console/cluster/settings/url", operator => settings::set_url),
+        page!(POST "/console/cluster/settings/add-realm", operator => settings::add_realm),
+        page!(POST "/console/cluster/settings/remove-realm", operator => settings::remove_realm),
         page!(GET "/console/cluster/backups", operator => lists::backups),
         page!(GET "/console/cluster/audit", operator => lists::audit_log),
         page!(GET "/console/cluster/operators", operator => operators::list),

@@ -171,6 +171,8 @@ pub const INVITATION_END_DATES: u32 = 8;
 pub const OPERATOR_GRANTORS: u32 = 8;
 /// An account that is restored into another cluster can keep its API keys. One that a restore reopens loses them.
 pub const RESTORED_API_KEYS: u32 = 8;
+/// An account can take over the issuer of a Keycloak realm.
+pub const REALM_ISSUERS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

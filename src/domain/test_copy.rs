@@ -32,6 +32,10 @@ pub fn mark(rows: &mut dyn Rows, url: &Label) -> Result<(), Rejection> {
         return Err(Rejection::invalid("url", "a test copy needs another URL than the original"));
     }
 
+    for (issuer, account) in openid::realm::list(rows)? {
+        openid::realm::remove(rows, account, &issuer);
+    }
+
     let base = Base { root: original.and_then(|base| base.root), ..Base::new(url.clone()) };
     tables::OPENID_BASE.put(rows, &[], &base)?;
     tables::TEST_COPY.put(rows, &[], &())

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use warp::http::header::{
-    ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
-    ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_METHOD, HeaderValue,
-    ORIGIN, VARY,
+    ACCESS_CONTROL_ALLOW_CREDENTIALS, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
+    ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE,
+    ACCESS_CONTROL_REQUEST_METHOD, HeaderValue, ORIGIN, VARY,
 };
 use warp::http::{HeaderMap, Method, StatusCode};
 use warp::reply::Response;
@@ -18,7 +18,7 @@ pub const READ: &str = "authorization, conclave-consistency, content-type, dpop,
 /// The allowed origins; none by default.
 ///
 /// # Why
-/// There is never `Access-Control-Allow-Credentials`: our callers send their token in a header that they set
+/// They never get `Access-Control-Allow-Credentials`: our callers send their token in a header that they set
 /// themselves, so a browser needs no ambient credentials here. Only for this reason `*` can be allowed. The reply then
 /// contains `*`, never the requesting origin, so that no cache or browser takes the permission for one to that origin
 /// only.
@@ -86,7 +86,7 @@ impl Cors {
             Allowed::These(_) => drop(response.append(VARY, HeaderValue::from_static("origin"))),
         }
         if let Some(origin) = self.allowed(origin) {
-            response.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin);
+            response.entry(ACCESS_CONTROL_ALLOW_ORIGIN).or_insert(origin);
             response.insert(
                 ACCESS_CONTROL_EXPOSE_HEADERS,
                 HeaderValue::from_static(
@@ -96,6 +96,14 @@ impl Cors {
             );
         }
     }
+}
+
+/// Lets a script read the response although it has sent credentials, for which browsers do not accept `*`. Only for shared
+/// paths, which read no cookie.
+pub fn allow_credentials(origin: &HeaderValue, response: &mut HeaderMap) {
+    response.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
+    response.insert(ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
+    response.append(VARY, HeaderValue::from_static("origin"));
 }
 
 #[cfg(test)]

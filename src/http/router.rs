@@ -51,6 +51,7 @@ pub struct Surface {
     headers: &'static [(&'static str, &'static str)],
     is_shared: Option<IsShared>,
     is_also_shared: IsShared,
+    allows_credentials: IsShared,
     is_page: bool,
     is_probe: bool,
     is_forwarded: bool,
@@ -80,6 +81,7 @@ impl Surface {
             headers: &[],
             is_shared: None,
             is_also_shared: |_| false,
+            allows_credentials: |_| false,
             is_page: false,
             is_probe: false,
             is_forwarded: false,
@@ -121,6 +123,17 @@ impl Surface {
     pub fn also_shared(mut self, is_shared: IsShared) -> Self {
         self.is_also_shared = is_shared;
         self
+    }
+
+    /// Allows credentials in the preflights of these shared paths. Their handlers decide which origin may read the response.
+    #[must_use]
+    pub fn with_credentials(mut self, allows_credentials: IsShared) -> Self {
+        self.allows_credentials = allows_credentials;
+        self
+    }
+
+    pub(super) fn allows_credentials(&self, path: &str) -> bool {
+        (self.allows_credentials)(path)
     }
 
     /// Reads the bodies of these requests in parts, see [`super::stream`].

@@ -21,7 +21,7 @@ use warp::http::{Method, Request, StatusCode, Uri, Version};
 use warp::reply::{Reply, Response};
 
 use super::context::{Context, REQUEST_ID, request_id};
-use super::cors::Cors;
+use super::cors::{Cors, allow_credentials};
 use super::host::AllowedHosts;
 use super::json::MAX_BODY_BYTES;
 use super::limit;
@@ -195,7 +195,12 @@ impl Edge {
         if !is_forwarded && !is_canonical(parts.uri.path()) {
             return Err(no_route());
         }
-        if let Some(granted) = preflight {
+        if let Some(mut granted) = preflight {
+            if let Some(origin) = parts.headers.get(ORIGIN)
+                && surface.is_some_and(|surface| surface.allows_credentials(parts.uri.path()))
+            {
+                allow_credentials(origin, granted.headers_mut());
+            }
             return Ok(granted);
         }
         let surface = surface.ok_or_else(no_route)?;

@@ -13,7 +13,9 @@ use warp::http::HeaderMap;
 use crate::matrix::differs;
 
 fn list_routes() -> Vec<Route> {
-    let of_openid = [openid::routes(), openid::well_known_routes(), openid::root::routes()].concat();
+    let of_openid =
+        [openid::routes(), openid::well_known_routes(), openid::root::routes(), openid::realm::routes()]
+            .concat();
     let mut routes =
         [Api::routes(), authzen::routes(), of_openid, saml::routes(), scim::routes(), console::routes()]
             .concat();

@@ -293,6 +293,11 @@ async fn an_operator_closes_sign_up_and_manages_accounts_and_the_url() {
     visitor.send("POST", &format!("{edit}/reopen"), &[]).await.says("The account was reopened.");
     visitor.send("POST", &sign_up, &[("accounts", "true")]).await.says("Anybody can create accounts.");
 
+    let add = format!("{HOME}/settings/add-realm");
+    let realm = [("issuer", "https://sso.stories.test/realms/demo"), ("account", "default")];
+    visitor.send("POST", &add, &realm).await.says("The realm issuer was added.");
+    visitor.send("POST", &format!("{HOME}/settings/remove-realm"), &realm[1..]).await.says("was removed.");
+
     let url = format!("{HOME}/settings/url");
     visitor.send("POST", &url, &[("url", "login.stories.test")]).await.answers(422, "begins with https://");
     let moved = [("url", "https://login.stories.test/"), ("root", "freight"), ("confirm", "true")];

@@ -30,6 +30,7 @@ mod promotions;
 mod proofs;
 mod protocol;
 mod providers;
+mod realm_issuers;
 mod refusals;
 mod remembered;
 mod root_issuer;

@@ -75,7 +75,7 @@ impl Machine {
     /// The claims of the token that node 1 issues if it has these rows, without its fallback.
     async fn grant(&self, rows: &View, proof: &ClientProof, dpop: Option<&str>) -> Option<Value> {
         let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
-        let wanted = Wanted { scope: None, resources: &[], proof: dpop };
+        let wanted = Wanted { scope: None, resources: &[], proof: dpop, is_at_realm: false };
         let tokens =
             World::node(1).app().grant_optimistically(rows, self.account_id(), proof, wanted, &request).await;
         tokens.unwrap().map(|tokens| claims(tokens.access.expose()))

@@ -86,6 +86,12 @@ const EVENTS: &[Event] = &[
         .target("user/ID may operate")
         .done("{actor} allowed {user} to {value} the cluster")
         .changes(),
+    Event::new("realm-issuer.add", "Realm issuer added", "globe")
+        .target("https://sso.example.com/realms/demo to the account 123456789012")
+        .done("{actor} added the realm issuer {target}"),
+    Event::new("realm-issuer.remove", "Realm issuer removed", "globe")
+        .target("123456789012")
+        .done("{actor} removed the realm issuer of the account {target}"),
     Event::new("config.apply", "Configuration applied", "branch")
         .target("NAME")
         .done("{actor} applied the configuration {target}"),

@@ -59,6 +59,7 @@ mod passwords;
 mod phones;
 pub mod providers;
 pub(super) mod provisioning;
+mod realm_issuers;
 mod recovery;
 pub mod references;
 mod registration;
@@ -309,6 +310,7 @@ fn cluster_operations() -> Vec<Operation> {
         backup_target::operations(),
         keys::operations(),
         openid::cluster_operations(),
+        realm_issuers::operations(),
         mail::cluster_operations(),
     ]
     .concat()

@@ -6,11 +6,12 @@ use warp::reply::Response;
 
 use super::admission::{Admission, Obstacle};
 use super::pages::Consent;
+use super::realm::authorization::{mark, read_request, wants_registration};
 use super::sign_in::{Refusal, in_time, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit, host_of};
 use super::way_back::Application;
-use super::{providers, redirect, rights, saml};
+use super::{providers, realm, redirect, rights, saml};
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::authorize::{Browser, Next, decide};
 use crate::app::openid::clients::KnownClient;
@@ -47,7 +48,7 @@ pub(super) async fn authorize(api: &Api, call: &Call, account: &str) -> Answer {
             return visit.error_page(None, visit.texts.unknown_client, &text);
         }
     }
-    match api.app.read_request(&visit.view, visit.account, parameters, &resources)? {
+    match read_request(&visit, parameters, &resources)? {
         Ok((authorization, client)) => continue_authorization(&visit, authorization, &client),
         Err(Refused::Page(fault)) => fault_page(&visit, &fault),
         Err(Refused::Application(to, error)) => visit.tell_unasked(&to, error),
@@ -64,7 +65,8 @@ pub(super) async fn authorize_by_form(api: &Api, call: &Call, account: &str) -> 
             "The authorization request is not form-encoded: it contains spaces or non-ASCII characters.";
         return Err(Problem::bad_request("invalid_form", how));
     }
-    redirect(&format!("{}/authorize?{form}", visit.urls.endpoints))
+    let query = if realm::is_called(call) { mark(form, false) } else { form.to_owned() };
+    redirect(&format!("{}/authorize?{query}", visit.urls.endpoints))
 }
 
 fn check_length(request: &str) -> Result<(), Problem> {
@@ -90,7 +92,7 @@ async fn sign_in_at_once(api: &Api, call: &Call, account: &str) -> Option<Respon
     if api.app.wants_document(&visit.view, visit.account, parameters.client_id.as_deref()?).ok()? {
         return None;
     }
-    let read = api.app.read_request(&visit.view, visit.account, parameters, &resources).ok()?;
+    let read = read_request(&visit, parameters, &resources).ok()?;
     let (authorization, client) = read.ok().filter(|(authorization, _)| !authorization.is_silent)?;
     go_to_sign_in(&visit, authorization, &client).ok()
 }
@@ -275,7 +277,11 @@ fn check_access(
 }
 
 fn go_to_sign_in(visit: &Visit<'_>, authorization: AuthorizationRequest, client: &KnownClient) -> Answer {
-    let page = providers::first_page(visit, &authorization)?;
+    let page = if wants_registration(visit.call) {
+        "registration".to_owned()
+    } else {
+        providers::first_page(visit, &authorization)?
+    };
     visit.go_to(&page, &[("r", &sealed_for_sign_in(visit, authorization, client)?)])
 }
 

@@ -10,8 +10,10 @@ use super::token::FromClient;
 use super::visit::{MessagePage, Visit};
 use super::{redirect, saml, with_query};
 use crate::app::openid::access::IdHint;
+use crate::app::openid::jwt_refresh::unwrap_token;
 use crate::app::openid::request::OAuthError;
 use crate::call::Call;
+use crate::domain::openid::{keycloak, realm};
 use crate::domain::session::Session;
 use crate::domain::{Label, SessionId};
 use crate::http::problem::Problem;
@@ -26,6 +28,7 @@ struct LogoutRequest {
     state: Option<String>,
     ui_locales: Option<String>,
     /// In a form from the server of an application, instead of the hint.
+    #[serde(default, deserialize_with = "unwrap_token")]
     refresh_token: Option<Secret<String>>,
     /// The sealed request of a SAML application that waits for a response.
     saml: Option<String>,
@@ -199,10 +202,21 @@ fn way_back(
     client: &str,
 ) -> Result<Option<(String, Label)>, Problem> {
     let Some(back) = &logout_request.post_logout_redirect_uri else { return Ok(None) };
-    let client = visit.api.app.find_client(&visit.view, visit.account, client)?;
-    let client = client.filter(|client| client.has_logout_uri(back)).map(|client| client.row);
+    let Some(client) = visit.api.app.find_client(&visit.view, visit.account, client)? else {
+        return Ok(None);
+    };
+
+    // keycloak-js sends the URL of the current page, with the fragment of its router.
+    let allows_fragment = back.bytes().all(|byte| byte.is_ascii_graphic())
+        && (realm::issuer_of(&visit.view, visit.account)?.is_some()
+            || keycloak::of(&visit.view, visit.account, &client.row.id)?.is_some());
+    let (uri, fragment) = back.split_at(back.find('#').filter(|_| allows_fragment).unwrap_or(back.len()));
+    if !client.has_logout_uri(uri) {
+        return Ok(None);
+    }
+
     let state = logout_request.state.as_deref().map(|state| ("state", state));
-    Ok(client.map(|client| (with_query(back, state.as_slice()), client.name)))
+    Ok(Some((with_query(uri, state.as_slice()) + fragment, client.row.name)))
 }
 
 fn signed_out_page(visit: &Visit<'_>, back: Option<(String, Label)>) -> Answer {

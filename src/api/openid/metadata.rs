@@ -8,17 +8,19 @@ use warp::http::StatusCode;
 use warp::http::header::{CACHE_CONTROL, ETAG, HeaderValue, IF_NONE_MATCH};
 use warp::reply::Reply;
 
-use super::{issuer_urls, not_configured, root};
+use super::{issuer_urls, not_configured, realm, root};
 use crate::app::Failure;
 use crate::app::cacheable::CacheableView;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::proof::PROVEN_WITH;
 use crate::app::openid::published::{Document, Published};
+use crate::app::openid::realm::locate_in_realm;
 use crate::app::openid::request::{PROMPTS, SCOPES};
 use crate::app::openid::{IssuerUrls, SIGNED_WITH};
 use crate::call::Call;
-use crate::domain::AccountId;
+use crate::domain::openid::realm::issuer_of;
 use crate::domain::openid::settings;
+use crate::domain::{AccountId, Label};
 use crate::http::json::set;
 use crate::http::problem::Problem;
 use crate::http::query::all_pairs;
@@ -57,7 +59,8 @@ pub(super) async fn webfinger(api: &Api, call: &Call) -> Answer {
 }
 
 pub(super) async fn discovery(api: &Api, call: &Call, account: &str) -> Answer {
-    publish(api, call, account, Document::Metadata).await
+    let document = if realm::is_called(call) { Document::RealmMetadata } else { Document::Metadata };
+    publish(api, call, account, document).await
 }
 
 pub(super) async fn jwks(api: &Api, call: &Call, account: &str) -> Answer {
@@ -81,7 +84,11 @@ async fn publish(api: &Api, call: &Call, account: &str, document: Document) -> A
         return Err(not_configured());
     };
     let value = match document {
-        Document::Metadata => metadata(&rows.view, account, &urls)?,
+        Document::Metadata => metadata(&rows.view, account, &urls, None)?,
+        Document::RealmMetadata => {
+            let issuer = issuer_of(&rows.view, account)?.ok_or_else(realm::not_found)?;
+            metadata(&rows.view, account, &urls, Some(&issuer))?
+        }
         Document::Keys => api.app.openid_jwks(&rows.view, account)?,
     };
     if value.get("keys") == Some(&json!([])) {
@@ -90,9 +97,18 @@ async fn publish(api: &Api, call: &Call, account: &str, document: Document) -> A
     public(call, &api.app.publish(&rows.view, account, document, &value), &rows)
 }
 
-fn metadata(view: &View, account: AccountId, urls: &IssuerUrls) -> Result<Value, Problem> {
+fn metadata(
+    view: &View,
+    account: AccountId,
+    urls: &IssuerUrls,
+    realm: Option<&Label>,
+) -> Result<Value, Problem> {
     let settings = settings::of(view, account)?;
-    let at = |path: &str| format!("{}/{path}", urls.endpoints);
+    let at = |path: &str| {
+        realm
+            .and_then(|issuer| locate_in_realm(issuer, path))
+            .unwrap_or_else(|| format!("{}/{path}", urls.endpoints))
+    };
     let proving = ["client_secret_basic", "client_secret_post", "private_key_jwt"];
     let all = [&proving[..], &["none"]].concat();
     let mut document = json!({
@@ -137,6 +153,12 @@ fn metadata(view: &View, account: AccountId, urls: &IssuerUrls) -> Result<Value,
         "backchannel_logout_supported": true,
         "backchannel_logout_session_supported": true,
     });
+    if let Some(issuer) = realm {
+        set(&mut document, "issuer", issuer.as_str());
+        // keycloak-js with `oidcProvider` does not start without it.
+        let iframe = format!("{issuer}/protocol/openid-connect/login-status-iframe.html");
+        set(&mut document, "check_session_iframe", iframe);
+    }
     if settings.takes_registrations {
         set(&mut document, "registration_endpoint", at("register"));
     }

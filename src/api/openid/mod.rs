@@ -17,6 +17,7 @@ mod links;
 mod logout;
 mod mail_sign_in;
 mod metadata;
+mod origins;
 mod own_pages;
 pub mod pages;
 mod passkeys;
@@ -25,6 +26,7 @@ mod phones;
 mod protocol;
 pub mod providers;
 mod proxy;
+pub mod realm;
 mod registration;
 mod remembered;
 mod reset;
@@ -184,9 +186,10 @@ pub fn named_languages() -> impl Iterator<Item = (&'static str, &'static str)> {
 
 /// Errors from outside the handlers: in the form of OAuth for programs, as a page for users.
 pub fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
-    if !is_shared(asked.path) {
-        return pages::of_problem(problem, asked);
-    }
+    if is_shared(asked.path) { render_oauth(problem) } else { pages::of_problem(problem, asked) }
+}
+
+fn render_oauth(problem: &Problem) -> Response {
     let error = match problem.status() {
         StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS => "temporarily_unavailable",
         status if status.is_server_error() => "server_error",

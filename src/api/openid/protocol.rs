@@ -7,9 +7,10 @@ use warp::http::StatusCode;
 use warp::http::header::{AUTHORIZATION, HeaderValue, WWW_AUTHENTICATE};
 use warp::reply::Response;
 
-use super::issuer_urls;
 use super::token::{DPOP, FromClient, refused, refused_with, unkept, with_nonce};
+use super::{issuer_urls, realm};
 use crate::app::Failure;
+use crate::app::openid::jwt_refresh::unwrap_token;
 use crate::app::openid::proof::NEEDS_NONCE;
 use crate::app::openid::registration::Registration;
 use crate::app::openid::request::OAuthError;
@@ -103,6 +104,7 @@ fn challenged(status: StatusCode, error: &str, description: &str, challenge: &'s
 
 #[derive(Deserialize)]
 struct TokenQuestion {
+    #[serde(default, deserialize_with = "unwrap_token")]
     token: Option<Secret<String>>,
 }
 
@@ -126,7 +128,10 @@ pub(super) async fn introspect(api: &Api, call: &Call, account: &str) -> Answer 
         }
         match &from.parameters.token {
             Some(token) => {
-                let told = api.app.introspect_openid(&view, account, &client, token.expose())?;
+                let mut told = api.app.introspect_openid(&view, account, &client, token.expose())?;
+                if let Some(issuer) = told.get_mut("iss") {
+                    *issuer = api.app.choose_issuer(&view, account, realm::is_called(call))?.into();
+                }
                 Ok(Ok(unkept(StatusCode::OK, &told)))
             }
             None => Ok(Err(NO_TOKEN)),

@@ -9,10 +9,11 @@ use warp::http::header::{AUTHORIZATION, HeaderValue, PRAGMA, WWW_AUTHENTICATE};
 use warp::http::{HeaderName, StatusCode};
 use warp::reply::Response;
 
-use super::{account_id, issuer_urls, with_query};
+use super::{account_id, issuer_urls, origins, realm, with_query};
 use crate::app::Failure;
 use crate::app::openid::clients::ClientProof;
 use crate::app::openid::grants::{Grant, Wanted};
+use crate::app::openid::jwt_refresh::unwrap_token;
 use crate::app::openid::pushed::PUSHED_SECS;
 use crate::app::openid::request::{OAuthError, Parameters};
 use crate::app::openid::token::OpenIdTokens;
@@ -178,6 +179,7 @@ struct TokenRequest {
     code: Option<String>,
     code_verifier: Option<String>,
     redirect_uri: Option<String>,
+    #[serde(default, deserialize_with = "unwrap_token")]
     refresh_token: Option<Secret<String>>,
     device_code: Option<String>,
     subject_token: Option<Secret<String>>,
@@ -188,12 +190,22 @@ struct TokenRequest {
 }
 
 impl FromClient<TokenRequest> {
-    fn wanted<'r>(&'r self, proof: Option<&'r str>) -> Wanted<'r> {
-        Wanted { scope: self.parameters.scope.as_deref(), resources: &self.resources, proof }
+    fn wanted<'r>(&'r self, call: &Call, proof: Option<&'r str>) -> Wanted<'r> {
+        Wanted {
+            scope: self.parameters.scope.as_deref(),
+            resources: &self.resources,
+            proof,
+            is_at_realm: realm::is_called(call),
+        }
     }
 }
 
 pub(super) async fn token(api: &Api, call: &Call, account: &str) -> Answer {
+    let response = issue_tokens(api, call, account).await?;
+    origins::allow_registered(api, call, account, response)
+}
+
+async fn issue_tokens(api: &Api, call: &Call, account: &str) -> Answer {
     let parsed = read_token_request(call);
     let well_formed = parsed.as_ref().ok().and_then(|parsed| parsed.as_ref().ok());
     if let Some(client) = well_formed
@@ -212,7 +224,7 @@ pub(super) async fn token(api: &Api, call: &Call, account: &str) -> Answer {
         Err(error) => return Ok(refused(error)),
     };
     let request = call.request_once();
-    let wanted = client.wanted(call.one(&DPOP)?);
+    let wanted = client.wanted(call, call.one(&DPOP)?);
     let tokens = api.app.grant_tokens(&view, account, &client.proof, &grant, wanted, &request).await;
     let response = client.answer(
         api,
@@ -246,8 +258,10 @@ async fn grant_optimistically(
 
     let local = api.app.cluster.view();
     let request = call.request_once();
-    let tokens =
-        api.app.grant_optimistically(&local, account, &client.proof, client.wanted(proof), &request).await?;
+    let tokens = api
+        .app
+        .grant_optimistically(&local, account, &client.proof, client.wanted(call, proof), &request)
+        .await?;
     tokens.map(|tokens| with_nonce(api, call, account, granted(&tokens, false))).transpose()
 }
 
@@ -313,6 +327,13 @@ fn granted(tokens: &OpenIdTokens, is_exchanged: bool) -> Response {
     if is_exchanged {
         set(&mut value, "issued_token_type", ACCESS_TOKEN);
     }
+    if let Some(keycloak) = &tokens.keycloak {
+        set(&mut value, "refresh_expires_in", keycloak.refresh_expires_in);
+        set(&mut value, "not-before-policy", 0);
+        if let Some(session) = keycloak.session_state {
+            set(&mut value, "session_state", session.to_string());
+        }
+    }
     if let Some(id) = &tokens.id {
         set(&mut value, "id_token", id.expose().as_str());
     }
@@ -334,8 +355,12 @@ pub(super) async fn device_authorization(api: &Api, call: &Call, account: &str) 
         Err(refusal) => return Ok(refusal),
     };
     let request = call.request_once();
-    let wanted =
-        Wanted { scope: client.parameters.scope.as_deref(), resources: &client.resources, proof: None };
+    let wanted = Wanted {
+        scope: client.parameters.scope.as_deref(),
+        resources: &client.resources,
+        proof: None,
+        is_at_realm: false,
+    };
     let codes = api.app.request_device(&view, account, &client.proof, wanted, &request).await;
     client.answer(
         api,

@@ -285,12 +285,14 @@ impl<'c> Visit<'c> {
 
     /// Sends a response to the application at its redirect URI, with the issuer (RFC 9207).
     pub(super) fn tell(&self, to: &Return, app: &str, parameters: &[(&str, &str)]) -> Answer {
+        let issuer = self.choose_issuer(to)?;
+        let mode = if let ResponseMode::OfRealm(mode) = &to.mode { &**mode } else { &to.mode };
         let state = to.state.as_deref().map(|state| ("state", state));
         let all: Vec<(&str, &str)> =
-            parameters.iter().copied().chain(state).chain([("iss", self.urls.issuer.as_str())]).collect();
-        let mut response = match &to.mode {
+            parameters.iter().copied().chain(state).chain([("iss", issuer.as_str())]).collect();
+        let mut response = match mode {
             ResponseMode::Saml(saml) => return super::saml::tell_failure(self, to, saml),
-            ResponseMode::Query => redirect(&with_query(&to.uri, &all)),
+            ResponseMode::Query | ResponseMode::OfRealm(_) => redirect(&with_query(&to.uri, &all)),
             ResponseMode::Fragment => redirect(&format!("{}#{}", to.uri, encode(&all))),
             ResponseMode::FormPost => {
                 let app = if app.is_empty() { host_of(&to.uri) } else { app };
@@ -300,6 +302,10 @@ impl<'c> Visit<'c> {
         }?;
         way_back::forget_answered(self, to, &mut response)?;
         Ok(response)
+    }
+
+    fn choose_issuer(&self, to: &Return) -> Result<String, Failure> {
+        self.api.app.choose_issuer(&self.view, self.account, matches!(to.mode, ResponseMode::OfRealm(_)))
     }
 
     /// Sends an error to the application, for example that the user refused.
@@ -314,8 +320,8 @@ impl<'c> Visit<'c> {
             return self.tell_error(to, error);
         }
         let host = host_of(&to.uri);
-        let mut said =
-            vec![("error", error.0), ("error_description", error.1), ("iss", self.urls.issuer.as_str())];
+        let issuer = self.choose_issuer(to)?;
+        let mut said = vec![("error", error.0), ("error_description", error.1), ("iss", issuer.as_str())];
         said.extend(to.state.as_deref().map(|state| ("state", state)));
         let back = with_query(&to.uri, &said);
         let label = fill(self.texts.back_to, &[("app", host)]);

@@ -18,6 +18,7 @@ use crate::domain::account::open_account;
 use crate::domain::authority::{self, permission};
 use crate::domain::delegation::{self, Managed};
 use crate::domain::openid::api_access::{self, ApiSession};
+use crate::domain::openid::realm;
 use crate::domain::principal::Standing;
 use crate::domain::session::{Live, TokenProfile};
 use crate::domain::{
@@ -199,6 +200,9 @@ impl App {
         let claims = payload.and_then(|json| serde_json::from_slice::<Issued>(&json).ok());
         let Some(Issued { iss }) = claims else { return Ok(None) };
 
+        if let Some(account) = realm::find_account(view, realm::path_of(&iss))? {
+            return Ok(Some(account));
+        }
         match iss.rsplit_once("/oidc/").and_then(|(_, account)| AccountId::parse(account).ok()) {
             Some(account) => Ok(Some(account)),
             None => Ok(self.openid_base(view)?.and_then(|base| base.root)),

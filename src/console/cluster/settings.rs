@@ -1,4 +1,4 @@
-//! The settings of the whole cluster: sign-up and its URL.
+//! The settings of the whole cluster: sign-up, its URL and realm issuers.
 
 use askama::Template;
 use serde::Deserialize;
@@ -9,10 +9,10 @@ use crate::api::native::passkey_domain;
 use crate::api::openid::not_configured;
 use crate::app::sign_up::Exposure;
 use crate::config::SignUpRules;
-use crate::domain::openid::{self, Base};
+use crate::domain::openid::{self, Base, realm};
 use crate::domain::sign_up::{self, SignUp};
-use crate::domain::{AccountId, account, slug};
-use crate::forms::Errors;
+use crate::domain::{AccountId, Label, account, slug};
+use crate::forms::{Errors, rule};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::page::Page;
@@ -34,6 +34,8 @@ struct Settings {
     effects: Vec<String>,
     /// The URL has just changed, so the console continues at another origin.
     is_moved: bool,
+    realms: Vec<(Label, AccountId)>,
+    realm: RealmInput,
 }
 
 #[derive(Default, Deserialize)]
@@ -52,6 +54,13 @@ struct UrlInput {
     confirm: bool,
 }
 
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct RealmInput {
+    issuer: String,
+    account: String,
+}
+
 const HOME: &str = "/console/cluster/settings";
 
 impl Settings {
@@ -68,6 +77,8 @@ impl Settings {
             errors: Errors::default(),
             effects: Vec::new(),
             is_moved: false,
+            realms: realm::list(page.view)?,
+            realm: RealmInput::default(),
         })
     }
 
@@ -92,6 +103,10 @@ impl Settings {
 }
 
 pub(super) async fn show(page: &Page<'_>, operator: &Operator) -> Answer {
+    page.show(&read_settings(page, operator)?)
+}
+
+fn read_settings(page: &Page<'_>, operator: &Operator) -> Result<Settings, Problem> {
     let base = openid::base(page.view)?.ok_or_else(not_configured)?;
     let root =
         base.root.map(|id| if id == AccountId::DEFAULT { "default".to_owned() } else { id.to_string() });
@@ -101,7 +116,36 @@ pub(super) async fn show(page: &Page<'_>, operator: &Operator) -> Answer {
         passkey_domain: base.passkey_domain.map(String::from).unwrap_or_default(),
         confirm: false,
     };
-    page.show(&Settings::new(page, operator, input)?)
+    Settings::new(page, operator, input)
+}
+
+pub(super) async fn add_realm(page: &Page<'_>, operator: &Operator) -> Answer {
+    operator.must_order()?;
+    let mut form = read_settings(page, operator)?;
+    form.realm = page.form()?;
+
+    let issuer = form.errors.check("issuer", realm::parse_issuer(form.realm.issuer.trim()).map_err(rule));
+    let id = slug::resolve(page.view, form.realm.account.trim())?;
+    let id = id.filter(|id| account::open_account(page.view, *id).is_ok());
+    let id = form.errors.check("account", id.ok_or("No open account has this slug or ID."));
+    let (Some(issuer), Some(id)) = (issuer, id) else { return page.invalid(&form) };
+
+    let request = sign(page, format!("add a realm issuer to the account {id}")).await?;
+    if let Err(failure) = page.app.set_realm_issuer(id, Some(issuer), &request).await {
+        form.errors = Errors::of(&failure, &["issuer"]).ok_or_else(|| page.problem(failure))?;
+        return page.invalid(&form);
+    }
+    page.done(HOME, "The realm issuer was added.", None)
+}
+
+pub(super) async fn remove_realm(page: &Page<'_>, operator: &Operator) -> Answer {
+    operator.must_order()?;
+    let input: RealmInput = page.form()?;
+    let id = AccountId::parse(&input.account)?;
+
+    let request = sign(page, format!("remove the realm issuer of the account {id}")).await?;
+    page.app.set_realm_issuer(id, None, &request).await.map_err(|failure| page.problem(failure))?;
+    page.done(HOME, "The realm issuer was removed.", None)
 }
 
 pub(super) async fn set_sign_up(page: &Page<'_>, operator: &Operator) -> Answer {

@@ -34,6 +34,7 @@ pub mod pattern;
 mod plain_http;
 pub mod prefix;
 pub mod proxy;
+pub mod realm;
 pub mod redirect;
 pub mod resource;
 pub mod revocation;
@@ -56,8 +57,8 @@ use super::rows::{Ungated, tables};
 use super::rule::{Audited, Callers, Effect, NamedObject, Rule, SESSION, Spec, UNAUDITED};
 use super::session::{NewSession, Succession};
 use super::{
-    AccountId, Context, Label, Principal, Read, Rejection, Reply, SecretHash, SessionId, Timestamp, UserId,
-    account, level,
+    AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, SecretHash, SessionId, Timestamp,
+    UserId, account, level,
 };
 use assertion::AssertionId;
 use client::{ClientId, ClientSetting, NewClient};
@@ -236,6 +237,18 @@ pub enum OpenIdCommand {
         program: Program,
         workload: Workload,
     },
+    /// Sets or removes the realm issuer of an account. It belongs to the cluster.
+    SetRealm {
+        account: AccountId,
+        issuer: Option<Label>,
+    },
+    /// Stores which issuer the logout token of a sign-in must name.
+    NoteRealmSignIn {
+        browser: SessionId,
+        client: ClientId,
+        /// That of the session at the realm issuer; `None` at the account's own issuer.
+        lifetime: Option<Lifetime>,
+    },
 }
 
 /// The most clients that an audit record names.
@@ -265,6 +278,10 @@ impl Rule for OpenIdCommand {
             | Self::Withdraw { .. } => Spec::new(level::OPENID, Callers::SignedIn),
             Self::SignOutExpired { .. } | Self::SettleLogouts { .. } => {
                 Spec::new(level::CLIENT_SESSIONS, Callers::System)
+            }
+            Self::SetRealm { .. } => Spec::new(level::REALM_ISSUERS, Callers::System),
+            Self::NoteRealmSignIn { .. } => {
+                Spec::new(level::REALM_ISSUERS, Callers::System).standalone(UNAUDITED).unaudited()
             }
             Self::RecordLogouts { .. } => Spec::new(level::OFFBOARDING, Callers::System),
             Self::UseAssertion { .. } | Self::RefreshWithKey { .. } | Self::ContinueLogouts => {
@@ -307,6 +324,8 @@ impl Rule for OpenIdCommand {
             | Self::RecordLogouts { .. }
             | Self::KeepAlive { .. }
             | Self::OpenWorkload { .. }
+            | Self::SetRealm { .. }
+            | Self::NoteRealmSignIn { .. }
             | Self::RequestDevice(_) => Err(system_only()),
             // These change only the caller's own data.
             Self::SignInBrowser { .. }
@@ -372,6 +391,8 @@ impl Rule for OpenIdCommand {
             | Self::KeepAlive { .. }
             | Self::DeleteFederatedCredential { .. }
             | Self::OpenWorkload { .. }
+            | Self::SetRealm { .. }
+            | Self::NoteRealmSignIn { .. }
             | Self::Withdraw { .. } => false,
         })
     }
@@ -411,6 +432,8 @@ impl Rule for OpenIdCommand {
             | Self::RecordLogouts { .. }
             | Self::ContinueRevocation
             | Self::OpenWorkload { .. }
+            | Self::SetRealm { .. }
+            | Self::NoteRealmSignIn { .. }
             | Self::KeepAlive { .. } => vec![],
         }
     }
@@ -418,6 +441,10 @@ impl Rule for OpenIdCommand {
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::SetBase { base } => set_base(context, base.as_ref()),
+            Self::SetRealm { account, issuer } => realm::set(context, *account, issuer.as_ref()),
+            Self::NoteRealmSignIn { browser, client, lifetime } => {
+                realm::note_sign_in(context, *browser, client, *lifetime)
+            }
             Self::AddKeys { keys } => key::add(context, keys),
             Self::RotateKeys { keys, is_immediate } => key::rotate(context, keys, *is_immediate),
             Self::ChangeSettings(settings) => settings::change(context, settings),
@@ -471,6 +498,10 @@ impl Rule for OpenIdCommand {
             Self::SetBase { base } => {
                 ("openid-base.set", base.as_ref().map(|base| base.address.to_string()).unwrap_or_default())
             }
+            Self::SetRealm { account, issuer: Some(issuer) } => {
+                ("realm-issuer.add", format!("{issuer} to the account {account}"))
+            }
+            Self::SetRealm { account, issuer: None } => ("realm-issuer.remove", account.to_string()),
             Self::AddKeys { .. } => ("openid-key.add", String::new()),
             Self::RotateKeys { .. } => ("openid-key.rotate", String::new()),
             Self::ChangeSettings(_) => ("openid-settings.update", String::new()),
@@ -519,6 +550,7 @@ impl Rule for OpenIdCommand {
             | Self::RefreshWithKey { .. }
             | Self::ContinueLogouts
             | Self::KeepAlive { .. }
+            | Self::NoteRealmSignIn { .. }
             | Self::ContinueRevocation => ("", String::new()),
             Self::RequestDevice(new) => ("client.request-device", of_client(&new.client)),
             Self::DecideDevice { is_allowed, .. } => {
@@ -618,6 +650,7 @@ pub fn passkeys_lost(rows: &dyn Read, before: &Base, after: Option<&Base>) -> Re
 pub fn revisions(rows: &dyn Read, account: AccountId) -> Vec<Option<u64>> {
     let own = [
         tables::OPENID_BASE.revision(rows, &[]),
+        tables::REALM_ISSUER.revision(rows, account.as_bytes()),
         tables::ACCOUNT.revision(rows, account, &[]),
         tables::OPENID_SETTINGS.revision(rows, account, &[]),
     ];

@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::client::ClientId;
-use super::redirect::RedirectUri;
+use super::redirect::{RedirectUri, loopback};
 use crate::rows::tables;
 use crate::{AccountId, Read, Rejection};
 
@@ -51,6 +51,11 @@ pub fn covers(prefixes: &[RedirectUri], uri: &str) -> bool {
         name.is_some_and(|name| !RESPONSE_PARAMETERS.iter().any(|own| own.eq_ignore_ascii_case(&name)))
     };
     is_canonical(path) && query.split(['&', ';']).all(is_free)
+}
+
+/// Whether a loopback URI is under one of the prefixes once its port is left out.
+pub fn covers_without_port(prefixes: &[RedirectUri], uri: &str) -> bool {
+    loopback(uri).is_some_and(|(host, rest)| covers(prefixes, &format!("http://{host}{rest}")))
 }
 
 /// An application might read one of these from the query instead of the one in the response.
@@ -115,6 +120,22 @@ mod tests {
             "/app/cb?a=1&%73tate=1",
         ] {
             assert!(!is_covered(bad), "{bad}");
+        }
+    }
+
+    #[test]
+    fn only_the_port_of_a_loopback_uri_is_left_out() {
+        let prefixes =
+            ["http://127.0.0.1/app/", "https://a.example/"].map(|text| parse(text, "field").unwrap());
+        assert!(covers_without_port(&prefixes, "http://127.0.0.1:5123/app/cb"));
+        for bad in [
+            "http://127.0.0.1:5123/other",
+            "http://127.0.0.1:5123/app/../other",
+            "http://127.0.0.1:5123@a.example/app/",
+            "http://localhost:5123/app/",
+            "https://a.example:444/",
+        ] {
+            assert!(!covers_without_port(&prefixes, bad), "{bad}");
         }
     }
 

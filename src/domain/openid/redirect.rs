@@ -130,7 +130,7 @@ impl RedirectUri {
 }
 
 /// The host, and the part after the port, of an `http` loopback address. An empty path equals `/`.
-fn loopback(text: &str) -> Option<(&str, &str)> {
+pub(super) fn loopback(text: &str) -> Option<(&str, &str)> {
     let rest = text.strip_prefix("http://")?;
     let host = LOOPBACK.into_iter().find(|host| rest.starts_with(host))?;
     let rest = rest.get(host.len()..)?;

@@ -35,6 +35,7 @@ use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
 use crate::level::PROVISIONING;
+use crate::level::REALM_ISSUERS;
 use crate::level::{
     ADDRESSES, ATTRIBUTES, AUDIT_CHANGES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE,
     CREDENTIAL_REVIEWS, DELEGATION, DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY,
@@ -76,6 +77,7 @@ use crate::openid::mapping::Mapping;
 use crate::openid::options::{Integration, SharedGroups};
 use crate::openid::prefix::Prefixes;
 use crate::openid::proxy::Proxy;
+use crate::openid::realm::RealmSignIn;
 use crate::openid::resource::ResourceOwner;
 use crate::openid::revocation;
 use crate::openid::secret::ClientSecret;
@@ -409,6 +411,8 @@ tables! {
     OWN_EMAIL: Email = 0x99, since OPENID, restore FromBackup, times none;
     /// By user id, then the id of the browser's session, then client id.
     LOGOUT_TARGET: Target = 0x9a, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    /// By the id of the browser's session, then client id.
+    REALM_SIGN_IN: RealmSignIn = 0xac, since REALM_ISSUERS, restore OnlyCurrent, times dropped;
     /// By revision (big endian), then the key of the target.
     LOGOUT_DUE: () = 0x9b, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
     /// By scope.
@@ -591,6 +595,10 @@ pub(crate) const NODE_AUTHORITY: GlobalTable<NodeAuthority> = GlobalTable::new(0
 pub(crate) const SETUP_OFFER: GlobalTable<SetupOffer> = GlobalTable::new(0x08);
 /// The public URL of the cluster, for applications and browsers.
 pub(crate) const OPENID_BASE: GlobalTable<Base> = GlobalTable::new(0x09);
+/// By account.
+pub(crate) const REALM_ISSUER: GlobalTable<Label> = GlobalTable::new(0xf2);
+/// By the path of a realm issuer.
+pub(crate) const REALM_PATH: GlobalTable<AccountId> = GlobalTable::new(0xf3);
 pub(crate) const MAIL_SERVER: GlobalTable<MailServer> = GlobalTable::new(0x0a);
 /// Only if the SMTP server requires OAuth.
 pub(crate) const MAIL_OAUTH: GlobalTable<OAuthClient> = GlobalTable::new(0xb5);

@@ -416,7 +416,9 @@ impl OpenIdCommand {
             | Self::KeepAlive { .. }
             | Self::AddFederatedCredential { .. }
             | Self::OpenWorkload { .. }
+            | Self::NoteRealmSignIn { .. }
             | Self::ConfirmProgram(_) => false,
+            Self::SetRealm { issuer, .. } => issuer.is_none(),
             Self::UpdateClient { settings, .. } => settings.contains(&ClientSetting::IsEnabled(false)),
         }
     }

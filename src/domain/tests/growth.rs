@@ -23,7 +23,11 @@ use trial::Trial;
 pub(super) use trial::count_rows;
 
 /// The commands that are not counted here, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 6] = [
+const REASONS: [(&str, &[&str]); 7] = [
+    (
+        "It reads and writes single rows, and prunes at most four.",
+        &["OpenId SetRealm", "OpenId NoteRealmSignIn"],
+    ),
     (
         "It reads no table of an existing account, and of the cluster only single rows, nodes and join tokens.",
         &[

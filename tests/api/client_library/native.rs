@@ -147,6 +147,11 @@ async fn of_operators(client: &Client) {
     client.remove_operator(operator(), &own.id).await.unwrap();
     let base = OpenIdBase { base: Some(OPENID_BASE.to_owned()), ..OpenIdBase::default() };
     client.set_openid_base(operator(), &base).await.unwrap();
+    let issuer = "https://sso.stories.test/realms/library";
+    client.add_realm_issuer(operator(), "default", issuer).await.unwrap();
+    let realms = client.realm_issuers(operator()).await.unwrap().value.realms;
+    assert!(realms.iter().any(|realm| realm.issuer == issuer));
+    client.remove_realm_issuer(operator(), "default").await.unwrap();
     of_accounts(client).await;
     of_nodes(client).await;
 }

@@ -12,6 +12,9 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     let unset = asker.node.get("/.well-known/openid-configuration").await;
     assert_eq!((unset.status, &unset.json()["error"]), (404, &json!("openid_not_configured")));
     asker.example_of("PUT /v1/cluster/openid", &[], 200).await;
+    for (method, rest) in [("PUT", "/{account}"), ("GET", ""), ("DELETE", "/{account}")] {
+        asker.example_of(&format!("{method} /v1/cluster/openid/realms{rest}"), &[], 200).await;
+    }
     asker.token = token;
     let made = asker.example_of(&at("POST ../clients"), &[], 201).await;
     assert!(made["issuer"].as_str().unwrap().starts_with("https://id.example.com/oidc/"), "{made}");

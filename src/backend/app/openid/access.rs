@@ -12,6 +12,7 @@ use super::keycloak::{self, Keycloak};
 use super::keys::AccountKeys;
 use super::lists::Lists;
 use super::mapped::Subject;
+use super::realm::is_realm_issuer;
 use super::refresh_token::session_of_refresh;
 use super::token::{AccessClaims, still_granted};
 use super::{api_scope, claims};
@@ -63,9 +64,12 @@ impl App {
         let Some(issuer) = self.openid_issuer(view, account)? else { return Ok(None) };
         let now = self.now(view);
         let signed = self.signed_claims(&*self.openid_keys(view, account)?, token, now);
-        let Some(claims) = signed.filter(|claims| claims.iss == issuer && claims.left_at(now) > 0) else {
+        let Some(claims) = signed.filter(|claims| claims.left_at(now) > 0) else {
             return Ok(None);
         };
+        if claims.iss != issuer && !is_realm_issuer(view, account, &claims.iss)? {
+            return Ok(None);
+        }
         // Only the full client id shows at which host a client describes itself, and so whether the account still allows it.
         let is_described = claims.client_id.starts_with("https://");
         if is_described && self.find_client(view, account, &claims.client_id)?.is_none() {
@@ -262,10 +266,12 @@ impl App {
         account: AccountId,
         token: &str,
     ) -> Result<Option<IdHint>, Failure> {
-        let issuer = self.openid_issuer(view, account)?;
+        let Some(issuer) = self.openid_issuer(view, account)? else { return Ok(None) };
         let hint: Option<IdHint> = self.openid_keys(view, account)?.verify("JWT", token);
-        let is_own = |hint: &IdHint| issuer.as_ref() == Some(&hint.iss) && hint.client_id.is_none();
-        let Some(mut hint) = hint.filter(is_own) else { return Ok(None) };
+        let Some(mut hint) = hint.filter(|hint| hint.client_id.is_none()) else { return Ok(None) };
+        if hint.iss != issuer && !is_realm_issuer(view, account, &hint.iss)? {
+            return Ok(None);
+        }
         if let Some(user) = legacy_id::user_of(view, account, &hint.sub)? {
             hint.sub = user.to_string();
         }

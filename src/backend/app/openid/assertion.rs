@@ -16,6 +16,7 @@ use crate::app::{App, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::domain::openid::assertion::AssertionId;
 use crate::domain::openid::client::ClientKeys;
+use crate::domain::openid::realm;
 use crate::domain::openid::{OpenIdCommand, assertion};
 use crate::domain::{AccountId, Action, Lifetime, Rejection, Timestamp, level, session};
 
@@ -164,10 +165,12 @@ impl App {
         let Some(place) = self.openid_place(view, account)? else { return Ok(None) };
         let Some(said) = claims_of(token) else { return Ok(None) };
         let now = self.now(view);
+        let realm = realm::issuer_of(view, account)?;
         let is_for = |audience: &str| {
             audience == place.issuer
+                || realm.as_ref().is_some_and(|issuer| issuer.as_str() == audience)
                 || (client.row.names_endpoint
-                    && place.locate_endpoint("token").iter().any(|url| url == audience))
+                    && place.has_endpoint(realm.as_ref(), "token", |url| url == audience))
         };
         let is_for_us = match &said.aud {
             OneOrMore::One(one) => is_for(one),

@@ -37,6 +37,10 @@ pub struct KnownClient {
     pub assertion: Option<[u8; 16]>,
     /// The workload whose token authenticated the client.
     pub workload: Option<Workload>,
+    /// Whether its loopback prefixes without a port cover every port.
+    pub allows_any_loopback_port: bool,
+    /// Whether it has called the token endpoint of the realm issuer.
+    pub is_at_realm: bool,
 }
 
 impl KnownClient {
@@ -59,13 +63,18 @@ impl KnownClient {
     /// Whether a browser may be sent to this URI after a logout.
     pub fn has_logout_uri(&self, uri: &str) -> bool {
         self.row.logout_uris.iter().any(|registered| registered.matches(uri))
-            || prefix::covers(&self.prefixes.logout, uri)
+            || self.is_covered(&self.prefixes.logout, uri)
+    }
+
+    fn is_covered(&self, prefixes: &[RedirectUri], uri: &str) -> bool {
+        prefix::covers(prefixes, uri)
+            || (self.allows_any_loopback_port && prefix::covers_without_port(prefixes, uri))
     }
 
     /// What is wrong with a redirect URI, if it is not registered.
     pub fn unregistered(&self, uri: &str) -> Option<Fault> {
         if self.row.redirect_uris.iter().any(|registered| registered.matches(uri))
-            || prefix::covers(&self.prefixes.redirect, uri)
+            || self.is_covered(&self.prefixes.redirect, uri)
         {
             return None;
         }
@@ -209,12 +218,17 @@ impl App {
             && let Some(found) = client::find(view, account, &id)?
         {
             let (row, prefixes) = (found.value, prefix::of(view, account, &id)?);
+            let allows_any_loopback_port =
+                prefixes.redirect.iter().chain(&prefixes.logout).any(RedirectUri::is_loopback)
+                    && keycloak::extras_of(view, account, &id)?.allows_any_loopback_port;
             return Ok(row.is_enabled.then(|| KnownClient {
                 name: name.to_owned(),
                 row,
                 prefixes,
                 assertion: None,
                 workload: None,
+                allows_any_loopback_port,
+                is_at_realm: false,
             }));
         }
         match self.registered_client(view, account, name)? {

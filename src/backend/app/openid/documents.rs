@@ -336,6 +336,8 @@ impl App {
             prefixes: Prefixes::default(),
             assertion: None,
             workload: None,
+            allows_any_loopback_port: false,
+            is_at_realm: false,
         }))
     }
 

@@ -56,6 +56,8 @@ pub struct Wanted<'r> {
     pub resources: &'r [String],
     /// A proof of the key to which the tokens will be bound.
     pub proof: Option<&'r str>,
+    /// Whether the tokens must name the realm issuer.
+    pub is_at_realm: bool,
 }
 
 /// Like [`Wanted`], with the proved key.
@@ -116,7 +118,8 @@ impl App {
         {
             return Ok(Err(error));
         }
-        let client = self.prove_client(view, account, proof, request).await?;
+        let mut client = self.prove_client(view, account, proof, request).await?;
+        client.is_at_realm = wanted.is_at_realm;
         let key = match wanted.proof {
             Some(proof) => match self.proven_key(view, account, proof, ("POST", "token"), None)? {
                 Ok(key) => Some(key),
@@ -281,6 +284,7 @@ impl App {
             },
             access,
         };
+        Box::pin(self.note_issuer(view, account, client, &redemption, request)).await?;
         let action = Action::OpenId(OpenIdCommand::RedeemCode(redemption));
         let done = self.execute_as_system_for(account, action, request).await;
         let opened = done.and_then(|done| opened(&done, account).map(|session| (done, session)));

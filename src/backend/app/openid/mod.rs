@@ -15,6 +15,7 @@ pub mod device;
 mod documents;
 pub mod grants;
 pub(super) mod jose;
+pub mod jwt_refresh;
 mod keycloak;
 pub mod keys;
 pub mod lists;
@@ -27,6 +28,7 @@ pub mod proof;
 pub mod proxy;
 pub mod published;
 pub mod pushed;
+pub mod realm;
 mod refresh_token;
 pub mod registration;
 pub mod request;
@@ -91,11 +93,6 @@ impl IssuerUrls {
         let endpoints = format!("{}/oidc/{id}", base.address);
         let issuer = if base.root == Some(id) { base.address.to_string() } else { endpoints.clone() };
         Self { issuer, endpoints }
-    }
-
-    /// The URL of an endpoint as discovery names it, and below the issuer. They differ only for the root account.
-    fn locate_endpoint(&self, endpoint: &str) -> [String; 2] {
-        [&self.endpoints, &self.issuer].map(|base| format!("{base}/{endpoint}"))
     }
 }
 

@@ -25,7 +25,7 @@ use crate::domain::offboarding::logouts::{Delivery, LogoutFailure};
 use crate::domain::openid::client::{self, Client, ClientId};
 use crate::domain::openid::logout::{self, Logout, TargetKey};
 use crate::domain::openid::notice::{self, BrowserState, NoticeKey};
-use crate::domain::openid::{OpenIdCommand, legacy_id};
+use crate::domain::openid::{OpenIdCommand, legacy_id, realm};
 use crate::domain::{AccountId, Action, Actor, Origin, Principal, level};
 
 /// The tokens of an account that are sent again.
@@ -315,7 +315,9 @@ impl App {
     ) -> Result<String, Failure> {
         // Also works for a closed account, whose sessions have ended with it.
         let base = self.openid_base(view)?.ok_or(Failure::Internal("no issuer for a logout token"))?;
-        let issuer = IssuerUrls::of(&base, account).issuer;
+        let issuer = realm::issuer_of(view, account)?
+            .filter(|_| realm::has_sign_in(view, account, target.browser, &client.id))
+            .map_or_else(|| IssuerUrls::of(&base, account).issuer, String::from);
         let now = self.now(view);
         let date = self.ahead(view).date(now).seconds();
         let subject = legacy_id::subject(view, account, &client.id, &Principal::User(target.user))?;

@@ -47,7 +47,8 @@ impl App {
     ) -> Result<Option<OpenIdTokens>, Failure> {
         // Even an error may be out of date, such as that the account is being restored.
         let Ok(Some(grant)) = self.plan_local_grant(local, account, proof, wanted) else { return Ok(None) };
-        let LocalGrant { client, command, key_proof, scopes_omitted } = grant;
+        let LocalGrant { mut client, command, key_proof, scopes_omitted } = grant;
+        client.is_at_realm = wanted.is_at_realm;
         if key_proof.as_ref().is_some_and(|proof| !self.consume_proof(account, proof, self.now(local))) {
             return Ok(None);
         }

@@ -55,6 +55,8 @@ impl App {
             prefixes: Prefixes::default(),
             assertion: None,
             workload: None,
+            allows_any_loopback_port: false,
+            is_at_realm: false,
         };
         let resources: Vec<String> = request.resource.map(str::to_owned).into_iter().collect();
         let granted = self.granted(view, account, &client, request.scope, &resources)?.map_err(invalid)?;

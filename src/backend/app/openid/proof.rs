@@ -14,7 +14,7 @@ use super::request::OAuthError;
 use crate::app::{App, Failure};
 use crate::auth::mint::{MintKey, NoRandomness};
 use crate::auth::sealed_value::{self, Purpose};
-use crate::domain::openid::settings;
+use crate::domain::openid::{realm, settings};
 use crate::domain::{AccountId, Label, Lifetime, Timestamp};
 
 #[derive(Deserialize)]
@@ -96,8 +96,9 @@ impl App {
             let shown = said.ath.as_deref().unwrap_or_default();
             verify_slices_are_equal(shown.as_bytes(), hash.as_bytes()).is_ok()
         });
+        let realm = realm::issuer_of(view, account)?;
         let is_good = said.htm == method
-            && place.locate_endpoint(endpoint).iter().any(|url| normalized(url) == normalized(&said.htu))
+            && place.has_endpoint(realm.as_ref(), endpoint, |url| normalized(url) == normalized(&said.htu))
             && made.0.abs_diff(now.0) <= WITHIN_MS
             && is_for_token;
         if is_good && settings::of(view, account)?.needs_nonce {

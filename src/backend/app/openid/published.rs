@@ -16,6 +16,8 @@ use crate::domain::{AccountId, Lifetime, Timestamp, openid};
 pub enum Document {
     /// Its metadata (OpenID Connect Discovery 1.0; RFC 8414).
     Metadata,
+    /// The same for its realm issuer.
+    RealmMetadata,
     /// Its public keys (RFC 7517).
     Keys,
 }

@@ -10,6 +10,7 @@ use super::api_scope::{self, ScopeRequest};
 use super::assurance::Assurance;
 use super::clients::{KnownClient, with_always_scopes};
 use super::pushed;
+use super::realm::is_realm_issuer;
 use crate::app::{App, Failure};
 use crate::domain::openid::client::ClientType;
 use crate::domain::openid::redirect::RedirectUri;
@@ -56,6 +57,8 @@ pub enum ResponseMode {
     FormPost,
     /// A SAML response in a form. No authorization code is ever issued for such a request.
     Saml(Box<crate::app::saml::SamlReturn>),
+    /// One of the first three, with the realm issuer as `iss`.
+    OfRealm(Box<Self>),
 }
 
 /// Where the response for an application is sent.
@@ -344,6 +347,9 @@ impl App {
             let Some(resource) = resource else {
                 return Ok(Err(OAuthError("invalid_target", unknown)));
             };
+            if is_realm_issuer(view, account, resource.as_str())? {
+                return Ok(Err(OAuthError("invalid_target", unknown)));
+            }
             if !known.contains(&resource) {
                 known.push(resource);
             }

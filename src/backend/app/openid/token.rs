@@ -12,6 +12,7 @@ use uuid::Uuid;
 use super::assurance::{Assurance, methods};
 use super::clients::KnownClient;
 use super::grants::Narrower;
+use super::jwt_refresh::KeycloakResponse;
 use super::keycloak::{self, Keycloak};
 use super::lists::{Lists, MAX_ROLES_IN_TOKEN};
 use super::mapped::Subject;
@@ -41,6 +42,7 @@ pub struct OpenIdTokens {
     pub scope: String,
     /// Whether the access token is bound to a key.
     pub is_key_bound: bool,
+    pub keycloak: Option<KeycloakResponse>,
 }
 
 /// The claims of an access token for applications. They contain dates, not times of the log.
@@ -191,7 +193,7 @@ impl App {
         &self,
         view: &View,
         account: AccountId,
-        given: TokenInput<'_>,
+        mut given: TokenInput<'_>,
         at: Timestamp,
     ) -> Result<OpenIdTokens, Failure> {
         let own = client_session::find(view, account, given.session.id)?.ok_or(Rejection::Unauthenticated)?;
@@ -209,7 +211,9 @@ impl App {
         } else {
             None
         };
+        let keycloak = self.wrap_refresh_token(view, account, &mut given, &own, &draft.access)?;
         Ok(OpenIdTokens {
+            keycloak,
             access: Secret::new(signed),
             id,
             refresh: given.refresh,
@@ -230,7 +234,7 @@ impl App {
     ) -> Result<Draft, Failure> {
         let TokenInput { client, session, scopes_omitted, .. } = *given;
         let (narrower, key) = (given.narrower.clone(), given.key.as_ref());
-        let issuer = self.openid_issuer(view, account)?.ok_or(Failure::NotReady)?;
+        let issuer = self.choose_issuer(view, account, client.is_at_realm)?;
         let (scopes, resources) = narrower.unwrap_or_else(|| (own.scopes.clone(), own.resources.clone()));
         let is_for_api = is_api_session && api_access::has_scope(&scopes);
         let (scopes, resources) =

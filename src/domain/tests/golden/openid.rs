@@ -68,7 +68,15 @@ pub(super) fn keys() -> Vec<ClientKeys> {
 }
 
 pub(super) fn commands() -> Vec<OpenIdCommand> {
-    [first_commands(), super::workloads::commands()].concat()
+    let of_realms = vec![
+        OpenIdCommand::SetRealm { account: crate::AccountId::DEFAULT, issuer: Some(label()) },
+        OpenIdCommand::NoteRealmSignIn {
+            browser: session(),
+            client: client_id(),
+            lifetime: Some(Lifetime(300)),
+        },
+    ];
+    [first_commands(), super::workloads::commands(), of_realms].concat()
 }
 
 fn first_commands() -> Vec<OpenIdCommand> {

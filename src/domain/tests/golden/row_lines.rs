@@ -122,6 +122,7 @@ pub(super) fn lines(text: &mut String) {
         RESOURCE(b"uri") = openid::stored_owner();
         LOGOUT_NOTICE(b"key") = ();
         LOGOUT_TARGET(b"key") = openid::stored_target();
+        REALM_SIGN_IN(b"key") = crate::openid::realm::RealmSignIn { expires_at: sample::at() };
         LOGOUT_DUE(b"key") = ();
         LOGOUT_SWEEP(b"scope") = openid::stored_sweep();
         USED_ASSERTION(b"digest") = openid::stored_assertion();
@@ -280,6 +281,10 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("SETUP_OFFER", rows, text);
     tables::OPENID_BASE.put(rows, &[], &openid::base()).unwrap();
     put("OPENID_BASE", rows, text);
+    tables::REALM_ISSUER.put(rows, b"account", &sample::label()).unwrap();
+    put("REALM_ISSUER", rows, text);
+    tables::REALM_PATH.put(rows, b"path", &crate::AccountId::DEFAULT).unwrap();
+    put("REALM_PATH", rows, text);
     tables::MAIL_SERVER.put(rows, &[], &mails::stored_server()).unwrap();
     put("MAIL_SERVER", rows, text);
     tables::MAIL_OAUTH.put(rows, &[], &mails::stored_oauth()).unwrap();

@@ -13,7 +13,8 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 7] = [
+const REASONS: [(&str, &[&str]); 8] = [
+    ("It chooses the `iss` of tokens, which no guard reads.", &["OpenId SetRealm", "OpenId NoteRealmSignIn"]),
     (
         "It runs `CreateProvider` or `UpdateProvider`, and stores settings that no rule reads.",
         &["Federation CreateProviderWithOptions", "Federation UpdateProviderWithOptions"],
