@@ -8,7 +8,8 @@ use uuid::Uuid;
 use super::*;
 use crate::domain::{Actor, Origin, Principal, SessionId, Timestamp, UserId};
 
-const BY_SYSTEM: [&str; 12] = [
+const BY_SYSTEM: [&str; 13] = [
+    "realm-issuer.",
     "account.clear-up",
     "backup.",
     "certificate.",
