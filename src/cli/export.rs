@@ -31,11 +31,19 @@ pub(super) struct ExportArgs {
     /// For LDIF: the domain that the suffix is made of [default: example.com, for `dc=example,dc=com`].
     #[arg(long, value_name = "DOMAIN")]
     ldap_domain: Option<String>,
+    /// Instead list the leavers and the changed credentials since the last import, to apply at the source before you go back
+    /// to it: CSV for a .csv file, otherwise JSON.
+    #[arg(long, conflicts_with_all = ["format", "with_passwords", "ldap_domain"])]
+    changes_since_import: bool,
     #[command(flatten)]
     remote: RemoteArgs,
 }
 
 pub(super) async fn run(args: &ExportArgs) -> Result<(), Failure> {
+    if args.changes_since_import {
+        return download_changes(args).await;
+    }
+
     let format = args.format.as_deref().and_then(ExportFormat::parse).unwrap_or_else(|| format_of(&args.out));
     let is_shown = is_standard_stream(&args.out) && io::stdout().is_terminal();
     if is_shown && (args.with_passwords || format == ExportFormat::Auth0) {
@@ -91,6 +99,27 @@ pub(super) async fn run(args: &ExportArgs) -> Result<(), Failure> {
     if args.with_passwords {
         let _ = writeln!(stderr, "{WITHOUT_POLICIES}");
     }
+    Ok(())
+}
+
+async fn download_changes(args: &ExportArgs) -> Result<(), Failure> {
+    let mut options = ExportOptions::default();
+    options.changes_since_import = true;
+    options.format = (format_of(&args.out) == ExportFormat::Csv).then(|| "csv".to_owned());
+    let options = &options;
+
+    let mut remote = Remote::connect(&args.remote).await?;
+    let mut export = remote.call(|account| async move { account.export(options).await }).await?;
+    // A script must never apply half of the list.
+    let mut list = Vec::new();
+    while let Some(part) = export.next_part().await.map_err(|_| BROKEN_OFF)? {
+        list.extend_from_slice(&part);
+    }
+
+    let mut output = Output::create(&args.out)?;
+    output.write(&list)?;
+    output.finish()?;
+    let _ = writeln!(io::stderr(), "Exported the changes of the account {} since its import", remote.name());
     Ok(())
 }
 

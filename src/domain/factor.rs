@@ -55,7 +55,7 @@ pub use provider_mfa::required_provider;
 pub(super) use recent::check_proof;
 pub use recent::{has_recent_factor, has_verified_factor};
 pub use recovery_codes::RecoveryCodes;
-pub(super) use removal::{revoke_all, revoke_recovery_codes, revoke_since};
+pub(super) use removal::{revoke_all, revoke_imported, revoke_recovery_codes, revoke_since};
 pub use required::{is_on, is_required, is_required_because_of};
 pub(super) use sensitive::is_new_email;
 pub(super) use sign_in::{prove, prove_by_passkey};

@@ -11,7 +11,11 @@
 //! The files are only in the memory of one node: on disk they would be unsealed hashes. Each imported thing leaves a
 //! mark instead, so sending the same files again continues where the last import stopped.
 
+mod baseline;
+mod changes;
 mod chosen_ids;
+mod clients;
+mod credentials;
 mod definitions;
 mod end_dates;
 mod grants;
@@ -22,6 +26,7 @@ mod memberships;
 mod recognition;
 mod record;
 mod rehearsal;
+mod removals;
 pub mod report;
 mod step;
 mod supplements;
@@ -41,8 +46,11 @@ use crate::{
     AccountId, Context, ImportId, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, SessionId,
     Timestamp, audit, level, mail,
 };
+pub(crate) use baseline::{ClientBaseline, ImportedApps, ImportedIdentities, record_migration};
+pub use changes::{ChangeSinceImport, visit_changes};
 pub(crate) use chosen_ids::find_early_importers;
-pub use definitions::is_role_deleted;
+pub use credentials::{Carried, NoPassword};
+pub use definitions::{is_role_deleted, is_role_imported};
 pub use end_dates::ImportedEndDates;
 pub use grants::may_copy_role;
 pub use marks::arrived_at;
@@ -54,6 +62,7 @@ pub use record::{
     DetailedRecord, Digests, EmailState, Entry, ImportedGrantee, ImportedUser, Record, Unstated,
 };
 pub use rehearsal::Rehearsal;
+pub use removals::{Earlier, Lost, Removal};
 use report::{DetailedOutcome, Outcome, Tally};
 pub(crate) use step::attempt;
 pub use supplements::Supplement;
@@ -253,6 +262,12 @@ impl Rule for ImportCommand {
         let spec = |level, callers| Spec::new(level, callers).standalone("an import has commands of its own");
         match self {
             Self::Start { .. } | Self::Stop { .. } => spec(level::IMPORTS, Callers::SignedIn),
+            Self::Step { records, .. } if records.iter().any(Record::may_revoke) => {
+                spec(level::IMPORT_REVOCATIONS, Callers::System).unaudited()
+            }
+            Self::DetailedStep { records, .. } if records.iter().any(|one| one.record.may_revoke()) => {
+                spec(level::IMPORT_REVOCATIONS, Callers::System).unaudited()
+            }
             Self::Step { records, .. } if records.iter().any(Record::has_end_dates) => {
                 spec(level::IMPORTED_END_DATES, Callers::System).unaudited()
             }

@@ -163,6 +163,8 @@ pub const WEIGHED_SWEEPS: u32 = 8;
 pub const EVIDENCE: u32 = 8;
 /// An import sets the end dates of users and memberships.
 pub const IMPORTED_END_DATES: u32 = 8;
+/// An update of an import follows what its source has revoked or removed.
+pub const IMPORT_REVOCATIONS: u32 = 8;
 /// A list without IDs finds the users whom its named source has brought with IDs.
 pub const LIST_IDS: u32 = 8;
 /// An invitation can give its user an end date.

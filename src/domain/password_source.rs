@@ -209,6 +209,7 @@ pub(crate) fn migrate(context: &mut Context<'_>, migrated: &MigratedPassword) ->
     let password = Password { hash: migrated.password.clone(), set_at: context.at, previous: Vec::new() };
     tables::PASSWORD.put(context.rows, context.account, user.uuid().as_bytes(), &password)?;
     forget(context, user);
+    crate::import::record_migration(context, user)?;
     non_operators::record_source(context, user)?;
     if migrated.needs_factor {
         factor::demand::from_user(context, user)?;

@@ -12,7 +12,7 @@ use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::record::{self, Record, member};
 use crate::source::Source;
-use crate::{EmailState, Error, Unstated, User, export, text};
+use crate::{EmailState, Error, NoPassword, Unstated, User, export, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
     let any = |keys: &[&str]| keys.iter().any(|key| head.has(key));
@@ -180,6 +180,7 @@ fn read_user(profile: &Record<'_>, hash: &Record<'_>, out: &mut Output<'_>) -> R
         out.set_end_date(&mut user, END_DATE_NOT_ENFORCED, end.as_str().and_then(End::parse))?;
     }
     if [profile, hash].iter().any(|record| record.flag(VERIFIED).is_err()) {
+        read_password(&mut user, hash, out)?;
         return out.skip_unreadable(user, "email_verified");
     }
     read_identities(&mut user, profile, out)?;
@@ -191,6 +192,7 @@ fn read_user(profile: &Record<'_>, hash: &Record<'_>, out: &mut Output<'_>) -> R
 }
 
 fn read_identities(user: &mut User, profile: &Record<'_>, out: &mut Output<'_>) -> Result<(), Error> {
+    user.carried.identities = !profile.lacks(IDENTITIES);
     let listed = profile.list(IDENTITIES).iter();
     let mut ids: Vec<_> = listed
         .filter_map(|identity| {
@@ -212,6 +214,10 @@ fn read_identities(user: &mut User, profile: &Record<'_>, out: &mut Output<'_>) 
 
 fn read_password(user: &mut User, hash: &Record<'_>, out: &mut Output<'_>) -> Result<(), Error> {
     let custom = hash.get(&["custom_password_hash"]);
+    // Hashes come in a file for each connection, and one may be missing.
+    if custom.is_null() && hash.get(&["passwordHash", "password_hash"]).is_null() {
+        return Ok(());
+    }
     if custom.is_null() {
         return out.set_password(user, hash.str(&["passwordHash", "password_hash"]));
     }
@@ -222,6 +228,7 @@ fn read_password(user: &mut User, hash: &Record<'_>, out: &mut Output<'_>) -> Re
     if value.starts_with(['$', '{']) && custom.get("salt").is_none() {
         return out.set_password(user, value);
     }
+    user.carried.password = NoPassword::Unreadable;
     out.hash_not_supported(user, "Only custom hashes in the PHC, bcrypt or LDAP form are supported.")
 }
 

@@ -6,7 +6,7 @@ use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::record::{Record, member};
 use crate::source::Source;
-use crate::{EmailState, Error, Unstated, User, count, text};
+use crate::{EmailState, Error, NoPassword, Unstated, User, count, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
     // In lower case, these are the members of many other products.
@@ -87,6 +87,12 @@ fn read_user(json: Json<'_>, out: &mut Output<'_>) -> Result<(), Error> {
         language: text::language(&locale),
         ..User::default()
     };
+    if ["RESET_REQUIRED", "FORCE_CHANGE_PASSWORD", "COMPROMISED"].contains(&status.as_str()) {
+        user.carried.password = NoPassword::Revoked;
+    }
+    user.carried.identities =
+        get("identities").is_some_and(|json| serde_json::from_str::<Vec<Value>>(&json).is_ok());
+
     let is_external = status == "EXTERNAL_PROVIDER";
     let linked: Vec<Value> =
         get("identities").and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default();

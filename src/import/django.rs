@@ -9,7 +9,7 @@ use crate::limits::MAX_GROUPS;
 use crate::output::Output;
 use crate::record::{self, Record};
 use crate::source::Source;
-use crate::{EmailState, Error, Group, Item, Unstated, User, text};
+use crate::{EmailState, Error, Group, Item, NoPassword, Unstated, User, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
     head.has("model") && head.has("fields")
@@ -176,7 +176,9 @@ fn read_user(object: &Object<'_>, related: &Related, out: &mut Output<'_>) -> Re
         out.note(PERMISSIONS);
     }
     let password = fields.str(&["password"]);
-    if !password.starts_with('!') {
+    if password.starts_with('!') {
+        user.carried.password = NoPassword::Revoked;
+    } else if !fields.lacks(&["password"]) {
         out.set_password(&mut user, password)?;
     }
     out.user(user)

@@ -9,7 +9,7 @@ use crate::record::{self, Record, member};
 use crate::source::Source;
 use crate::table::Row;
 use crate::table::delimited::Rows;
-use crate::{EmailState, Error, Unstated, User, count, text};
+use crate::{EmailState, Error, NoPassword, Unstated, User, count, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
     let users = head.get("users").filter(|users| users.is_array());
@@ -84,6 +84,7 @@ impl Reader<'_> {
         if record.flag(&["emailVerified"]).is_err() {
             return out.skip_unreadable(user, "emailVerified");
         }
+        user.carried.identities = !record.lacks(&["providerUserInfo"]);
         for identity in record.list(&["providerUserInfo"]) {
             let [provider, subject] =
                 ["providerId", "rawId"].map(|key| member(identity, key).unwrap_or_default());
@@ -142,6 +143,9 @@ impl Reader<'_> {
     }
 
     fn finish(&self, mut user: User, hash: &str, salt: &str, out: &mut Output<'_>) -> Result<(), Error> {
+        if hash.is_empty() {
+            user.carried.password = NoPassword::Absent;
+        }
         if user.email.is_none() {
             let detail =
                 "The user has no email address. Phone numbers and anonymous users cannot sign in here.";

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::num::NonZeroU32;
 
-use crate::EndDates;
+use crate::{Carried, EndDates};
 
 /// One thing that a file holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,6 +57,7 @@ pub struct User {
     /// Only in an export: what holds the user back, and no format can carry.
     pub lost_restrictions: Option<String>,
     pub unstated: Unstated,
+    pub carried: Carried,
     /// In milliseconds since 1970.
     pub created_at: Option<u64>,
     /// A language tag.
@@ -109,7 +110,7 @@ pub enum Password {
 }
 
 /// The parts of a user for which the file has no column or member, or a value that cannot be read. An update leaves them as
-/// they are. A login or a password that is `None` is always left as it is.
+/// they are. A login that is `None` is always left as it is. For credentials, see [`Carried`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct Unstated {

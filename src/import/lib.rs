@@ -4,6 +4,7 @@
 //! allowed, taken or repeated is decided by the caller, in the same way for all formats.
 
 mod auth0;
+mod carried;
 mod cognito;
 mod conclave;
 mod count;
@@ -39,6 +40,7 @@ use std::fmt::Display;
 use output::Output;
 use source::Source;
 
+pub use carried::{Carried, NoPassword};
 pub use end_date::EndDates;
 pub use item::{
     AwaitedPassword, Binding, Client, EmailState, Grantee, Group, HashKey, Identity, Item, Manages, Password,

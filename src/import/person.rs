@@ -3,7 +3,7 @@
 use crate::hash::{self, Unsupported};
 use crate::output::Output;
 use crate::table::column_name;
-use crate::{Error, Identity, Options, Password, Position, User, date};
+use crate::{Error, Identity, NoPassword, Options, Password, Position, User, date};
 
 impl User {
     /// How the report names the user.
@@ -24,20 +24,38 @@ pub(crate) fn is_damaged_hash(text: &str) -> bool {
 impl Output<'_> {
     /// For a field that holds a hash or nothing.
     pub(crate) fn set_password(&mut self, user: &mut User, text: &str) -> Result<(), Error> {
-        if text.is_empty() {
-            return Ok(());
-        }
-        hash::key_of(text).into_iter().try_for_each(|key| self.hash_key(key))?;
-        self.accept_password(user, hash::parse_hash(text, self.options))
+        self.accept_field(user, text, hash::parse_hash)
     }
 
     /// For a field that may also hold the password itself.
     pub(crate) fn set_any_password(&mut self, user: &mut User, text: &str) -> Result<(), Error> {
+        self.accept_field(user, text, hash::parse)
+    }
+
+    /// For a user who is skipped. It reports nothing, but shows an update whether the old password is outdated.
+    pub(crate) fn peek_password(&self, user: &mut User, text: &str) {
+        let parsed = hash::parse(text, self.options);
+        user.carried.password = NoPassword::of_field(text, &parsed);
+        user.password = parsed.ok();
+    }
+
+    fn accept_field(
+        &mut self,
+        user: &mut User,
+        text: &str,
+        parse: fn(&str, &Options) -> Result<Password, Unsupported>,
+    ) -> Result<(), Error> {
         if text.is_empty() {
+            user.carried.password = NoPassword::Absent;
             return Ok(());
         }
         hash::key_of(text).into_iter().try_for_each(|key| self.hash_key(key))?;
-        self.accept_password(user, hash::parse(text, self.options))
+
+        let parsed = parse(text, self.options);
+        let why_none = NoPassword::of_field(text, &parsed);
+        self.accept_password(user, parsed)?;
+        user.carried.password = why_none;
+        Ok(())
     }
 
     pub(crate) fn accept_password(
@@ -45,6 +63,7 @@ impl Output<'_> {
         user: &mut User,
         password: Result<Password, Unsupported>,
     ) -> Result<(), Error> {
+        user.carried.password = NoPassword::of_result(&password);
         match password {
             Ok(password) => user.password = Some(password),
             // Usually the whole column, and nothing that the administrator could correct.

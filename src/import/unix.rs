@@ -6,7 +6,7 @@ use crate::end_date::End;
 use crate::limits::{MAX_GROUPS, MAX_MEMBERSHIPS, MAX_USERS};
 use crate::output::Output;
 use crate::source::Source;
-use crate::{Error, Format, Group, Item, Position, Unstated, User, count, person, text};
+use crate::{Error, Format, Group, Item, NoPassword, Position, Unstated, User, count, person, text};
 
 /// The format of a file most of whose first lines have the fields of one of these files.
 pub(crate) fn recognize(source: &Source<'_>) -> Option<Format> {
@@ -32,6 +32,7 @@ pub(crate) fn read_htpasswd(sources: &[Source<'_>], out: &mut Output<'_>) -> Res
                 return Err(source.error_in_line(line.position.line, CUT_OFF));
             }
             if line.is_htdigest() {
+                user.carried.password = NoPassword::Unreadable;
                 out.hash_not_supported(&user, "The digests of htdigest are not supported.")?;
             } else {
                 set_crypt(&mut user, line.field(1), out)?;
@@ -98,7 +99,8 @@ pub(crate) fn read_passwd(sources: &[Source<'_>], out: &mut Output<'_>) -> Resul
 pub(crate) fn set_crypt(user: &mut User, field: &str, out: &mut Output<'_>) -> Result<(), Error> {
     let hash = field.trim_start_matches("*LK*").trim_start_matches(['!', '*']);
     user.is_disabled |= hash.len() < field.len() && !hash.is_empty();
-    out.set_password(user, hash)
+    let is_mask = field.len() > 1 && field.bytes().all(|byte| byte == b'*');
+    if is_mask { Ok(()) } else { out.set_password(user, hash) }
 }
 
 /// `groups` is `None` without a group file. `lacks_groups` if one of its lines cannot be read.

@@ -158,6 +158,7 @@ async fn a_password_source_keeps_its_secret_and_each_tab_has_its_permission() {
     let mut ben = Visitor::enter(&world, &account, "ben").await;
     assert!(!ben.get("/export").await.says("Only the owner").text.contains("Password source"));
     ben.post("/export", &[("format", "csv")]).await.says("ben");
+    ada.post("/export", &[("format", "csv"), ("changes", "true")]).await.says("source_id");
     ben.post("/export", &[("format", "csv"), ("hashes", "true")]).await.answers(403, "Access denied");
     for path in ["/imports", "/password-source"] {
         ben.get(path).await.answers(403, "Access denied");

@@ -4,6 +4,7 @@ mod engine;
 mod leavers;
 mod meetings;
 mod products;
+mod revocations;
 mod samples;
 mod staff_lists;
 mod tenants;

@@ -48,6 +48,9 @@ pub struct ExportQuery {
     pub passwords: Option<bool>,
     /// For `ldif`: the domain that the suffix is made of. Default: `example.com`, for `dc=example,dc=com`.
     pub ldap_domain: Option<String>,
+    /// Instead lists the leavers and the changed credentials since the last import, to apply at the source before going
+    /// back to it. `format` is then `json` (the default) or `csv`.
+    pub changes_since_import: Option<bool>,
 }
 
 /// Why an export does not start. The console offers a new sign-in for some failures.
@@ -78,6 +81,10 @@ pub async fn download(
     rows: &View,
     query: &ExportQuery,
 ) -> Result<Response, ExportError> {
+    if query.changes_since_import == Some(true) {
+        return download_changes(api, call, caller, rows, query).map_err(ExportError::Invalid);
+    }
+
     let settings =
         query.settings(caller, rows).map_err(|rejection| ExportError::Invalid(rejection.into()))?;
     let format = settings.format;
@@ -91,6 +98,32 @@ pub async fn download(
     let mut response = stream::reply(format.media_type(), file.parts);
     response.headers_mut().insert(REVISION, HeaderValue::from(file.revision));
     response.headers_mut().insert(CONTENT_DISPOSITION, name);
+    Ok(response)
+}
+
+fn download_changes(
+    api: &Api,
+    call: &Call,
+    caller: &Caller,
+    rows: &View,
+    query: &ExportQuery,
+) -> Result<Response, Problem> {
+    if query.passwords == Some(true) {
+        return Err(Rejection::invalid("passwords", "the list of changes has no passwords").into());
+    }
+    let (is_csv, media_type, name) = match query.format.as_deref() {
+        None | Some("json") => (false, "application/json", "attachment; filename=\"changes.json\""),
+        Some("csv") => (true, ExportFormat::Csv.media_type(), "attachment; filename=\"changes.csv\""),
+        Some(_) => return Err(Rejection::invalid("format", "must be `json` or `csv`").into()),
+    };
+
+    let reading = begin_long_read(&api.app, caller)?;
+    let request = Request::once(call.context.deadline, call.origin());
+    let file = api.app.export_changes(caller.clone(), rows.clone(), is_csv, reading, &request)?;
+
+    let mut response = stream::reply(media_type, file.parts);
+    response.headers_mut().insert(REVISION, HeaderValue::from(file.revision));
+    response.headers_mut().insert(CONTENT_DISPOSITION, HeaderValue::from_static(name));
     Ok(response)
 }
 

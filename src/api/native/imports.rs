@@ -119,6 +119,7 @@ pub async fn start_from(
         mode: query.mode().map_err(invalid)?,
         source_name: query.source_name().map_err(invalid)?,
         is_dry_run: query.dry_run.unwrap_or_default(),
+        prunes: query.prune.unwrap_or_default(),
         files: upload.files,
         prepare_client: client_import::prepare,
     };

@@ -3,6 +3,7 @@
 //! # Why an export with passwords is in the audit log before its first byte
 //! Other reads are recorded with a delay, and a crash can lose their records.
 
+mod changes;
 mod clients;
 mod contents;
 mod users;
@@ -104,23 +105,27 @@ impl App {
         request: &Request,
     ) -> Result<(), Failure> {
         let passwords = if settings.with_passwords { " with passwords" } else { "" };
-        let record = Observation {
-            trail: Trail::Acts,
-            by: caller.actor(),
-            origin: request.origin.clone(),
-            action: "account.export".to_owned(),
-            target: format!("{}{passwords}", settings.format.name()),
-            success: true,
-            detail: String::new(),
-            count: 1,
-            used: None,
-        };
+        let record = describe_export(caller, format!("{}{passwords}", settings.format.name()), request);
         if settings.with_passwords {
             self.execute_as_system_for(caller.account(), Action::Observe(vec![record]), request).await?;
         } else {
             self.observe(caller.account(), record);
         }
         Ok(())
+    }
+}
+
+fn describe_export(caller: &Caller, target: String, request: &Request) -> Observation {
+    Observation {
+        trail: Trail::Acts,
+        by: caller.actor(),
+        origin: request.origin.clone(),
+        action: "account.export".to_owned(),
+        target,
+        success: true,
+        detail: String::new(),
+        count: 1,
+        used: None,
     }
 }
 

@@ -48,6 +48,9 @@ pub(crate) struct ImportArgs {
     /// Update imported users with what has changed at the source.
     #[arg(long)]
     update: bool,
+    /// With --update: disable or remove what the source has deleted. The files must be a whole export.
+    #[arg(long, requires = "update")]
+    prune: bool,
     /// Import only the users with their groups and roles, or only the clients.
     #[arg(long, value_name = "PART", value_parser = ["users", "clients"])]
     only: Option<String>,
@@ -109,6 +112,7 @@ impl ImportArgs {
         new.columns.clone_from(&self.column);
         new.match_email = self.matching.is_some();
         new.update = self.update;
+        new.prune = self.prune;
         new.only.clone_from(&self.only);
         new.only_connection.clone_from(&self.only_connection);
         new.plain_passwords = self.plain_passwords;

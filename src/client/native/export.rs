@@ -22,6 +22,8 @@ pub struct ExportOptions {
     pub passwords: bool,
     /// For `ldif`: the domain that the suffix is made of.
     pub ldap_domain: Option<String>,
+    /// Instead lists the leavers and the changed credentials since the last import. `format` is then `json` or `csv`.
+    pub changes_since_import: bool,
 }
 
 /// An export that is being downloaded.
@@ -44,6 +46,7 @@ impl Account {
         let target = self
             .below("export")
             .query("format", options.format.as_ref())
+            .query("changes_since_import", options.changes_since_import.then_some(true))
             .query("passwords", options.passwords.then_some(true))
             .query("ldap_domain", options.ldap_domain.as_ref());
         self.start_export(target).await

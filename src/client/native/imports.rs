@@ -43,6 +43,8 @@ pub struct NewImport {
     pub match_email: bool,
     /// Writes what has changed at the source since the last import.
     pub update: bool,
+    /// With `update`: disables or removes what the source has deleted. The files must be a whole export.
+    pub prune: bool,
     /// `users` or `clients`.
     pub only: Option<String>,
     /// For Auth0: only the users of this connection.
@@ -185,6 +187,7 @@ impl Imports {
             .query("source", new.source.as_ref())
             .query("match", new.match_email.then_some("email"))
             .query("update", flag(new.update))
+            .query("prune", flag(new.prune))
             .query("only", new.only.as_ref())
             .query("only_connection", new.only_connection.as_ref())
             .query("plain_passwords", flag(new.plain_passwords))

@@ -9,7 +9,7 @@ use crate::http::query;
 /// The fields that have a value, by the names that the API gives them.
 pub(super) struct Choices(BTreeMap<&'static str, String>);
 
-const NAMES: [&str; 11] = [
+const NAMES: [&str; 12] = [
     "columns",
     "format",
     "invite",
@@ -18,6 +18,7 @@ const NAMES: [&str; 11] = [
     "only",
     "only_connection",
     "plain_passwords",
+    "prune",
     "source",
     "trust_emails",
     "update",
@@ -94,6 +95,7 @@ impl Choices {
             source: text("source"),
             matching: text("match"),
             update: Some(self.has("update")),
+            prune: Some(self.has("prune")),
             only: text("only"),
             only_connection: text("only_connection"),
             plain_passwords: Some(self.has("plain_passwords")),

@@ -25,6 +25,7 @@ struct ExportInput {
     format: Option<String>,
     /// Not `passwords`: a step-up would ask for that field again.
     hashes: Option<String>,
+    changes: Option<String>,
     ldap_domain: Option<String>,
 }
 
@@ -39,8 +40,13 @@ pub(super) async fn show_form(page: &Page<'_>) -> Answer {
 
 /// A form and not a link, so that no other site can start the download.
 pub(super) async fn download(page: &Page<'_>) -> Answer {
-    let ExportInput { format, hashes, ldap_domain } = page.form()?;
-    let query = ExportQuery { format, passwords: Some(hashes.is_some()), ldap_domain };
+    let ExportInput { format, hashes, changes, ldap_domain } = page.form()?;
+    let query = ExportQuery {
+        format,
+        passwords: Some(hashes.is_some()),
+        changes_since_import: Some(changes.is_some()),
+        ldap_domain,
+    };
     export::download(page.api, page.call, page.caller, page.view, &query).await.map_err(|error| match error {
         ExportError::Failed(failure) => page.problem(failure),
         ExportError::Invalid(problem) => problem,

@@ -160,7 +160,8 @@ fn confirm(import: &ImportView) -> Option<String> {
     if users > 0 {
         return Some(format!("Import {}", counted(users, "user")));
     }
-    (others > 0).then(|| "Import".to_owned())
+    let revokes = ["pruned", "credential_revoked"].into_iter().any(|code| import.codes.contains_key(code));
+    (others > 0 || revokes).then(|| "Import".to_owned())
 }
 
 fn counted(count: u64, noun: &str) -> String {

@@ -67,6 +67,10 @@ pub enum Cause {
     Promoted,
     /// An LDAP provider no longer migrates passwords.
     MigrationTurnedOff,
+    /// The source of an import no longer accepts the imported password, and the update brings no other.
+    SourcePasswordRevoked,
+    /// The source of an import has replaced or removed an authenticator app, perhaps that of a stolen phone.
+    SourceFactorRevoked,
 }
 
 /// Which credentials of a kind are revoked.
@@ -147,6 +151,8 @@ impl Cause {
             Self::Recovered                => [All,      All,     All,    All,  All,  All,    All,    All,       All],
             Self::Promoted                 => [All,      All,     All,    All,  All,  Recent, All,    Recent,    All],
             Self::MigrationTurnedOff       => [Migrated, Keep,    Keep,   Keep, Keep, Keep,   Keep,   Keep,      Keep],
+            Self::SourcePasswordRevoked    => [All,      All,     All,    All,  Keep, Keep,   All,    Keep,      Keep],
+            Self::SourceFactorRevoked      => [Keep,     All,     All,    Keep, Keep, Weak,   All,    Keep,      Keep],
         }
     }
 
@@ -174,6 +180,8 @@ impl Cause {
             | Self::Repaired
             | Self::Recovered
             | Self::Promoted
+            | Self::SourcePasswordRevoked
+            | Self::SourceFactorRevoked
             | Self::MigrationTurnedOff => ProvisionedAccounts::Keep,
         }
     }
@@ -190,6 +198,7 @@ impl Cause {
             | Self::Repaired
             | Self::Recovered
             | Self::MigrationTurnedOff
+            | Self::SourcePasswordRevoked
             | Self::Promoted => true,
             Self::SignedOutEverywhere
             | Self::PasswordChanged
@@ -205,6 +214,7 @@ impl Cause {
             | Self::UserEnabled
             | Self::UserDeleted
             | Self::AccountClosed
+            | Self::SourceFactorRevoked
             | Self::AccountReopened => false,
         }
     }
@@ -217,6 +227,7 @@ impl Cause {
             | Self::PasswordAssigned
             | Self::DirectoryPasswordChanged
             | Self::MigrationTurnedOff
+            | Self::SourcePasswordRevoked
             | Self::PasswordMovedToDirectory => "the password was changed",
             Self::UnconfirmedAddressProven | Self::OwnerSignedIn | Self::DirectoryTookOver => {
                 "the email address was not confirmed"
@@ -224,7 +235,7 @@ impl Cause {
             Self::EmailChanged | Self::EmailAssigned => "the email address was changed",
             Self::EmailRestored => "the email address was restored",
             Self::MfaTurnedOn => "MFA was turned on",
-            Self::FactorRemoved => "a factor was removed",
+            Self::FactorRemoved | Self::SourceFactorRevoked => "a factor was removed",
             Self::MfaReset => "MFA was reset",
             Self::ProviderLost => "the identity provider was disabled, deleted or unlinked",
             Self::UserDisabled => "the user was disabled",

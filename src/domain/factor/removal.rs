@@ -32,6 +32,18 @@ pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> R
     Ok(Reply::Done)
 }
 
+/// Removes an app that the source of an import has revoked. If MFA is required of the user, it stays so.
+pub(crate) fn revoke_imported(
+    context: &mut Context<'_>,
+    user: UserId,
+    id: FactorId,
+) -> Result<(), Rejection> {
+    let factor = existing(context, user, id)?;
+    add_tombstone(context, user, &factor)?;
+    delete(context, user, id);
+    credential::revoke(context, user, Cause::SourceFactorRevoked)
+}
+
 pub(super) fn reset(context: &mut Context<'_>, user: UserId) -> Result<Reply, Rejection> {
     let owner = user::existing(context.rows, context.account, user)?;
     let factors = list(context.rows, context.account, user)?;

@@ -29,6 +29,17 @@ pub fn is_role_deleted(
         && role::find(rows, account, name)?.is_none())
 }
 
+/// Whether an import from this source has created the role, and it exists.
+pub fn is_role_imported(
+    rows: &dyn Read,
+    account: AccountId,
+    source: &Source,
+    name: &RoleName,
+) -> Result<bool, Rejection> {
+    Ok(marks::has(rows, account, &grants::role_key(source, name))
+        && role::find(rows, account, name)?.is_some())
+}
+
 impl Step<'_> {
     pub(super) fn add_hash_key(&mut self, id: &str, key: &Sealed) -> Result<(), Rejection> {
         self.need_to_write_users()?;
@@ -88,11 +99,7 @@ impl Step<'_> {
         let Some(group) = self.allowed_groups(inner.as_str(), std::slice::from_ref(outer))?.pop() else {
             return Ok(());
         };
-        let key = marks::key(
-            &self.plan.source,
-            "nesting",
-            &[*group.uuid().as_bytes(), *member.uuid().as_bytes()].concat(),
-        );
+        let key = marks::nesting_key(&self.plan.source, group, member);
         let action = Action::Group(GroupCommand::AddGroup { group, member });
         self.perform_once(&key, inner.as_str(), (Part::Group, outer.as_str()), &action)
     }
@@ -116,8 +123,7 @@ impl Step<'_> {
         let Some(grantee) = found else { return Ok(()) };
         let Some(role) = self.allowed_roles(login, std::slice::from_ref(role))?.pop() else { return Ok(()) };
         let binding = BindingKey { grantee, on: on.clone(), role: role.clone() };
-        let (key, part) =
-            (marks::key(&self.plan.source, "binding", &binding.to_bytes()), (Part::Role, role.as_str()));
+        let (key, part) = (marks::binding_key(&self.plan.source, &binding), (Part::Role, role.as_str()));
         match self.or_report(login, part, binding.create(expires_at)) {
             Some(action) => self.perform_once(&key, login, part, &action),
             None => Ok(()),
@@ -157,6 +163,7 @@ impl Step<'_> {
         if self.or_report(id, (Part::Client, id), result).is_some_and(|reply| reply != Reply::Changed(false))
         {
             self.outcome.tally.clients_created += 1;
+            self.record_client(client)?;
             if let Some(service) = &client.service {
                 let target = Principal::Service(service.id).to_string();
                 let object = NamedObject::ServiceAccount(service.id);

@@ -51,7 +51,7 @@ impl Step<'_> {
     ) -> Result<(), Rejection> {
         if new.is_disabled && !unstated.status {
             let is_untouched = user.epoch == mark.epoch;
-            self.update_status(user, mark, new, is_untouched)?;
+            self.update_status(user, mark, new.login(), true, is_untouched)?;
         }
         self.remove_memberships(mark, new, unstated)
     }
@@ -96,7 +96,7 @@ impl Step<'_> {
         imported.or(by_name).or(by_email).map_or(Ok(None), |id| self.find_user(id))
     }
 
-    fn find_user(&self, id: UserId) -> Result<Option<User>, Rejection> {
+    pub(super) fn find_user(&self, id: UserId) -> Result<Option<User>, Rejection> {
         let user = user::find(self.context.rows, self.context.account, id)?.map(|row| row.value);
         Ok(user.filter(|user| user.status != UserStatus::Deleted))
     }

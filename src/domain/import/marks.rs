@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::{Digests, ImportedUser, Source};
+use super::{Digests, ImportedUser, Source, baseline};
+use crate::binding::BindingKey;
 use crate::rows::tables;
 use crate::{
     AccountId, Context, Email, GroupId, Label, Read, Rejection, RoleName, Timestamp, UserId, UserName, level,
@@ -43,6 +44,7 @@ pub(crate) fn forget_user(context: &mut Context<'_>, user: UserId) -> Result<(),
     if context.level < level::IMPORTS {
         return Ok(());
     }
+    baseline::forget_user(context, user)?;
     tables::IMPORT_ARRIVAL.set(context.rows, context.account, user.uuid().as_bytes(), None)?;
     tables::IMPORT_INVITATION.set(context.rows, context.account, user.uuid().as_bytes(), None)
 }
@@ -73,6 +75,27 @@ pub(super) fn find_user(
 
 pub(super) fn save_user(context: &mut Context<'_>, key: &Key, mark: &UserMark) -> Result<(), Rejection> {
     tables::IMPORTED_USER.put(context.rows, context.account, key, mark)
+}
+
+/// Visits the marks of all sources. Too slow for `apply`.
+pub(super) fn visit_users<E: From<Rejection>>(
+    rows: &dyn Read,
+    account: AccountId,
+    mut visit: impl FnMut(&UserMark) -> Result<(), E>,
+) -> Result<(), E> {
+    const PAGE: usize = 500;
+
+    let mut after: Option<Vec<u8>> = None;
+    loop {
+        let page = tables::IMPORTED_USER.scan(rows, account, &[], after.as_deref(), PAGE)?;
+        if page.is_empty() {
+            return Ok(());
+        }
+        for (key, row) in page {
+            visit(&row.value)?;
+            after = Some(key);
+        }
+    }
 }
 
 /// The mark under this key, or under the one for which it is an alias.
@@ -123,6 +146,14 @@ pub(super) fn save_group(
 
 fn group_key(source: &Source, name: &Label) -> Key {
     key(source, "group", name.folded().as_bytes())
+}
+
+pub(super) fn nesting_key(source: &Source, parent: GroupId, member: GroupId) -> Key {
+    key(source, "nesting", &[*parent.uuid().as_bytes(), *member.uuid().as_bytes()].concat())
+}
+
+pub(super) fn binding_key(source: &Source, binding: &BindingKey) -> Key {
+    key(source, "binding", &binding.to_bytes())
 }
 
 /// Whether a role, a nesting or a binding was imported.

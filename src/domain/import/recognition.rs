@@ -250,20 +250,28 @@ impl Step<'_> {
 
     /// The mark with which an import from this source has created the user.
     pub(super) fn find_mark_of(&self, user: &User) -> Result<Option<(Key, UserMark)>, Rejection> {
-        let (rows, account, source) = (&*self.context.rows, self.context.account, &self.plan.source);
-        let ids = [Some(user.id.to_string()), legacy_id::of(rows, account, user.id)?];
-        let logins = [user.name.as_ref().map(UserName::folded), user.email.as_ref().map(Email::folded)];
-
-        let by_id = ids.iter().flatten().map(|id| marks::id_key(source, id));
-        let by_login = logins.iter().flatten().map(|login| marks::login_key(source, login));
-        for key in by_id.chain(by_login) {
-            let mark = marks::find_user(rows, account, &key)?;
-            if let Some(mark) = mark.filter(|mark| mark.user == user.id && !mark.is_matched) {
-                return Ok(Some((key, mark)));
-            }
-        }
-        Ok(None)
+        find_creating_mark(self.context.rows, self.context.account, &self.plan.source, user)
     }
+}
+
+pub(super) fn find_creating_mark(
+    rows: &dyn Read,
+    account: AccountId,
+    source: &Source,
+    user: &User,
+) -> Result<Option<(Key, UserMark)>, Rejection> {
+    let ids = [Some(user.id.to_string()), legacy_id::of(rows, account, user.id)?];
+    let logins = [user.name.as_ref().map(UserName::folded), user.email.as_ref().map(Email::folded)];
+
+    let by_id = ids.iter().flatten().map(|id| marks::id_key(source, id));
+    let by_login = logins.iter().flatten().map(|login| marks::login_key(source, login));
+    for key in by_id.chain(by_login) {
+        let mark = marks::find_user(rows, account, &key)?;
+        if let Some(mark) = mark.filter(|mark| mark.user == user.id && !mark.is_matched) {
+            return Ok(Some((key, mark)));
+        }
+    }
+    Ok(None)
 }
 
 /// One login in common is not enough: two people may have the same username, and a stranger may have registered an address at

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::report::{Position, Reason};
-use super::{ImportedEndDates, Supplement};
+use super::{Carried, ImportedEndDates, Removal, Supplement};
 use crate::binding::Target;
 use crate::factor::TotpSecret;
 use crate::federation::provider::ProviderId;
@@ -86,6 +86,20 @@ pub enum Entry {
     Supplement(Supplement),
     /// Instead of [`Self::User`]: one record, so that no step ends between a user and the dates.
     DatedUser(Box<ImportedUser>, ImportedEndDates),
+    /// Instead of [`Self::User`] and [`Self::DatedUser`], if the file of an update carries credentials.
+    UpdatedUser(Box<ImportedUser>, Option<ImportedEndDates>, Carried),
+    /// In addition to [`Self::Client`], if an earlier import has created the client.
+    UpdatedClient {
+        client: Box<ImportedClient>,
+        /// Whether the file has all roles of its service account.
+        states_roles: bool,
+        prunes: bool,
+    },
+    /// Without `prunes`, it is only reported.
+    Removal {
+        removal: Removal,
+        prunes: bool,
+    },
 }
 
 /// New variants go at the end.
@@ -148,6 +162,10 @@ pub struct Digests {
 }
 
 impl Record {
+    pub(super) const fn may_revoke(&self) -> bool {
+        matches!(self.entry, Entry::UpdatedUser(..) | Entry::UpdatedClient { .. } | Entry::Removal { .. })
+    }
+
     pub(super) const fn has_end_dates(&self) -> bool {
         matches!(self.entry, Entry::DatedUser(..))
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::Import;
+use super::{Import, Lost};
 use crate::purge::{self, Purge, Step};
 use crate::rows::tables;
 use crate::{AccountId, Context, ImportId, Read, Rejection, level};
@@ -111,6 +111,12 @@ pub enum Reason {
     PosixNumberLeftOut,
     /// The file ends the user or a membership earlier than this account does.
     EndsLaterHere,
+    /// The source has replaced or removed this, and so has the update.
+    Followed(Lost),
+    /// The same, but it still gives access here.
+    Unfollowed(Lost),
+    /// The client differs from the file in a way that gives no access.
+    ClientChanged,
 }
 
 /// New variants go at the end.
@@ -139,6 +145,10 @@ impl Reason {
             Self::DeletedHere | Self::DefinitionDeletedHere => "deleted_here",
             Self::ActiveHere => "active_here",
             Self::EndsLaterHere => "ends_later_here",
+            Self::Followed(lost) if lost.is_credential() => "credential_revoked",
+            Self::Followed(_) => "pruned",
+            Self::Unfollowed(_) => "protection_lost",
+            Self::ClientChanged => "client_changed",
             Self::OnlyDisabled => "only_disabled",
             Self::LoginDiffers => "login_differs",
             Self::LegacyIdTaken => "legacy_id_taken",
@@ -177,6 +187,9 @@ impl Reason {
             | Self::ActiveHere
             | Self::OnlyDisabled
             | Self::EndsLaterHere
+            | Self::Followed(_)
+            | Self::Unfollowed(_)
+            | Self::ClientChanged
             | Self::LoginDiffers
             | Self::DefinitionDeletedHere => false,
         }

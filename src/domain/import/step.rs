@@ -61,7 +61,9 @@ pub(super) fn run(
         for detailed in records {
             step.position = detailed.record.position;
             step.row = detailed.row;
-            step.outcome.tally.read += 1;
+            // The total counts each client once.
+            step.outcome.tally.read +=
+                u64::from(!matches!(detailed.record.entry, Entry::UpdatedClient { .. }));
             step.apply(detailed)?;
         }
         Ok(step.outcome)
@@ -86,6 +88,13 @@ impl Step<'_> {
             Entry::User(user) => return self.import_user(user, detailed.unstated),
             Entry::DatedUser(user, dates) => return self.import_dated_user(user, dates, detailed),
             Entry::Supplement(supplement) => return self.apply_supplement(supplement),
+            Entry::UpdatedUser(user, dates, carried) => {
+                return self.import_updated_user(user, dates.as_ref(), *carried, detailed);
+            }
+            Entry::UpdatedClient { client, states_roles, prunes } => {
+                self.update_client(client, *states_roles, *prunes)?;
+            }
+            Entry::Removal { removal, prunes } => self.apply_removal(removal, *prunes)?,
             Entry::HashKey { id, key } => self.add_hash_key(id, key)?,
             Entry::Role { role, source_name } => self.create_role(role, source_name.as_ref())?,
             Entry::Group(group) => self.create_group(group)?,

@@ -123,7 +123,7 @@ impl Step<'_> {
         let is_untouched = user.epoch == mark.epoch;
         self.update_profile(user, mark, new)?;
         self.update_password(mark, new, is_untouched)?;
-        self.update_status(user, mark, new, is_untouched)?;
+        self.update_status(user, mark, new.login(), new.is_disabled, is_untouched)?;
         if new.digests.attributes != mark.digests.attributes {
             let attributes = new.attributes.clone().unwrap_or_default();
             let result =
@@ -145,7 +145,7 @@ impl Step<'_> {
     }
 
     /// A user who has turned MFA on at the source must not be left without it here. Returns whether the requirement is new.
-    fn require_mfa(&mut self, id: UserId, new: &ImportedUser) -> Result<bool, Rejection> {
+    pub(super) fn require_mfa(&mut self, id: UserId, new: &ImportedUser) -> Result<bool, Rejection> {
         let (rows, account) = (&*self.context.rows, self.context.account);
         if (!new.loses_factor && new.apps.is_empty())
             || factor::demand::applies_to(rows, account, id)
@@ -153,7 +153,7 @@ impl Step<'_> {
         {
             return Ok(false);
         }
-        if !new.apps.is_empty() {
+        if !new.apps.is_empty() && self.context.level < crate::level::IMPORT_REVOCATIONS {
             self.leave_out(
                 new,
                 Part::Factor,
@@ -178,7 +178,7 @@ impl Step<'_> {
             && openid::email::is_proven(self.context.rows, self.context.account, user)?)
     }
 
-    fn leave_out(&mut self, new: &ImportedUser, part: Part, why: &str) {
+    pub(super) fn leave_out(&mut self, new: &ImportedUser, part: Part, why: &str) {
         let rejection = Rejection::Misplaced(why.to_owned());
         self.report(new.login(), Reason::Rejected { part, name: String::new(), rejection });
     }
@@ -239,54 +239,33 @@ impl Step<'_> {
         if fields.is_empty() { Ok(()) } else { self.record("user.update", user.id, &fields.join(", ")) }
     }
 
-    fn update_password(
-        &mut self,
-        mark: &mut UserMark,
-        new: &ImportedUser,
-        is_untouched: bool,
-    ) -> Result<(), Rejection> {
-        let Some(hash) = new.password.as_ref().filter(|_| new.digests.password != mark.digests.password)
-        else {
-            return Ok(());
-        };
-        let set_at = user::find_password(self.context.rows, self.context.account, mark.user)?
-            .map(|row| row.value.set_at);
-        if set_at != mark.password_set_at || (set_at.is_none() && !is_untouched) {
-            self.report(new.login(), Reason::PasswordChangedHere);
-            return Ok(());
-        }
-        user::replace_password(&mut self.context, mark.user, hash, 0)?;
-        (mark.password_set_at, mark.digests.password) = (Some(self.context.at), new.digests.password);
-        self.follow_epoch(mark, is_untouched)?;
-        self.record("user.set-password", mark.user, "import")
-    }
-
     pub(super) fn update_status(
         &mut self,
         user: &User,
         mark: &mut UserMark,
-        new: &ImportedUser,
+        login: &str,
+        is_disabled: bool,
         is_untouched: bool,
     ) -> Result<(), Rejection> {
-        if new.is_disabled == mark.is_disabled {
+        if is_disabled == mark.is_disabled {
             return Ok(());
         }
         let is_leaving = user::deletion::find(self.context.rows, self.context.account, user.id)?.is_some();
         let is_disabled_here = !user.is_active() && (!is_untouched || is_leaving);
         let has_expired =
             crate::end_date::has_passed(self.context.rows, self.context.account, user.id, self.context.at)?;
-        if !new.is_disabled && (is_disabled_here || has_expired) {
-            self.report(new.login(), Reason::DisabledHere);
+        if !is_disabled && (is_disabled_here || has_expired) {
+            self.report(login, Reason::DisabledHere);
             return Ok(());
         }
         if marks::arrived_at(self.context.rows, self.context.account, user.id)?.is_none() {
             marks::set_arrival(&mut self.context, user.id, user.created_at)?;
         }
-        let status = if new.is_disabled { UserStatus::Disabled } else { UserStatus::Active };
+        let status = if is_disabled { UserStatus::Disabled } else { UserStatus::Active };
         let result = self.perform(&Action::SetUserStatus { user: user.id, status })?;
-        let Some(reply) = self.or_report(new.login(), (Part::Update, ""), result) else { return Ok(()) };
-        mark.is_disabled = new.is_disabled;
-        self.outcome.disabled += u64::from(new.is_disabled && user.is_active());
+        let Some(reply) = self.or_report(login, (Part::Update, ""), result) else { return Ok(()) };
+        mark.is_disabled = is_disabled;
+        self.outcome.disabled += u64::from(is_disabled && user.is_active());
         if !is_untouched {
             // The next epoch no longer shows that a password may have been cleared here. No password has this time.
             mark.password_set_at = mark.password_set_at.or(Some(Timestamp(0)));
@@ -296,14 +275,14 @@ impl Step<'_> {
     }
 
     /// Takes the present epoch as the import's own.
-    fn follow_epoch(&self, mark: &mut UserMark, is_own: bool) -> Result<(), Rejection> {
+    pub(super) fn follow_epoch(&self, mark: &mut UserMark, is_own: bool) -> Result<(), Rejection> {
         if is_own {
             mark.epoch = user::existing(self.context.rows, self.context.account, mark.user)?.epoch;
         }
         Ok(())
     }
 
-    fn record(&mut self, name: &str, user: UserId, detail: &str) -> Result<(), Rejection> {
+    pub(super) fn record(&mut self, name: &str, user: UserId, detail: &str) -> Result<(), Rejection> {
         audit::append_beside(&mut self.context, name, Principal::User(user).to_string(), detail)
     }
 }

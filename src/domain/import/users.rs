@@ -5,7 +5,7 @@ use uuid::Uuid;
 use super::marks::{self, Key, UserMark};
 use super::report::{Part, Reason};
 use super::step::{Step, attempt, recoverable};
-use super::{Digests, EmailState, ImportedUser, Unstated, chosen_ids, invitations, recognition};
+use super::{Digests, EmailState, ImportedUser, Unstated, baseline, chosen_ids, invitations, recognition};
 use crate::authority::permission;
 use crate::federation::identity::AddedBy;
 use crate::openid::{self, legacy_id};
@@ -75,6 +75,7 @@ impl Step<'_> {
         let attributes = if self.add_attributes(id, new)? { new.digests.attributes } else { 0 };
         self.add_identities(id, new)?;
         self.add_factors(id, new)?;
+        baseline::record_user(&mut self.context, &user, new)?;
         if new.password.is_none() {
             self.outcome.tally.without_password += 1;
             self.offer_password(&user, new)?;
@@ -209,7 +210,7 @@ impl Step<'_> {
     }
 
     /// For a user without a password.
-    fn offer_password(&mut self, user: &User, new: &ImportedUser) -> Result<(), Rejection> {
+    pub(super) fn offer_password(&mut self, user: &User, new: &ImportedUser) -> Result<(), Rejection> {
         if self.plan.mode.is_lazy {
             self.await_password(user.id, new)?;
         }

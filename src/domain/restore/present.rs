@@ -16,7 +16,7 @@ use crate::effective::Granted;
 use crate::factor::{Factor, FactorKind, FailedAttempts, TOTP_STEP, Totp};
 use crate::federation::{Identity, Provider};
 use crate::group::Group;
-use crate::import::UserMark;
+use crate::import::{ClientBaseline, UserMark};
 use crate::key::{KeyState, SigningKey};
 use crate::ldap::app_password::AppPassword;
 use crate::lockout::{Attempts, Count, Known};
@@ -278,6 +278,7 @@ has_times! {
     RemoteAccounts { verified_at } but { latest, has_unlinked, was_linked, has_own_account };
     OffboardingNotes { lost } but { allowed };
     LostGrant { at } but { grant };
+    ClientBaseline { created_at } but { source, secret, keys, settings, is_enabled, service, roles };
     UserMark { password_set_at } but { user, is_matched, epoch, is_disabled, is_verified, digests, groups, roles };
 }
 

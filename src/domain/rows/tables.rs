@@ -29,7 +29,7 @@ use crate::group::Group;
 use crate::holder::KeyHolder;
 use crate::hosted::WayBack;
 use crate::import::report::Line;
-use crate::import::{Author, Import, UserMark};
+use crate::import::{Author, ClientBaseline, Import, ImportedApps, ImportedIdentities, UserMark};
 use crate::key::SigningKey;
 use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
@@ -42,7 +42,7 @@ use crate::level::{
     HOSTED_FLOWS, IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING,
     OPENID, RESOURCE_GUARDS, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
-use crate::level::{END_DATES, GUARDS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
+use crate::level::{END_DATES, GUARDS, IMPORT_REVOCATIONS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
 use crate::level::{EVIDENCE, LASTING_USES, OFFBOARDING};
 use crate::level::{INVITATION_END_DATES, KEPT_END_DATES, OPERATOR_GRANTORS, REVOKED_MIGRATIONS, TOMBSTONES};
 use crate::lockout::Attempts;
@@ -574,6 +574,14 @@ tables! {
     IMPORTED_USER_ALIAS: [u8; 16] = 0xd9, since IMPORT_DETAILS, restore FromBackup, times none;
     /// By a hash of the source and the key in `END_DATE`: the date that the last import has set.
     IMPORTED_END_DATE: Timestamp = 0x6d, since IMPORTED_END_DATES, restore FromBackup, times shift;
+    /// By user id.
+    IMPORTED_APPS: ImportedApps = 0xd7, since IMPORT_REVOCATIONS, restore FromBackup, times none;
+    /// By user id.
+    IMPORTED_IDENTITIES: ImportedIdentities = 0xec, since IMPORT_REVOCATIONS, restore FromBackup, times none;
+    /// By user id: when lazy migration stored the password.
+    PASSWORD_MIGRATED_AT: Timestamp = 0xed, since IMPORT_REVOCATIONS, restore FromBackup, times shift;
+    /// By client id.
+    CLIENT_BASELINE: ClientBaseline = 0xee, since IMPORT_REVOCATIONS, restore FromBackup, times shift;
     /// By the key of a line of the report: its row in a spreadsheet.
     IMPORT_LINE_ROW: u32 = 0xdd, since IMPORT_DETAILS, restore OnlyCurrent, times dropped;
     /// By import id: how many users it has disabled, if any.
@@ -660,8 +668,13 @@ fn is_proof(value: &[u8], level: u32) -> bool {
 
 /// And to the causes of revocations.
 fn is_lasting_revocation(value: &[u8], level: u32) -> bool {
-    from_bytes::<LastingRevocation>(value)
-        .is_ok_and(|last| level >= REVOKED_MIGRATIONS || last.cause != Cause::MigrationTurnedOff)
+    from_bytes::<LastingRevocation>(value).is_ok_and(|last| {
+        level >= REVOKED_MIGRATIONS
+            || !matches!(
+                last.cause,
+                Cause::MigrationTurnedOff | Cause::SourcePasswordRevoked | Cause::SourceFactorRevoked
+            )
+    })
 }
 
 /// And to hidden ranges.

@@ -7,8 +7,8 @@ use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::source::Source;
 use crate::{
-    AwaitedPassword, Binding, Client, EmailState, EndDates, Error, Grantee, Group, HashKey, Identity, Item,
-    Manages, Only, Role, Secret, User, count, date, hash, text,
+    AwaitedPassword, Binding, Carried, Client, EmailState, EndDates, Error, Grantee, Group, HashKey,
+    Identity, Item, Manages, NoPassword, Only, Role, Secret, User, count, date, hash, text,
 };
 
 const FIRST: &str = "conclave_export";
@@ -118,7 +118,13 @@ fn read_record(kind: &str, json: Json<'_>, version: u32, out: &mut Output<'_>) -
 fn read_user(json: Json<'_>, version: u32, out: &mut Output<'_>) -> Result<(), Error> {
     let (record, position): (record::User, _) = (json.parse()?, json.position());
     let login = record.name.as_deref().or(record.email.as_deref()).unwrap_or_default();
-    let password = match record.password_hash.map(|text| hash::parse_hash(&text, out.options)).transpose() {
+    let parsed = record.password_hash.map(|text| hash::parse_hash(&text, out.options));
+    let why_none = match &parsed {
+        Some(parsed) => NoPassword::of_result(parsed),
+        None if record.password_left_out.is_some() => NoPassword::Unstated,
+        None => NoPassword::Absent,
+    };
+    let password = match parsed.transpose() {
         Ok(password) => password,
         Err(unsupported) => {
             out.item(Item::Problem(unsupported.problem(position, login)))?;
@@ -168,6 +174,7 @@ fn read_user(json: Json<'_>, version: u32, out: &mut Output<'_>) -> Result<(), E
         roles: record.roles,
         identities: record.identities.into_iter().map(identity).collect(),
         loses_factor: record.mfa,
+        carried: Carried { password: why_none, apps: false, identities: true },
         posix_number: record.posix_number,
         awaited_password: record
             .lazy_migration

@@ -201,6 +201,7 @@ fn comparable_user(user: User) -> User {
     User {
         position: Position::default(),
         unstated: Unstated::default(),
+        carried: crate::Carried::default(),
         end_dates: EndDates { states_user: false, states_groups: false, ..user.end_dates.clone() },
         email_state: if user.email.is_some() { user.email_state } else { EmailState::Entered },
         first_name: user.first_name.as_deref().and_then(text::label),

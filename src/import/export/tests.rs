@@ -140,7 +140,12 @@ pub(super) fn unpack(mut archive: &[u8]) -> Vec<(String, &[u8])> {
 #[test]
 fn our_own_format_is_read_back_whole() {
     let file = write(ExportFormat::Conclave, &account());
-    let items = read(&file).unwrap();
+    let mut items = read(&file).unwrap();
+    for item in &mut items {
+        if let Item::User(user) = item {
+            user.carried = crate::Carried::default();
+        }
+    }
     assert_eq!(write(ExportFormat::Conclave, &items), file);
     let without_lines = |items: &[Item]| format!("{items:?}").replace(|c: char| c.is_ascii_digit(), "");
     assert_eq!(without_lines(&items), without_lines(&account()));

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use super::{Settings, lenient_flag, or_default};
 use crate::hash::{self, Argon2, Argon2Kind, Prf, Unsupported};
 use crate::output::Output;
-use crate::{Error, Options, Password, Secret, User, text};
+use crate::{Carried, Error, NoPassword, Options, Password, Secret, User, text};
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -81,7 +81,33 @@ pub(super) fn add(
     Ok(())
 }
 
+/// For a user whose record has the member `credentials`. `is_elsewhere` if a password would not be among them.
+pub(super) fn find_carried(
+    credentials: &[Credential],
+    required_actions: &[String],
+    is_elsewhere: bool,
+    options: &Options,
+) -> Carried {
+    let must_change = required_actions.iter().any(|action| action == "UPDATE_PASSWORD");
+    let password = match credentials.iter().find(|one| one.r#type.as_deref() == Some("password")) {
+        found if must_change || found.is_some_and(|one| one.temporary == Some(true)) => NoPassword::Revoked,
+        Some(one) if !one.is_masked() => NoPassword::of_result(&one.password(options)),
+        None if !is_elsewhere => NoPassword::Absent,
+        Some(_) | None => NoPassword::Unstated,
+    };
+
+    let mut apps = credentials.iter().filter(|one| matches!(one.r#type.as_deref(), Some("otp" | "totp")));
+    // A full export omits an empty list of identities.
+    Carried { password, apps: !apps.any(Credential::is_masked), identities: true }
+}
+
 impl Credential {
+    /// Keycloak's API lists credentials without their secrets.
+    fn is_masked(&self) -> bool {
+        let secret = self.parts().and_then(|(secret, _)| secret.value).or_else(|| self.value.clone());
+        secret.is_none_or(|text| text.is_empty() || hash::is_mask(&text))
+    }
+
     fn parts(&self) -> Option<(SecretData, Parameters)> {
         if let Some(secret) = &self.secret_data {
             let parameters = serde_json::from_str(self.parameters.as_deref()?).ok()?;

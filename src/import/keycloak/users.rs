@@ -13,7 +13,7 @@ use crate::end_date::End;
 use crate::export::{END_DATE_NOT_ENFORCED, GROUPS_LEFT_OUT, PASSWORD_LEFT_OUT, RESTRICTIONS_LEFT_OUT};
 use crate::json::Json;
 use crate::output::Output;
-use crate::{EmailState, Error, Identity, Position, Unstated, User, text};
+use crate::{Carried, EmailState, Error, Identity, Position, Unstated, User, text};
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -98,8 +98,15 @@ impl<'r> Reader<'r> {
         let Some(client) = client else {
             self.people += 1;
             let groups = record.groups.iter().map(|path| self.groups.name_of(path)).collect();
+            let carried = find_carried(json, &record, out);
             let user = person(record, position, &login, out)?;
-            return out.user(User { groups, roles: held.roles, unstated: find_unstated(json), ..user });
+            return out.user(User {
+                groups,
+                roles: held.roles,
+                unstated: find_unstated(json),
+                carried,
+                ..user
+            });
         };
         let mut roles = BTreeSet::from_iter(held.roles);
         for role in record.groups.iter().flat_map(|path| self.groups.roles_of(&self.groups.name_of(path))) {
@@ -170,6 +177,15 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
         out.note("Some users come from LDAP, and the export has no passwords for them. A password source keeps them.");
     }
     Ok(user)
+}
+
+fn find_carried(json: Json<'_>, record: &Record, out: &Output<'_>) -> Carried {
+    if json.get("credentials").is_none() {
+        return Carried { identities: json.get("federatedIdentities").is_some(), ..Carried::default() };
+    }
+
+    let is_elsewhere = record.federation_link.is_some() || record.attributes.contains_key(PASSWORD_LEFT_OUT);
+    credentials::find_carried(&record.credentials, &record.required_actions, is_elsewhere, out.options)
 }
 
 /// The list of users that Keycloak's API returns has no groups and roles.

@@ -9,7 +9,7 @@ use super::supabase::{self, Related};
 use super::{Layout, Row, end_dates, malformed};
 use crate::output::Output;
 use crate::record::is_unreadable_object;
-use crate::{EmailState, Error, Format, Unstated, User, cognito, text};
+use crate::{EmailState, Error, Format, NoPassword, Unstated, User, cognito, text};
 
 pub(super) fn read(
     layout: &Layout,
@@ -38,6 +38,9 @@ pub(super) fn read(
     }
     end_dates::read(cells, &mut user, out)?;
     if let Some((code, detail)) = find_reason_to_skip(cells, now) {
+        if states_password(cells) {
+            out.peek_password(&mut user, cells.text(Field::Password));
+        }
         return out.skip_user(user, code, detail);
     }
     if user.email.as_deref().or(user.name.as_deref()).is_some_and(is_guest_name) {
@@ -70,7 +73,15 @@ pub(super) fn read(
     } else {
         out.set_password(&mut user, cells.text(Field::Password))?;
     }
+    if !states_password(cells) {
+        user.carried.password = NoPassword::Unstated;
+    }
     out.user(user)
+}
+
+fn states_password(cells: Cells<'_>) -> bool {
+    let mut columns = cells.header.columns.iter().filter(|column| column.field == Field::Password);
+    cells.has(Field::Password) && !columns.any(|column| cells.is_missing(column))
 }
 
 fn find_unstated(cells: Cells<'_>, now: u64) -> Unstated {

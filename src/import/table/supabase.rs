@@ -16,6 +16,7 @@ use crate::{Error, User, json, text};
 pub(super) struct Related {
     users: BTreeMap<String, Vec<Extra>>,
     rows: usize,
+    has_identities: bool,
 }
 
 enum Extra {
@@ -43,6 +44,7 @@ impl Related {
         if user.is_none() || provider.and(data).or(factor_type).is_none() {
             return Ok(false);
         }
+        self.has_identities |= factor_type.is_none();
         // Older versions keep the subject in `id`.
         let subject = column(&header, "providerid").or_else(|| column(&header, "id"));
         for row in rows {
@@ -68,6 +70,7 @@ impl Related {
     }
 
     pub(super) fn add_to(&mut self, user: &mut User, out: &mut Output<'_>) -> Result<(), Error> {
+        user.carried.identities = self.has_identities;
         for extra in user.id.as_ref().and_then(|id| self.users.remove(id)).unwrap_or_default() {
             match extra {
                 Extra::Identity { provider, subject } => out.add_identity(user, &provider, &subject)?,

@@ -1,6 +1,7 @@
 //! Tests of the parsers, through [`read`].
 
 mod broken;
+mod carried;
 mod counts;
 mod directories;
 mod end_dates;

@@ -26,6 +26,9 @@ pub struct ImportQuery {
     pub matching: Option<String>,
     /// Applies what has changed at the source since the last import.
     pub update: Option<bool>,
+    /// With `update`: disables the users and clients that the source has deleted, and removes the identities, roles and
+    /// nestings that it has removed. The files must be a whole export.
+    pub prune: Option<bool>,
     /// `users` or `clients`. By default both.
     pub only: Option<String>,
     /// For Auth0: only the users of this connection.
@@ -71,6 +74,10 @@ impl ImportQuery {
     }
 
     pub(super) fn mode(&self) -> Result<Mode, Rejection> {
+        if self.prune == Some(true) && self.update != Some(true) {
+            return Err(Rejection::invalid("prune", "requires `update`"));
+        }
+
         let matches_email = match given(self.matching.as_ref()) {
             None => false,
             Some("email") => true,

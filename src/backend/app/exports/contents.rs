@@ -52,7 +52,7 @@ pub(super) type Written = Result<(), Interrupted>;
 pub(super) const PAGE: usize = 500;
 /// Each can have 1,000 permissions, and a download keeps them while it waits for its client.
 const ROLES_AT_ONCE: usize = 8;
-const PART_BYTES: usize = 64 * 1024;
+pub(super) const PART_BYTES: usize = 64 * 1024;
 
 impl Output {
     pub(super) fn write(&mut self, entry: Entry<'_>) -> Written {

@@ -41,7 +41,9 @@ impl Batch {
 fn share_id_prefix(records: &mut [DetailedRecord]) {
     let mut prefix = None;
     for detailed in records {
-        if let Entry::User(user) | Entry::DatedUser(user, _) = &mut detailed.record.entry {
+        if let Entry::User(user) | Entry::DatedUser(user, _) | Entry::UpdatedUser(user, ..) =
+            &mut detailed.record.entry
+        {
             let id = user.fresh_id.uuid().as_u128();
             let prefix = *prefix.get_or_insert(id & ID_PREFIX);
             user.fresh_id = UserId::new(Uuid::from_u128(prefix | (id & !ID_PREFIX)));
@@ -55,9 +57,12 @@ impl Batches {
         let Some(bytes) = postcard::to_stdvec(record).ok().filter(|bytes| bytes.len() <= MAX_BYTES) else {
             return false;
         };
-        let memberships = if let Entry::User(user) = &record.record.entry {
+        let memberships = if let Entry::User(user) | Entry::UpdatedUser(user, None, _) = &record.record.entry
+        {
             user.groups.len() + user.roles.len()
-        } else if let Entry::DatedUser(user, dates) = &record.record.entry {
+        } else if let Entry::DatedUser(user, dates) | Entry::UpdatedUser(user, Some(dates), _) =
+            &record.record.entry
+        {
             // A date writes about twice the rows of a membership.
             user.groups.len() + user.roles.len() + 2 * (dates.groups.len() + 1)
         } else {

@@ -1,8 +1,9 @@
 //! Collects the roles and groups that the files define or name.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use conclave_import::{Binding, Error, Grantee, Group, Manages, Position, Role};
+use conclave_import::{Binding, Error, Format, Grantee, Group, Manages, Position, Role};
 use sha2::{Digest, Sha256};
 
 use super::Failure;
@@ -11,10 +12,10 @@ use super::screen::{Screen, label, record};
 use crate::auth::mint::Mint;
 use crate::domain::binding::Target;
 use crate::domain::group::{self, NewGroup};
-use crate::domain::import::{Entry, ImportedGrantee};
+use crate::domain::import::{self, Entry, ImportedGrantee, Source};
 use crate::domain::openid::source_role;
 use crate::domain::role::{MAX_PERMISSIONS, NewRole};
-use crate::domain::{GroupId, Label, Permission, RoleName, Timestamp};
+use crate::domain::{GroupId, Label, Permission, Rejection, RoleName, Timestamp};
 
 #[derive(Default)]
 pub(super) struct Definitions {
@@ -27,6 +28,10 @@ pub(super) struct Definitions {
     manages: Batches,
     /// Groups in groups, and the roles of groups.
     links: Batches,
+    /// Known only when the files are read for the second time.
+    pub(super) format: Option<Format>,
+    /// Whether that is necessary, to match a role.
+    pub(super) needs_source: Cell<bool>,
 }
 
 impl Definitions {
@@ -44,11 +49,7 @@ impl Definitions {
         for (position, at_source, role) in self.roles.into_values() {
             let source_name = Label::parse(&at_source).ok().filter(|_| at_source != role.name.as_str());
             if !batches.push(&record(position, Entry::Role { role, source_name }), None) {
-                return Err(crate::domain::Rejection::invalid(
-                    "permissions",
-                    "a role has too many permissions",
-                )
-                .into());
+                return Err(Rejection::invalid("permissions", "a role has too many permissions").into());
             }
         }
         for (position, name, description) in self.groups.into_values() {
@@ -179,11 +180,37 @@ impl Screen<'_> {
         name
     }
 
+    /// The name here, without defining the role.
+    pub(super) fn find_role(&self, at_source: &str) -> Option<RoleName> {
+        role_name(at_source).filter(|name| !self.is_of_another(name, at_source))
+    }
+
     /// Whether an earlier import has given this name to another role.
     fn is_of_another(&self, name: &RoleName, at_source: &str) -> bool {
-        let earlier = source_role::name_of(&self.app.cluster.view(), self.account, name);
-        at_source != name.as_str()
-            && !earlier.is_ok_and(|earlier| earlier == at_source || earlier == name.as_str())
+        self.compare_old_name(name, at_source.trim()).unwrap_or(true)
+    }
+
+    fn compare_old_name(&self, name: &RoleName, at_source: &str) -> Result<bool, Rejection> {
+        let view = self.app.cluster.view();
+        let earlier = source_role::name_of(&view, self.account, name)?;
+        if earlier.trim() == at_source {
+            return Ok(false);
+        }
+        if earlier != name.as_str() && at_source != name.as_str() {
+            return Ok(true);
+        }
+        // The suffix of such a name tells it from all others.
+        if !at_source.is_ascii() || crate::domain::role::find(&view, self.account, name)?.is_none() {
+            return Ok(false);
+        }
+
+        // Another source may name a role as it is called here. Its own source may not.
+        let Some(format) = self.definitions.format else {
+            self.definitions.needs_source.set(true);
+            return Ok(false);
+        };
+        let source = Source { format: Label::parse(format.name())?, name: self.new.source_name.clone() };
+        import::is_role_imported(&view, self.account, &source, name)
     }
 
     /// The first spelling of a name is kept.

@@ -8,8 +8,10 @@ mod admission;
 mod batches;
 mod definitions;
 mod end_dates;
+mod inventory;
 mod notes;
 mod repetitions;
+mod revocations;
 mod run;
 mod screen;
 mod skipped;
@@ -28,7 +30,7 @@ use tokio::time::{Instant, sleep};
 use super::{App, Caller, Done, Failure, Request};
 use crate::domain::import::{self, ImportCommand, Mode};
 use crate::domain::leader_work::{self, Work};
-use crate::domain::level::IMPORTS;
+use crate::domain::level::{IMPORT_REVOCATIONS, IMPORTS};
 use crate::domain::openid::imported::ImportedClient;
 use crate::domain::{AccountId, Action, ImportId, Label, Origin, Read, RoleName};
 use crate::replica::Consistency;
@@ -44,6 +46,8 @@ pub struct NewImport {
     pub mode: Mode,
     pub source_name: Option<Label>,
     pub is_dry_run: bool,
+    /// Whether an update also applies the removals that are not about credentials.
+    pub prunes: bool,
     pub prepare_client: PrepareClient,
 }
 
@@ -72,7 +76,8 @@ impl App {
         new: NewImport,
     ) -> Result<(ImportId, Done), NotStarted> {
         let (app, account) = (Arc::clone(&self), caller.account());
-        self.needs_level(IMPORTS, Instant::now() + TIMEOUT).await?;
+        let level = if new.prunes { IMPORT_REVOCATIONS } else { IMPORTS };
+        self.needs_level(level, Instant::now() + TIMEOUT).await?;
         self.view(Consistency::Linearizable, Instant::now() + TIMEOUT).await?;
 
         let turn = self.imports.parsers.wait(account).await;
@@ -82,10 +87,12 @@ impl App {
             let files: Vec<File<'_>> = new.files.iter().map(|(name, bytes)| File { name, bytes }).collect();
             let mut screen = Screen::new(&app, account, &new)?;
             let mut summary = conclave_import::read(&files, &new.options, &mut |item| screen.take(item))?;
-            // Such IDs would give one person's user to another, also in rows that show no sign of it.
-            if screen.is_renumbered {
-                let options = Options { is_source_named: false, ..new.options.clone() };
+            if screen.is_renumbered || screen.definitions.needs_source.get() {
+                // Such IDs would give one person's user to another, also in rows that show no sign of it.
+                let is_source_named = new.options.is_source_named && !screen.is_renumbered;
+                let options = Options { is_source_named, ..new.options.clone() };
                 screen = Screen::new(&app, account, &new)?;
+                screen.definitions.format = Some(summary.format);
                 summary = conclave_import::read(&files, &options, &mut |item| screen.take(item))?;
             }
 

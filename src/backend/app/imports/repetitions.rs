@@ -93,7 +93,8 @@ impl Repetitions {
 impl Repeated {
     /// A user is disabled if any record says so. Otherwise the order of the records would decide.
     pub(super) fn disable_leaver(&self, detailed: &mut DetailedRecord) {
-        if let Entry::User(user) | Entry::DatedUser(user, _) = &mut detailed.record.entry
+        if let Entry::User(user) | Entry::DatedUser(user, _) | Entry::UpdatedUser(user, ..) =
+            &mut detailed.record.entry
             && self.is_leaver(user)
         {
             user.is_disabled = true;

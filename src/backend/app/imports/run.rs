@@ -9,6 +9,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::batches::Batch;
+use super::revocations::Evidence;
 use super::screen::{Screened, ScreenedClient, problem_record, record};
 use super::supplements::client_entry;
 use super::{App, Failure, PrepareClient, Request, Slot, TIMEOUT, wording};
@@ -80,12 +81,13 @@ impl Run {
     }
 
     async fn send_all(&mut self, screened: Screened) -> Result<(), Halt> {
-        let Screened { plan, definitions, users, names_users, clients, repeated } = screened;
+        let Screened { evidence, plan, definitions, users, names_users, clients, repeated } = screened;
         for (mut batches, is_named_later) in [(definitions, true), (users, names_users)] {
             while let Some(batch) = batches.pop() {
                 let mut records = self.with_hashes(&plan, batch).await?;
                 for record in &mut records {
                     repeated.disable_leaver(record);
+                    evidence.qualify(record);
                 }
 
                 let is_contested = records.iter().any(|record| repeated.is_contested(record));
@@ -93,7 +95,7 @@ impl Run {
             }
         }
         for client in clients {
-            let records = self.client_records(&plan, client)?;
+            let records = self.client_records(&plan, client, evidence)?;
             if !plan.is_dry_run {
                 self.app.make_openid_keys(self.account, &self.request()).await?;
             }
@@ -105,7 +107,7 @@ impl Run {
     async fn with_hashes(&mut self, plan: &Plan, batch: Batch) -> Result<Vec<DetailedRecord>, Halt> {
         let mut records = batch.records()?;
         for (index, password) in batch.unhashed {
-            let Some(Entry::User(user) | Entry::DatedUser(user, _)) =
+            let Some(Entry::User(user) | Entry::DatedUser(user, _) | Entry::UpdatedUser(user, ..)) =
                 records.get_mut(index).map(|one| &mut one.record.entry)
             else {
                 continue;
@@ -138,6 +140,7 @@ impl Run {
         &mut self,
         plan: &Plan,
         (client, mut roles): ScreenedClient,
+        evidence: Evidence,
     ) -> Result<Vec<DetailedRecord>, Failure> {
         let (view, mut records) = (self.app.cluster.view(), Vec::new());
         let rows = self.rehearsal.rows(&view);
@@ -153,8 +156,11 @@ impl Run {
                 roles.retain(|other| *other != role);
             }
         }
-        records.truncate(import::MAX_RECORDS - 1);
-        records.push(match (self.prepare_client)(&rows, self.account, &client, roles) {
+        records.truncate(import::MAX_RECORDS - 2);
+
+        let prepared = (self.prepare_client)(&rows, self.account, &client, roles);
+        records.extend(evidence.compare_client(&rows, self.account, &client, prepared.as_ref().ok()));
+        records.push(match prepared {
             Ok(new) => record(client.position, client_entry(&rows, &client, new)?),
             Err(problem) => problem_record(&problem),
         });

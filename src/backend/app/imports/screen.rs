@@ -6,13 +6,15 @@ use conclave_import::{Client, Error, Item, Only, Position, Problem, Summary};
 
 use super::batches::Batches;
 use super::definitions::Definitions;
+use super::inventory::Inventory;
 use super::repetitions::{Repeated, Repetitions};
+use super::revocations::Evidence;
 use super::supplements::Supplements;
 use super::{App, Failure, NewImport, notes};
 use crate::domain::federation::provider::{self, Provider};
 use crate::domain::import::report::{self, Reason};
 use crate::domain::import::{DetailedRecord, Entry, Plan, Record, Source};
-use crate::domain::{AccountId, Label, RoleName};
+use crate::domain::{AccountId, Label, RoleName, level};
 
 pub(super) struct Screen<'s> {
     pub(super) app: &'s App,
@@ -28,6 +30,8 @@ pub(super) struct Screen<'s> {
     pub(super) repetitions: Repetitions,
     /// Whether the IDs of a list have moved between people since an earlier import.
     pub(super) is_renumbered: bool,
+    /// Only for an update.
+    pub(super) inventory: Option<Inventory>,
     keys: Batches,
     clients: Vec<ScreenedClient>,
 }
@@ -59,6 +63,7 @@ pub(super) struct Screened {
     /// They come last, because their settings name groups and users.
     pub(super) clients: Vec<ScreenedClient>,
     pub(super) repeated: Repeated,
+    pub(super) evidence: Evidence,
 }
 
 impl Screened {
@@ -87,11 +92,17 @@ impl<'s> Screen<'s> {
             clients: Vec::new(),
             repetitions: Repetitions::default(),
             is_renumbered: false,
+            inventory: (new.mode.updates && app.level()? >= level::IMPORT_REVOCATIONS)
+                .then(Inventory::default),
         })
     }
 
     pub(super) fn take(&mut self, item: Item) -> Result<(), Error> {
         let failed = |failure: Failure| Error(format!("This node cannot import now ({failure}). Try again."));
+        if let Some(inventory) = &mut self.inventory {
+            inventory.note(&item);
+        }
+
         match (item, self.new.options.only) {
             (Item::Problem(problem), _) => self.report(&problem),
             (Item::Client(_), Some(Only::Users))
@@ -124,7 +135,8 @@ impl<'s> Screen<'s> {
         let source =
             Source { format: Label::parse(summary.format.name())?, name: self.new.source_name.clone() };
         let names_users = source.is_own() && (self.bindings.record_count() > 0 || !self.clients.is_empty());
-        let notes = notes::of(&self, summary.notes)?;
+        let mut notes = notes::of(&self, summary.notes)?;
+        let evidence = self.review_inventory(&source, summary.format, &mut notes)?;
         let mut definitions = self.keys;
         definitions.append(self.supplements.into_batches());
         definitions.append(self.definitions.into_batches()?);
@@ -147,7 +159,15 @@ impl<'s> Screen<'s> {
             notes,
         };
         let repeated = self.repetitions.finish();
-        Ok(Screened { plan, definitions, users: self.users, names_users, clients: self.clients, repeated })
+        Ok(Screened {
+            evidence,
+            plan,
+            definitions,
+            users: self.users,
+            names_users,
+            clients: self.clients,
+            repeated,
+        })
     }
 
     pub(super) fn warn(&mut self, position: Position, code: &'static str, login: &str, detail: String) {

@@ -3,10 +3,9 @@
 use conclave_import::{Position, User};
 
 use super::Failure;
-use super::definitions::role_name;
 use super::repetitions::Kind;
 use super::screen::{Screen, record};
-use super::user::{MAX_ID_BYTES, email_state, parse_logins, unstated_parts};
+use super::user::{MAX_ID_BYTES, email_state, parse_apps, parse_logins, unstated_parts};
 use crate::auth::mint::Mint;
 use crate::domain::import::{DetailedRecord, Digests, Entry, ImportedUser, Unstated};
 use crate::domain::{Email, UserId, UserName, group, level};
@@ -18,7 +17,9 @@ impl Screen<'_> {
         let may_lose_memberships = self.new.mode.updates && !(user.unstated.groups && user.unstated.roles);
         // No import has brought a user with such an ID.
         let is_unknown = user.id.as_ref().is_some_and(|id| id.len() > MAX_ID_BYTES);
-        if is_unknown || !(is_leaver || may_lose_memberships || self.has_end_date(user)) {
+        if is_unknown
+            || !(is_leaver || may_lose_memberships || self.may_revoke(user) || self.has_end_date(user))
+        {
             return Ok(());
         }
 
@@ -94,10 +95,10 @@ impl Screen<'_> {
             language: None,
             attributes: None,
             groups: user.groups.iter().filter_map(|name| group::parse_name(name.trim()).ok()).collect(),
-            roles: user.roles.iter().filter_map(|name| role_name(name)).collect(),
+            roles: user.roles.iter().filter_map(|name| self.find_role(name)).collect(),
             identities: Vec::new(),
-            apps: Vec::new(),
-            loses_factor: false,
+            apps: parse_apps(user)?,
+            loses_factor: user.loses_factor,
             digests: Digests::default(),
         };
         skipped.digests = self.digests(&skipped, user.password.as_ref())?;

@@ -37,10 +37,8 @@ impl Screen<'_> {
                 return self.take_skipped(user);
             }
         };
-        let (mut mint, mut apps) = (Mint::random(), Vec::new());
-        for secret in user.totp_secrets.iter().filter_map(|secret| secret.0.as_slice().try_into().ok()) {
-            apps.push((FactorId::new(mint.uuid()?), TotpSecret::new(secret)));
-        }
+        let mut mint = Mint::random();
+        let apps = parse_apps(user)?;
         let text = |text: Option<&str>| {
             text.and_then(|text| label(text).ok()).filter(|text| !text.as_str().is_empty())
         };
@@ -323,6 +321,14 @@ pub(super) fn parse_logins(user: &User) -> (Parsed<UserName>, Parsed<Email>) {
     let name = given(user.name.as_deref()).map(parse_name);
     let email = given(user.email.as_deref()).map(Email::parse);
     (name.transpose(), email.transpose())
+}
+
+pub(super) fn parse_apps(user: &User) -> Result<Vec<(FactorId, TotpSecret)>, Failure> {
+    let mut apps = Vec::new();
+    for secret in user.totp_secrets.iter().filter_map(|secret| secret.0.as_slice().try_into().ok()) {
+        apps.push((FactorId::new(Mint::random().uuid()?), TotpSecret::new(secret)));
+    }
+    Ok(apps)
 }
 
 pub(super) const fn email_state(user: &User) -> EmailState {

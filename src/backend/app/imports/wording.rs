@@ -3,7 +3,7 @@
 use super::Failure;
 use crate::domain::Rejection;
 use crate::domain::import::report::{Part, Reason};
-use crate::domain::import::{State, Stop};
+use crate::domain::import::{Lost, State, Stop};
 
 /// What happened to a line, and what to do.
 pub fn reason(reason: &Reason) -> String {
@@ -30,6 +30,18 @@ pub fn reason(reason: &Reason) -> String {
         Reason::EndsLaterHere => {
             "The file has an end date for this user or a membership, but here it is later or missing. Import with `update`, or \
              if that is set, change the date by hand."
+        }
+        Reason::Followed(lost) => return format!("{} The update does the same here.", describe_loss(lost)),
+        Reason::Unfollowed(lost) => {
+            let advice = if lost.is_credential() || *lost == Lost::Settings {
+                "Change it by hand"
+            } else {
+                "Import with `prune`, or if that is set, change it by hand"
+            };
+            return format!("{} That is not applied here. {advice}.", describe_loss(lost));
+        }
+        Reason::ClientChanged => {
+            "The client's settings, secret or roles differ from the file, and stay as they are. Compare them by hand."
         }
         Reason::OnlyDisabled => "The user is disabled as this line says, although the line is skipped.",
         Reason::LoginDiffers => {
@@ -68,6 +80,23 @@ pub fn reason(reason: &Reason) -> String {
         }
     };
     sentence.to_owned()
+}
+
+fn describe_loss(lost: &Lost) -> String {
+    let change = match lost {
+        Lost::Password => "revoked the imported password",
+        Lost::App => "changed the user's authenticator apps",
+        Lost::ClientSecret => "replaced or removed the client's secret",
+        Lost::ClientKeys => "replaced or removed the client's keys",
+        Lost::User => "ended the access of this user, who is no longer in the files",
+        Lost::Client => "ended the access of this client",
+        Lost::ServiceAccount => "turned off the client's service account",
+        Lost::Settings => "other settings or credentials for this client, which may admit less",
+        Lost::Identity(name) => return format!("The source has unlinked the identity at `{name}`."),
+        Lost::Role(name) => return format!("The source has removed the role `{name}`."),
+        Lost::Nesting(name) => return format!("The source has removed this group from `{name}`."),
+    };
+    format!("The source has {change}.")
 }
 
 /// Why an import has ended early.

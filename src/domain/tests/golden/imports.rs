@@ -10,13 +10,16 @@ use crate::federation::provider::ProviderId;
 use crate::group::NewGroup;
 use crate::import::report::{Created, DetailedOutcome, Line, Outcome, Part, Position, Reason, Tally};
 use crate::import::{
-    Author, DetailedRecord, Digests, EmailState, Entry, Import, ImportCommand, ImportedEndDates,
-    ImportedGrantee, ImportedUser, Mode, Plan, Record, Source, State, Stop, Supplement, Unstated, UserMark,
+    Author, Carried, ClientBaseline, DetailedRecord, Digests, EmailState, Entry, Import, ImportCommand,
+    ImportedApps, ImportedEndDates, ImportedGrantee, ImportedIdentities, ImportedUser, Lost, Mode,
+    NoPassword, Plan, Record, Removal, Source, State, Stop, Supplement, Unstated, UserMark,
 };
 use crate::password_source::AwaitedPassword;
 use crate::role::NewRole;
 use crate::user::attributes::Attributes;
-use crate::{FactorId, GroupId, ImportId, Lifetime, Principal, Rejection, RoleName, SessionId};
+use crate::{
+    FactorId, GroupId, IdentityId, ImportId, Lifetime, Principal, Rejection, RoleName, ServiceId, SessionId,
+};
 
 const POSITION: Position = Position { file: 1, line: 300 };
 const DIGESTS: Digests =
@@ -35,6 +38,56 @@ pub(super) fn lines(text: &mut String) {
     let parts =
         [Part::Role, Part::Group, Part::Attributes, Part::Identity, Part::Factor, Part::Update, Part::Client];
     variants_of("ImportPart", &parts, text);
+    revocation_lines(text);
+}
+
+fn revocation_lines(text: &mut String) {
+    let group = GroupId::new(Uuid::from_u128(3));
+    let removals = [
+        Removal::User(user()),
+        Removal::Client(migration::imported_client().client.id),
+        Removal::GroupRole { group, role: role() },
+        Removal::Nesting { group, parent: GroupId::new(Uuid::from_u128(4)) },
+    ];
+    let lost = [
+        Lost::Password,
+        Lost::App,
+        Lost::ClientSecret,
+        Lost::ClientKeys,
+        Lost::User,
+        Lost::Client,
+        Lost::ServiceAccount,
+        Lost::Settings,
+        Lost::Identity(word()),
+        Lost::Role(word()),
+        Lost::Nesting(word()),
+    ];
+    let passwords = [NoPassword::Unstated, NoPassword::Absent, NoPassword::Unreadable, NoPassword::Revoked];
+
+    variants_of("ImportRemoval", &removals, text);
+    variants_of("ImportLost", &lost, text);
+    variants_of("ImportNoPassword", &passwords, text);
+}
+
+pub(super) fn apps() -> ImportedApps {
+    vec![(FactorId::new(Uuid::from_u128(4)), 300)]
+}
+
+pub(super) fn identities() -> ImportedIdentities {
+    vec![(ProviderId::parse("google").unwrap(), IdentityId::new(Uuid::from_u128(5)))]
+}
+
+pub(super) fn client_baseline() -> ClientBaseline {
+    ClientBaseline {
+        source: [7; 16],
+        created_at: at(),
+        secret: migration::imported_client().client.secret,
+        keys: Some(1),
+        settings: Some(2),
+        is_enabled: true,
+        service: Some(ServiceId::new(Uuid::from_u128(6))),
+        roles: vec![role()],
+    }
 }
 
 pub(super) fn commands() -> Vec<ImportCommand> {
@@ -178,6 +231,17 @@ fn entries() -> Vec<Entry> {
                 states_groups: false,
             },
         ),
+        Entry::UpdatedUser(
+            Box::new(imported_user()),
+            None,
+            Carried { password: NoPassword::Revoked, apps: true, identities: false, prunes: true },
+        ),
+        Entry::UpdatedClient {
+            client: Box::new(migration::imported_client()),
+            states_roles: true,
+            prunes: false,
+        },
+        Entry::Removal { removal: Removal::User(user()), prunes: true },
     ]
 }
 
@@ -238,5 +302,8 @@ fn reasons() -> Vec<Reason> {
         Reason::DefinitionDeletedHere,
         Reason::PosixNumberLeftOut,
         Reason::EndsLaterHere,
+        Reason::Followed(Lost::App),
+        Reason::Unfollowed(Lost::User),
+        Reason::ClientChanged,
     ]
 }

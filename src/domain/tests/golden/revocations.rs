@@ -94,6 +94,8 @@ const fn event(cause: Cause) -> &'static str {
         Cause::DirectoryPasswordChanged => "New password in an LDAP directory",
         Cause::PasswordMovedToDirectory => "An LDAP directory takes over the password",
         Cause::MigrationTurnedOff => "`migrate_passwords` of an LDAP provider is turned off",
+        Cause::SourcePasswordRevoked => "An import finds the password revoked at its source",
+        Cause::SourceFactorRevoked => "An import removes an authenticator app that its source has revoked",
         Cause::EmailChanged => "New email address",
         Cause::EmailAssigned => "New email address from a directory or an import",
         Cause::EmailRestored => "An undo link is used",

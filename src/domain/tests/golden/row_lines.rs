@@ -57,6 +57,10 @@ pub(super) fn lines(text: &mut String) {
         IMPORTED_GROUP(b"hash") = imports::mark().groups[0];
         IMPORTED_USER_ALIAS(b"hash") = [7; 16];
         IMPORTED_END_DATE(b"hash") = sample::at();
+        IMPORTED_APPS(b"id") = imports::apps();
+        IMPORTED_IDENTITIES(b"id") = imports::identities();
+        PASSWORD_MIGRATED_AT(b"id") = sample::at();
+        CLIENT_BASELINE(b"id") = imports::client_baseline();
         IMPORT_LINE_ROW(b"path") = 300;
         IMPORT_DISABLED(b"id") = 300;
         ATTEMPTS(b"id") = stored::attempts();

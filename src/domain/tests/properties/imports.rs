@@ -4,6 +4,7 @@ mod chosen_ids;
 mod cost;
 mod end_dates;
 mod guards;
+mod revocations;
 mod supplements;
 mod updates;
 

@@ -178,6 +178,7 @@ impl Random {
             // Only imports have these.
             position: Position::default(),
             has_list_id: false,
+            carried: crate::Carried::default(),
             has_unproven_id: false,
             source_login: None,
             unstated: Unstated::default(),

@@ -1,0 +1,111 @@
+//! Updates from a realm that has revoked and removed things, and the way back to it.
+
+use serde_json::{Value, json};
+use support::harness::{Account, NEW_PASSWORD, PASSWORD, World};
+
+use super::{HASH, names};
+
+fn realm() -> Value {
+    let password = json!({
+        "type": "password",
+        "secretData": json!({"value": HASH}).to_string(),
+        "credentialData": json!({"algorithm": "bcrypt"}).to_string(),
+    });
+    let user = |name: &str, role: &str| json!({"id": format!("id-{name}"), "username": name, "enabled": true, "credentials": [password], "realmRoles": [role]});
+    let client = |id: &str| json!({"clientId": id, "secret": "the first secret of the client", "standardFlowEnabled": false});
+
+    json!({
+        "realm": "demo",
+        "groups": [{"name": "staff", "realmRoles": ["reader"]}],
+        "users": [user("ann", "Release Manager"), user("bob", "Release-Manager"), user("cy", "reader")],
+        "clients": [client("shop"), client("wiki")],
+    })
+}
+
+async fn import(world: &World, account: &Account, query: &str, realm: &Value) -> Value {
+    account.import(world, query).file("demo-realm.json", realm.to_string()).run().await
+}
+
+#[tokio::test]
+async fn an_update_follows_revocations_and_matches_roles_by_their_old_names() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut realm = realm();
+    import(&world, &account, "", &realm).await;
+    let ann = account.member(&world, "ann").await;
+    account
+        .send(&world, 0, "PUT", "/users/bob/password", json!({"new_password": NEW_PASSWORD}))
+        .await
+        .is(204);
+
+    for user in [0, 1] {
+        realm["users"][user]["requiredActions"] = json!(["UPDATE_PASSWORD"]);
+    }
+    realm["users"][0]["realmRoles"] = json!([]);
+    realm["clients"][0]["secret"] = json!("the second secret of the client");
+    realm["clients"][1]["secret"] = json!("**********");
+    for revoked in [json!(2), Value::Null] {
+        let update = import(&world, &account, "update=true", &realm).await;
+        assert_eq!(update["codes"]["credential_revoked"], revoked, "{update}");
+    }
+
+    world.get(2, account.at("/users/me")).by(&ann.token).await.is(401);
+    account.sign_in(&world, 1, "ann", PASSWORD).await.is(401);
+    account.sign_in(&world, 1, "bob", NEW_PASSWORD).await.is(200);
+    assert_eq!(names(&world, &account, "/users/bob/roles").await, [""; 0]);
+}
+
+#[tokio::test]
+async fn only_a_whole_export_with_prune_applies_removals() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut realm = realm();
+    import(&world, &account, "", &realm).await;
+
+    let mut partial = realm.clone();
+    partial["users"].as_array_mut().unwrap().truncate(1);
+    realm["users"].as_array_mut().unwrap().pop();
+    for (query, file) in [
+        ("update=true", &realm),
+        ("update=true&prune=true", &partial),
+        ("update=true&prune=true&only=clients", &realm),
+        ("update=true&prune=true&source=other", &realm),
+    ] {
+        assert_eq!(import(&world, &account, query, file).await["codes"]["pruned"], Value::Null, "{query}");
+    }
+
+    realm["groups"][0]["realmRoles"] = json!([]);
+    realm["clients"][0]["enabled"] = json!(false);
+    realm["clients"].as_array_mut().unwrap().pop();
+    for (query, status) in [("update=true&prune=true&dry_run=true", 200), ("update=true&prune=true", 401)] {
+        let update = import(&world, &account, query, &realm).await;
+        assert_eq!(update["codes"]["pruned"], 4, "{update}");
+        assert_eq!(update["read"], update["total"]);
+        account.sign_in(&world, 1, "cy", PASSWORD).await.is(status);
+    }
+}
+
+#[tokio::test]
+async fn the_way_back_lists_what_the_source_would_revive() {
+    let world = World::new();
+    let account = world.account().await;
+    import(&world, &account, "", &realm()).await;
+    account.sign_in(&world, 1, "ann", PASSWORD).await.is(200);
+    account
+        .send(&world, 0, "PUT", "/users/bob/password", json!({"new_password": NEW_PASSWORD}))
+        .await
+        .is(204);
+    account.ask(&world, 0, "POST", "/users/cy/disable").await.is(200);
+    account.ask(&world, 0, "DELETE", "/clients/wiki").await.is(204);
+
+    let list = account.ask(&world, 0, "GET", "/export?changes_since_import=true").await.is(200).json;
+
+    let lines = list.as_array().unwrap().iter();
+    let mut found: Vec<_> =
+        lines.map(|line| ["change", "source_id"].map(|key| line[key].as_str().unwrap())).collect();
+    found.sort_unstable();
+    assert_eq!(
+        found,
+        [["client_deleted", "wiki"], ["password_changed", "id-bob"], ["user_disabled", "id-cy"]]
+    );
+}
