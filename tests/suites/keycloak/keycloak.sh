@@ -1,0 +1,62 @@
+# shellcheck shell=bash disable=SC2154
+# A real Keycloak on loopback, with its database in $work. Sourced by run.sh.
+
+keycloak_version=26.7.3
+keycloak_home=$here/target/keycloak-$keycloak_version
+
+# Sets JAVA_HOME to Java 21 or later.
+use_java() {
+  local home
+  for home in "${JAVA_HOME:-}" /usr/lib/jvm/*; do
+    if grep -qsE '^JAVA_VERSION="(2[1-9]|[3-9][0-9])' "$home/release"; then
+      export JAVA_HOME=$home
+      return
+    fi
+  done
+  from_conda openjdk=21
+  export JAVA_HOME=$here/target/openjdk-21/lib/jvm
+}
+
+install_keycloak() {
+  # Maven runs first, with the machine's own Java and its trusted certificates.
+  if [ ! -e "$keycloak_home/ready" ]; then
+    (cd "$work" && mvn -q -B dependency:copy -DoutputDirectory="$work" \
+      "-Dartifact=org.keycloak:keycloak-quarkus-dist:$keycloak_version:tar.gz")
+    mkdir -p "$keycloak_home"
+    tar -xzf "$work"/keycloak-quarkus-dist-*.tar.gz -C "$keycloak_home" --strip-components 1
+  fi
+
+  use_java
+  # These processes end before the optimizing compiler pays off.
+  export JAVA_OPTS_APPEND=-XX:TieredStopAtLevel=1
+  export KC_DB_URL="jdbc:h2:file:$work/keycloak;NON_KEYWORDS=VALUE"
+  if [ ! -e "$keycloak_home/ready" ]; then
+    kc build --db dev-file
+    touch "$keycloak_home/ready"
+  fi
+}
+
+# kc COMMAND...: runs kc.sh. Keycloak must be stopped, because it locks the database.
+kc() { "$keycloak_home/bin/kc.sh" "$@" > "$work/kc.log" 2>&1 || die "kc.sh $1: $(tail -n 30 "$work/kc.log")"; }
+
+# start_keycloak PORT
+start_keycloak() {
+  KC_BOOTSTRAP_ADMIN_USERNAME=admin KC_BOOTSTRAP_ADMIN_PASSWORD=change-me "$keycloak_home/bin/kc.sh" start --optimized \
+    --cache local --http-enabled true --http-host 127.0.0.1 --http-port "$1" --hostname "http://127.0.0.1:$1" \
+    > "$work/keycloak.log" 2>&1 < /dev/null &
+  printf '%s' "$!" > "$work/pid-4"
+
+  local deadline=$((SECONDS + 600))
+  until curl -fs -o /dev/null --max-time 30 "http://127.0.0.1:$1/realms/master"; do
+    if ! kill -0 "$(pid_of 4)" || ((SECONDS > deadline)); then
+      die "Keycloak did not start: $(tail -n 30 "$work/keycloak.log")"
+    fi
+    sleep 1
+  done
+}
+
+stop_keycloak() {
+  kill "$(pid_of 4)"
+  wait "$(pid_of 4)" || true
+  rm "$work/pid-4"
+}

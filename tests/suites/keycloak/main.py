@@ -1,0 +1,43 @@
+"""The steps that run.sh calls. They pass their results through files in $WORK."""
+
+import sys
+
+import conclave
+import recording
+from admin import Admin
+from compare import compare
+from observer import observe
+from realm import build_realm
+from wire import ISSUER, WORK
+
+
+def observe_keycloak() -> None:
+    # A user who is stopped after the second factor needs the same code at the next client.
+    admin = Admin()
+    policy = {name: value for name, value in admin.call("GET", "").items() if name.startswith("otpPolicy")}
+    admin.call("PUT", "", policy | {"otpPolicyCodeReusable": True})
+    observations = observe(ISSUER, lambda _: f"{ISSUER}/protocol/saml")
+    admin.call("PUT", "", policy)
+
+    recording.write_observations(WORK / recording.OBSERVED, observations)
+
+
+def compare_conclave() -> None:
+    account = conclave.Account()
+    expected = recording.read_observations(WORK / recording.OBSERVED)
+    seen = observe(account.find_issuer(), account.find_sso_url)
+    if not compare(expected, seen, conclave.read_report()):
+        sys.exit(1)
+
+
+STEPS = {
+    "build-realm": build_realm,
+    "observe-keycloak": observe_keycloak,
+    "save-recording": recording.save,
+    "load-recording": recording.load,
+    "move": conclave.move,
+    "compare": compare_conclave,
+}
+
+if __name__ == "__main__":
+    STEPS[sys.argv[1]]()

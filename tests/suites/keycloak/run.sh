@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# Imports a realm of a real Keycloak, and compares who gets in, with which factors and with which claims.
+# A difference fails the suite, unless a line of the import's report names it.
+#
+#   tests/run keycloak -- quick     compares with the export and the observations in recorded/, without Java
+#   tests/run keycloak              builds the realm in Keycloak, which comes from Maven Central
+#   tests/run keycloak -- record    the same, and refreshes recorded/
+#
+# PORT [19060] to PORT + 7, and the ports 1000 and 2000 above, must be free.
+set -euo pipefail
+source "$(dirname "$0")/../../../scripts/lib.sh"
+source "$here/tests/suites/ldap_source/slapd.sh"
+source "$here/tests/suites/keycloak/keycloak.sh"
+mode=${1:-all}
+[[ $mode =~ ^(quick|all|record)$ ]] || die "usage: $0 [quick|record]"
+use_binary
+suite=$here/tests/suites/keycloak
+install_python_packages -r "$suite/requirements.txt"
+export WORK=$work PORT=${PORT:-19060} PYTHONDONTWRITEBYTECODE=1 PYTHONUTF8=1
+# Keycloak exits with a failure when it is stopped, which must not end the cleanup.
+trap 'set +e; down' EXIT
+
+step() { "$venv/bin/python" "$suite/main.py" "$1"; }
+
+ask_keycloak() {
+  install_keycloak
+  start_keycloak "$PORT"
+  step build-realm
+  step observe-keycloak
+  stop_keycloak
+  # Only now, because a user gets a persistent NameID at the first sign-in.
+  kc export --optimized --realm demo --dir "$work/export"
+}
+
+openssl genrsa -out "$work/client.key" 2048
+load_slapd "$work" < "$suite/directory.ldif"
+start_slapd "$work" "ldap://127.0.0.1:$((PORT + 7))" || die "slapd did not start"
+printf '%s' "$slapd_pid" > "$work/pid-5"
+
+if [ "$mode" = quick ]; then step load-recording; else ask_keycloak; fi
+[ "$mode" != record ] || step save-recording
+"$venv/bin/python" -m unittest discover --buffer --start-directory "$suite" --pattern test_compare.py
+
+export CONCLAVE_RATE_LIMIT_{LOGIN,REFRESH,SERVICE,REGISTER,API}=off CONCLAVE_OUTBOUND_ALLOW=127.0.0.1
+up "$PORT"
+step move
+step compare
