@@ -165,6 +165,12 @@ pub const EVIDENCE: u32 = 8;
 pub const IMPORTED_END_DATES: u32 = 8;
 /// An update of an import follows what its source has revoked or removed.
 pub const IMPORT_REVOCATIONS: u32 = 8;
+/// An LDAP provider links imported users by the ID of their entry. A link that removes a factor requires MFA.
+pub const DIRECTORY_IMPORTS: u32 = 8;
+/// An imported username can have Latin letters outside ASCII.
+pub const LATIN_NAMES: u32 = 8;
+/// The report of an import begins with its lines about protection, which have their own room.
+pub const IMPORT_PROTECTIONS: u32 = 8;
 /// A list without IDs finds the users whom its named source has brought with IDs.
 pub const LIST_IDS: u32 = 8;
 /// An invitation can give its user an end date.
@@ -175,6 +181,8 @@ pub const OPERATOR_GRANTORS: u32 = 8;
 pub const RESTORED_API_KEYS: u32 = 8;
 /// An account can take over the issuer of a Keycloak realm.
 pub const REALM_ISSUERS: u32 = 8;
+/// Mappers, optional scopes and web origins in Keycloak's token format.
+pub const KEYCLOAK_MAPPERS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -12,6 +12,7 @@ use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::record::{self, Record, member};
 use crate::source::Source;
+use crate::unread::Fields;
 use crate::{EmailState, Error, NoPassword, Unstated, User, export, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
@@ -183,8 +184,12 @@ fn read_user(profile: &Record<'_>, hash: &Record<'_>, out: &mut Output<'_>) -> R
         read_password(&mut user, hash, out)?;
         return out.skip_unreadable(user, "email_verified");
     }
+    out.count_fields(&USER, user.login(), profile.json());
+    if !std::ptr::addr_eq(profile, hash) {
+        out.count_fields(&USER, user.login(), hash.json());
+    }
     read_identities(&mut user, profile, out)?;
-    if !profile.list(&["multifactor", "mfa_factors"]).is_empty() {
+    if FACTORS.iter().any(|key| !profile.list(&[*key]).is_empty() || !hash.list(&[*key]).is_empty()) {
         out.factor_left_out(&mut user)?;
     }
     read_password(&mut user, hash, out)?;
@@ -254,4 +259,14 @@ const EMAIL: &[&str] = &["email", "Email"];
 const VERIFIED: &[&str] = &["email_verified", "Email Verified"];
 const USERNAME: &[&str] = &["username", "Username"];
 const HASH: &[&str] = &["passwordHash", "password_hash", "custom_password_hash"];
+const FACTORS: &[&str] = &["multifactor", "mfa_factors", "guardian_authenticators"];
 const IDENTITIES: &[&str] = &["identities"];
+
+const USER: Fields = Fields {
+    known: "_id id user_id alt_id email email_verified username name given_name family_name blocked created_at \
+            locale app_metadata identities identifiers connection multifactor mfa_factors guardian_authenticators \
+            passwordHash password_hash custom_password_hash tenant version _tmp_is_unique password_set_date \
+            updated_at last_login last_ip last_password_reset logins_count multifactor_last_modified",
+    defaults: "phone_verified",
+    ..Fields::NONE
+};

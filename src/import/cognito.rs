@@ -6,6 +6,7 @@ use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::record::{Record, member};
 use crate::source::Source;
+use crate::unread::{Fields, lists};
 use crate::{EmailState, Error, NoPassword, Unstated, User, count, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
@@ -108,11 +109,43 @@ fn read_user(json: Json<'_>, out: &mut Output<'_>) -> Result<(), Error> {
     for (provider, subject) in identities {
         out.add_identity(&mut user, &provider.to_lowercase(), &subject)?;
     }
-    if !record.list(&["MFAOptions"]).is_empty() || !record.list(&["UserMFASettingList"]).is_empty() {
+    if !record.list(&["MFAOptions"]).is_empty()
+        || !record.list(&["UserMFASettingList"]).is_empty()
+        || !record.str(&["PreferredMfaSetting"]).is_empty()
+    {
         out.factor_left_out(&mut user)?;
+    } else if record.lacks(&["UserAttributes", "UserMFASettingList"]) {
+        out.note("The output of list-users does not say who has an authenticator app. If the pool uses MFA, require it here.");
+    }
+    if !status.is_empty()
+        && !lists("CONFIRMED EXTERNAL_PROVIDER RESET_REQUIRED FORCE_CHANGE_PASSWORD", &status)
+    {
+        out.report_restriction(&user, "Cognito has not confirmed the user (`UserStatus`)")?;
+    }
+
+    out.count_fields(&USER, user.login(), json);
+    if let Some(object) = json.get("Attributes").or_else(|| json.get("UserAttributes")) {
+        out.count_fields(&ATTRIBUTES, user.login(), object);
+    }
+    for attribute in attributes {
+        let value = member(attribute, "Value").unwrap_or_default();
+        out.count_field(&ATTRIBUTES, user.position, user.login(), &name(attribute), &value);
     }
     if attributes.iter().any(|attribute| name(attribute).starts_with("custom:")) {
         out.note("Custom attributes were not read, because users may have written them.");
     }
     out.user(user)
 }
+
+const USER: Fields = Fields {
+    known: "Username Attributes UserAttributes Enabled UserStatus UserCreateDate UserLastModifiedDate MFAOptions \
+            UserMFASettingList PreferredMfaSetting",
+    ..Fields::NONE
+};
+
+const ATTRIBUTES: Fields = Fields {
+    prefix: "Attributes.",
+    known: "sub email email_verified given_name family_name name locale identities updated_at",
+    defaults: "phone_number_verified",
+    ..Fields::NONE
+};

@@ -9,6 +9,7 @@ use crate::limits::MAX_GROUPS;
 use crate::output::Output;
 use crate::record::{self, Record};
 use crate::source::Source;
+use crate::unread::Fields;
 use crate::{EmailState, Error, Group, Item, NoPassword, Unstated, User, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
@@ -96,8 +97,15 @@ impl Related {
     fn read(&mut self, object: &Object<'_>, out: &mut Output<'_>) -> Result<(), Error> {
         let model = object.model.as_str();
         let is_factor = (model.starts_with("otp_") && model.ends_with("device"))
-            || ["two_factor.phonedevice", "phonenumber.phonedevice", "mfa.authenticator"].contains(&model);
+            || [
+                "two_factor.phonedevice",
+                "phonenumber.phonedevice",
+                "mfa.authenticator",
+                "two_factor_webauthn.webauthndevice",
+            ]
+            .contains(&model);
         if !is_factor && model != "auth.group" && model != "account.emailaddress" {
+            out.count_field(&MODELS, object.json.position(), "", model, "rows");
             return Ok(());
         }
         let fields = Record::parse(object.fields)?;
@@ -175,6 +183,8 @@ fn read_user(object: &Object<'_>, related: &Related, out: &mut Output<'_>) -> Re
     if !fields.list(&["user_permissions"]).is_empty() {
         out.note(PERMISSIONS);
     }
+    out.count_fields(&USER, user.login(), object.fields);
+
     let password = fields.str(&["password"]);
     if password.starts_with('!') {
         user.carried.password = NoPassword::Revoked;
@@ -185,3 +195,16 @@ fn read_user(object: &Object<'_>, related: &Related, out: &mut Output<'_>) -> Re
 }
 
 const PERMISSIONS: &str = "Django's permissions were not read. Create roles for them.";
+
+const USER: Fields = Fields {
+    prefix: "fields.",
+    known: "username email password first_name last_name full_name name is_active is_staff is_superuser groups \
+            user_permissions date_joined created_at updated_at last_login",
+    ..Fields::NONE
+};
+
+const MODELS: Fields = Fields {
+    known: "auth.permission contenttypes.* sessions.* sites.* admin.logentry otp_static.statictoken",
+    protective: "axes.accessattempt defender.*",
+    ..Fields::NONE
+};

@@ -9,6 +9,7 @@ use crate::record::{self, Record, member};
 use crate::source::Source;
 use crate::table::Row;
 use crate::table::delimited::Rows;
+use crate::unread::Fields;
 use crate::{EmailState, Error, NoPassword, Unstated, User, count, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
@@ -84,6 +85,9 @@ impl Reader<'_> {
         if record.flag(&["emailVerified"]).is_err() {
             return out.skip_unreadable(user, "emailVerified");
         }
+        if user.email.is_some() {
+            out.count_fields(&USER, user.login(), json);
+        }
         user.carried.identities = !record.lacks(&["providerUserInfo"]);
         for identity in record.list(&["providerUserInfo"]) {
             let [provider, subject] =
@@ -138,6 +142,11 @@ impl Reader<'_> {
         }
         for (provider, column) in [("google", 7), ("facebook", 11), ("twitter", 15), ("github", 19)] {
             out.add_identity(&mut user, provider, row.text(column))?;
+        }
+        if user.email.is_some() {
+            for (name, column) in [("photoUrl", 6), ("phoneNumber", 25)] {
+                out.count_field(&USER, user.position, user.login(), name, row.text(column));
+            }
         }
         self.finish(user, row.text(3), row.text(4), out)
     }
@@ -197,3 +206,10 @@ const MAX_CONFIG_BYTES: usize = 4096;
 const REDACTED: &str = "UkVEQUNURUQ=";
 const NO_CONFIG: &str = "Firebase's password hashes require the project's hash parameters; copy them from \"Password hash \
                          parameters\" in the Firebase console into a file, and add it with --hash-config";
+
+const USER: Fields = Fields {
+    known: "localId email emailVerified displayName disabled createdAt customAttributes providerUserInfo mfaInfo \
+            passwordHash salt version lastSignedInAt lastLoginAt lastRefreshAt passwordUpdatedAt validSince",
+    protective: "tenantId",
+    ..Fields::NONE
+};

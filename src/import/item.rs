@@ -71,12 +71,14 @@ pub struct User {
     pub identities: Vec<Identity>,
     /// The 20 bytes of each authenticator app with SHA-1, 6 digits and 30 seconds.
     pub totp_secrets: Vec<Secret>,
-    /// Whether the user has a factor that cannot be imported.
+    /// Whether the user has a factor that cannot be imported, or the source requires one.
     pub loses_factor: bool,
     /// Only from the format `conclave`.
     pub posix_number: Option<u32>,
     /// Only from the format `conclave`.
     pub awaited_password: Option<AwaitedPassword>,
+    /// If the source has the user from a directory: the ID of the entry, or empty.
+    pub directory_entry: Option<String>,
 }
 
 /// What the password source knows a user by, who waits for lazy migration.
@@ -206,6 +208,8 @@ pub struct Client {
 impl Client {
     /// A shorter secret may be guessed.
     pub const STRONG_SECRET_CHARS: usize = 20;
+    /// A member of `access` in the body, with roles by their names at the source. The caller turns it into `roles`.
+    pub const SOURCE_ROLES: &str = "source_roles";
 }
 
 /// A pepper or a signer key, which hashes name by `id`.

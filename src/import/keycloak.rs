@@ -5,12 +5,17 @@
 
 mod clients;
 mod credentials;
+mod flow;
+mod flows;
+mod format;
 mod groups;
 mod mappers;
 mod redirects;
 mod roles;
+mod scopes;
 #[cfg(test)]
 mod tests;
+mod unread;
 mod users;
 
 use std::collections::BTreeMap;
@@ -22,6 +27,7 @@ use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::source::Source;
 use crate::{Error, Only, count, record, text};
+use flows::Flows;
 use roles::Roles;
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
@@ -40,11 +46,15 @@ pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), E
         )?;
     }
 
+    let flows = Flows::read(&realm)?;
+    flows.report(&realm, out)?;
+    unread::check_realm(&realm, out)?;
+
     let mut roles = Roles::read(&realm)?;
     let groups = groups::read(&realm, &mut roles, has_users, out)?;
     let mut reader = users::Reader::new(&mut roles, &groups, has_users);
     for user in listed() {
-        reader.read(user, out)?;
+        reader.read(user, &flows, out)?;
     }
     let (people, mut services) = reader.finish();
     if has_users && people == 0 {
@@ -57,7 +67,7 @@ pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), E
     let wanted = (!has_users).then(|| services.values().flat_map(|service| service.roles.clone()).collect());
     roles.emit(wanted.as_ref(), out)?;
     if out.options.only != Some(Only::Users) {
-        clients::read(&realm, &mut roles, &mut services, out)?;
+        clients::read(&realm, &flows, &mut roles, &mut services, out)?;
     }
     services.values().try_for_each(|service| {
         let detail = "This is the service account of a client that is not imported, or that has service accounts turned off.";

@@ -33,6 +33,7 @@ mod table;
 mod tests;
 mod text;
 mod unix;
+mod unread;
 mod xlsx;
 
 use std::fmt::Display;
@@ -74,6 +75,8 @@ pub struct Options {
     pub plain_passwords: bool,
     /// Whether the caller has named the source, within which any ID then means one user.
     pub is_source_named: bool,
+    /// Whether some nodes run an earlier release, which knows fewer settings of clients.
+    pub is_upgrading: bool,
     /// In seconds since 1970: decides whether a ban or an expiry has passed.
     pub now: u64,
 }
@@ -225,6 +228,7 @@ pub fn read(files: &[File<'_>], options: &Options, sink: &mut Sink<'_>) -> Resul
         let name = files.first().map_or("", |file| file.name);
         return Err(Error::in_file(name, "", "the file holds no users; export it again"));
     }
+    out.report_unread()?;
     Ok(Summary { format, notes: out.into_notes() })
 }
 

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 
 use crate::limits::{MAX_MEMBERSHIPS, MAX_OTHER_ITEMS, MAX_TEXT_BYTES, MAX_USERS};
+use crate::unread::Unread;
 use crate::{Error, HashKey, Item, Options, Position, Problem, Sink, User, text};
 
 pub(crate) struct Output<'a> {
     pub(crate) options: &'a Options,
     /// Lower in tests.
     pub(crate) max_users: usize,
+    pub(crate) unread: Unread,
     sink: &'a mut Sink<'a>,
     notes: Vec<String>,
     key_ids: BTreeSet<String>,
@@ -23,6 +25,7 @@ impl<'a> Output<'a> {
         Self {
             options,
             max_users: MAX_USERS,
+            unread: Unread::default(),
             sink,
             notes: Vec::new(),
             key_ids: BTreeSet::new(),

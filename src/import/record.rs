@@ -18,6 +18,10 @@ impl<'a> Record<'a> {
         Ok(Self { json, value: json.parse()? })
     }
 
+    pub(crate) const fn json(&self) -> Json<'a> {
+        self.json
+    }
+
     pub(crate) fn position(&self) -> Position {
         self.json.position()
     }

@@ -103,6 +103,34 @@ pub(crate) fn set_crypt(user: &mut User, field: &str, out: &mut Output<'_>) -> R
     if is_mask { Ok(()) } else { out.set_password(user, hash) }
 }
 
+/// `days` are the last change, the maximum age and the inactivity period, as in shadow(5).
+pub(crate) fn check_password_age(
+    user: &mut User,
+    days: [&str; 3],
+    out: &mut Output<'_>,
+) -> Result<(), Error> {
+    let [changed, max_age, grace] = days.map(|field| field.parse::<u32>().ok().map(u64::from));
+    let today = out.options.now / 86_400;
+    let overdue =
+        changed.zip(max_age).map_or(0, |(changed, max_age)| today.saturating_sub(changed + max_age));
+
+    if changed == Some(0) || grace.is_some_and(|grace| overdue > grace) {
+        out.revoke_password(user)
+    } else if overdue > 0 && user.password.is_some() {
+        out.report_restriction(user, "The password has expired at the source")
+    } else {
+        Ok(())
+    }
+}
+
+/// Such a user is not disabled, because mail and file servers may still accept the password.
+pub(crate) fn check_shell(user: &User, shell: &str, out: &mut Output<'_>) -> Result<(), Error> {
+    if user.password.is_some() && (shell.ends_with("/nologin") || shell.ends_with("/false")) {
+        out.report_restriction(user, "The login shell denies access at the source")?;
+    }
+    Ok(())
+}
+
 /// `groups` is `None` without a group file. `lacks_groups` if one of its lines cannot be read.
 fn read_user(
     account: Line<'_>,
@@ -137,6 +165,10 @@ fn read_user(
         ),
         field => set_crypt(&mut user, field, out)?,
     }
+    if let Some(shadow) = shadow {
+        check_password_age(&mut user, [2, 4, 6].map(|index| shadow.field(index)), out)?;
+    }
+    check_shell(&user, account.field(6), out)?;
     out.user(user)
 }
 

@@ -49,7 +49,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .read("getImport", "Shows the progress or the result of an import"),
         route!(GET "/v1/accounts/{account}/imports/{import}/report" => show_report, import)
             .read("getImportReport", "Lists what an import has left out")
-            .about("In the order of the files: the first 10,000 skipped users and clients, and the first 10,000 warnings."),
+            .about("Lines about protection come first. Then, in the order of the files: the first 10,000 skipped users and clients, and the first 10,000 other warnings."),
         route!(POST "/v1/accounts/{account}/imports/{import}/stop" => stop, import)
             .write("stopImport", "Stops an import")
             .about("What was imported stays. To continue, import the same files again."),

@@ -33,7 +33,9 @@ pub(super) fn counts(import: &Import, account: &str) -> String {
     let users = [(import.created, new), (import.updated, updated), (import.unchanged, "unchanged")];
     let without = (import.without_password > 0)
         .then(|| format!("{} without one", counted(import.without_password, "new user")));
+    let protections = list([(import.protections_lost, "LOST"), (import.protections_changed, "changed")]);
     let rows = [
+        ("Protection", protections.map(|counts| format!("{counts}: read the first lines of the report"))),
         ("Users", list(users).or_else(|| Some(format!("0 {new}")))),
         ("Disabled", (import.disabled > 0).then(|| counted(import.disabled, "user"))),
         (

@@ -79,6 +79,12 @@ pub struct Import {
     pub detail: Option<String>,
     /// Whether the counts only say what would happen.
     pub dry_run: bool,
+    /// The warnings that somebody may get in whom the source would stop or challenge. The report begins with them.
+    #[serde(default)]
+    pub protections_lost: u64,
+    /// The warnings that a protection is stricter here, or works another way. They come next.
+    #[serde(default)]
+    pub protections_changed: u64,
     /// The format of the files.
     pub format: String,
     /// The names of the files.

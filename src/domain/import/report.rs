@@ -117,6 +117,11 @@ pub enum Reason {
     Unfollowed(Lost),
     /// The client differs from the file in a way that gives no access.
     ClientChanged,
+    /// A sync has given the user's LDAP entry another user.
+    SyncedFirst {
+        /// Whether that one lacks the second factor, or was not disabled.
+        is_weaker: bool,
+    },
 }
 
 /// New variants go at the end.
@@ -131,9 +136,20 @@ pub enum Part {
     Client,
 }
 
-/// The most lines of a report about skipped users and clients, and the most warnings.
+/// The most lines of a report about skipped users and clients, with each code about protection, and of other warnings.
 pub const MAX_LINES: u64 = 10_000;
 const NAMED: usize = 20;
+/// These say that somebody may get in whom the source stops. A change of the list needs a feature level.
+const LOST_CODES: [&str; 7] = [
+    "protection_lost",
+    "active_here",
+    "ends_later_here",
+    "end_date_left_out",
+    "restrictions_left_out",
+    "column_not_read",
+    "row_short",
+];
+const CHANGED_CODE: &str = "protection_changed";
 
 impl Reason {
     pub fn code(&self) -> &str {
@@ -147,7 +163,8 @@ impl Reason {
             Self::EndsLaterHere => "ends_later_here",
             Self::Followed(lost) if lost.is_credential() => "credential_revoked",
             Self::Followed(_) => "pruned",
-            Self::Unfollowed(_) => "protection_lost",
+            Self::Unfollowed(_) | Self::SyncedFirst { is_weaker: true } => "protection_lost",
+            Self::SyncedFirst { is_weaker: false } => "subject_changes",
             Self::ClientChanged => "client_changed",
             Self::OnlyDisabled => "only_disabled",
             Self::LoginDiffers => "login_differs",
@@ -190,6 +207,7 @@ impl Reason {
             | Self::Followed(_)
             | Self::Unfollowed(_)
             | Self::ClientChanged
+            | Self::SyncedFirst { .. }
             | Self::LoginDiffers
             | Self::DefinitionDeletedHere => false,
         }
@@ -232,6 +250,36 @@ impl Created {
 }
 
 impl Tally {
+    pub fn count_lost_protections(&self) -> u64 {
+        LOST_CODES.into_iter().map(|code| self.count_lines(code)).sum()
+    }
+
+    pub fn count_changed_protections(&self) -> u64 {
+        self.count_lines(CHANGED_CODE)
+    }
+
+    fn count_lines(&self, code: &str) -> u64 {
+        self.codes.get(code).copied().unwrap_or_default()
+    }
+
+    /// For a line that is counted already: its section of the report, and how many lines share its room.
+    fn find_place(&self, reason: &Reason) -> (u128, u64) {
+        let code = reason.code();
+        if LOST_CODES.contains(&code) {
+            (0, self.count_lines(code))
+        } else if code == CHANGED_CODE {
+            (1, self.count_lines(code))
+        } else if reason.is_skipped() {
+            (2, self.skipped)
+        } else {
+            (
+                2,
+                self.warnings
+                    .saturating_sub(self.count_lost_protections() + self.count_changed_protections()),
+            )
+        }
+    }
+
     /// Adds all but the counts of lines.
     fn add(&mut self, other: &Self) {
         self.read += other.read;
@@ -250,7 +298,8 @@ pub fn count_disabled(rows: &dyn Read, account: AccountId, import: ImportId) -> 
     Ok(tables::IMPORT_DISABLED.get(rows, account, import.uuid().as_bytes())?.map_or(0, |row| row.value))
 }
 
-/// At most `limit` lines that follow the key `after`, in the order of the files, each with its key and its row in a spreadsheet.
+/// At most `limit` lines that follow the key `after`, each with its key and its row in a spreadsheet. Those about protection
+/// come first. Otherwise they have the order of the files, which keeps the lines of an application together.
 pub fn page(
     rows: &dyn Read,
     account: AccountId,
@@ -282,9 +331,15 @@ pub(super) fn add(
         *tally.codes.entry(line.reason.code().to_owned()).or_default() += 1;
         let count = if line.reason.is_skipped() { &mut tally.skipped } else { &mut tally.warnings };
         *count += 1;
-        if *count <= MAX_LINES {
+        let (section, count) = if context.level < level::IMPORT_PROTECTIONS {
+            (0, *count)
+        } else {
+            tally.find_place(&line.reason)
+        };
+        if count <= MAX_LINES {
             let Position { file, line: number } = line.position;
-            let order = u128::from(file) << 96
+            let order = section << 112
+                | u128::from(file) << 96
                 | u128::from(number) << 64
                 | u128::from(tally.skipped + tally.warnings);
             let key = key(import.id, order);

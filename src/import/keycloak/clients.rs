@@ -3,7 +3,10 @@
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::mappers::{Mapper, Scopes, Wanted};
+use super::flows::{ClientRule, Flows};
+use super::format::Extras;
+use super::mappers::Mapper;
+use super::scopes::{Scopes, Wanted, report_common_differences};
 use super::redirects::{self, Redirects};
 use super::roles::Roles;
 use super::users::Services;
@@ -47,12 +50,12 @@ struct Record {
     optional_client_scopes: Vec<String>,
     #[serde(deserialize_with = "or_default")]
     redirect_uris: Vec<String>,
+#[serde(deserialize_with = "or_default")]
+web_origins: Vec<String>,
     #[serde(deserialize_with = "or_default")]
     protocol_mappers: Vec<Mapper>,
     #[serde(deserialize_with = "or_default")]
     attributes: Settings,
-    #[serde(deserialize_with = "or_default")]
-    authentication_flow_binding_overrides: Map<String, Value>,
 }
 
 /// One client while it is converted.
@@ -64,26 +67,34 @@ struct Draft<'r> {
 
 const MAX_NAME_CHARS: usize = 200;
 const MAX_REFRESH_SECONDS: u64 = 366 * 86_400;
+const NEW_SUBJECT: &str = "Tokens from client credentials have a new `sub`. Check the APIs that it calls.";
+const CLIENT_AS_SUBJECT: &str = "Tokens from client credentials have the client ID as `sub`, and no `preferred_username`. \
+                                 Check the APIs that it calls.";
+const SERVICE_CLAIMS: &str = "The `attributes` and `groups` of its service account reach no claim. It keeps the roles.";
 
 /// Takes the service accounts of the imported clients out of `services`.
 pub(super) fn read(
     realm: &Document<'_>,
+    flows: &Flows,
     roles: &mut Roles,
     services: &mut Services,
     out: &mut Output<'_>,
 ) -> Result<(), Error> {
-    let scopes = Scopes::read(realm)?;
+    let scopes = Scopes::read(realm, roles, out.options.is_upgrading)?;
+let mut is_first = true;
     for json in realm.list("clients") {
         let (record, position): (Record, _) = (json.parse()?, json.position());
         let id = record.client_id.as_deref().unwrap_or_default();
         if is_own_client(&realm.name, id) {
             continue;
         }
+        super::unread::check_client(json, id, out)?;
         if record.protocol.as_deref().is_some_and(|protocol| protocol != "openid-connect") {
             let detail = "Only OpenID Connect clients are imported. Create a SAML application for this one, from its metadata.";
             out.skip(position, "protocol_not_supported", id, detail)?;
             continue;
         }
+if std::mem::take(&mut is_first) { report_common_differences(realm, out)?; }
         let wanted = Wanted {
             id,
             default_scopes: record.default_client_scopes.as_deref(),
@@ -92,13 +103,19 @@ pub(super) fn read(
             has_full_scope: record.full_scope_allowed != Some(false),
         };
         let mut format = scopes.format(json, &wanted, roles)?;
+format.add_origins(&record.web_origins);
+if let Some(extras) = &mut format.extras {
+extras.jwt_refresh_tokens = record.is_public();
+extras.any_loopback_port = record.redirect_uris.iter().any(|uri| redirects::has_any_port(&redirects::absolute(uri, record.root())));
+}
         let mut draft = Draft::new(&record, id);
         draft.set("keycloak", json!(format));
         draft.add_flows();
+        draft.add_rule(flows.of_client(json));
         draft.add_lifetimes(realm);
         draft.add_token_settings();
         let secret = draft.add_credentials();
-        let service_roles = draft.take_service(id, services);
+        let service_roles = draft.take_service(id, services, format.extras.as_ref());
         draft.warnings.append(&mut format.warnings);
         let body = Value::Object(draft.body).to_string();
         out.item(Item::Client(Client {
@@ -112,6 +129,10 @@ pub(super) fn read(
         draft.warnings.into_iter().try_for_each(|(code, detail)| out.warn(position, code, id, detail))?;
     }
     Ok(())
+}
+
+fn is_uuid(text: &str) -> bool {
+text.split('-').map(str::len).eq([8_usize, 4, 4, 4, 12]) && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f' | b'-'))
 }
 
 impl Record {
@@ -161,7 +182,8 @@ impl<'r> Draft<'r> {
         }
         draft.warn(
             "issuer_changes",
-            "Replace Keycloak's realm URL with this account's issuer in the application.",
+            "Nothing to do if this account takes over the realm's issuer (`conclave openid realm add`). \
+             Otherwise enter the account's issuer in the application.",
         );
         draft
     }
@@ -172,6 +194,14 @@ impl<'r> Draft<'r> {
 
     fn warn(&mut self, code: &'static str, detail: impl Into<String>) {
         self.warnings.push((code, detail.into()));
+    }
+
+    fn add_rule(&mut self, rule: ClientRule) {
+        if let Some(access) = rule.access {
+            // A client that is closed already stays so.
+            self.body.entry("access").or_insert(access);
+        }
+        self.warnings.extend(rule.warnings);
     }
 
     fn add_flows(&mut self) {
@@ -201,12 +231,9 @@ impl<'r> Draft<'r> {
         }
         if record.authorization_services_enabled == Some(true) {
             self.warn(
-                "setting_left_out",
+                "protection_lost",
                 "Authorization services are left out. Use roles, permissions and the check endpoint instead.",
             );
-        }
-        if !record.authentication_flow_binding_overrides.is_empty() {
-            self.warn("setting_left_out", "Its own authentication flow is left out. If that restricts access or requires MFA, add an access rule.");
         }
     }
 
@@ -321,15 +348,10 @@ impl<'r> Draft<'r> {
             ("frontchannel.logout.url", "Front-channel logout"),
             ("id.token.encrypted.response.alg", "The encryption of ID tokens"),
             ("user.info.response.signature.alg", "The signature of UserInfo responses"),
-            ("default.acr.values", "The default ACR"),
-            ("minimum.acr.value", "The minimum ACR"),
         ] {
             if attributes.text(attribute).is_some_and(|value| value != "unsigned") {
                 self.warn("setting_left_out", format!("{what} is left out."));
             }
-        }
-        if attributes.is_on("tls.client.certificate.bound.access.tokens") {
-            self.warn("setting_left_out", "Tokens are not bound to a client certificate. Use DPoP instead.");
         }
     }
 
@@ -389,7 +411,7 @@ impl<'r> Draft<'r> {
         self.set("assertion_audience", "token_endpoint");
     }
 
-    fn take_service(&mut self, id: &str, services: &mut Services) -> Option<Vec<String>> {
+    fn take_service(&mut self, id: &str, services: &mut Services, extras: Option<&Extras>) -> Option<Vec<String>> {
         let record = self.record;
         if record.service_accounts_enabled != Some(true) || record.is_public() || record.is_api() {
             return None;
@@ -399,7 +421,15 @@ impl<'r> Draft<'r> {
             self.warn("setting_left_out", "Its service account is disabled, and is left out.");
             return None;
         }
-        self.warn("subject_changes", "Tokens from client credentials have the client ID as `sub`, and no `preferred_username`. Check the APIs that it calls.");
+
+let old_id = service.as_ref().and_then(|service| service.id.as_deref()).filter(|old| is_uuid(old));
+match (extras, old_id) {
+(Some(extras), Some(old_id)) if extras.subject_from.is_none() => self.set("service_id", old_id),
+(Some(_), _) => self.warn("subject_changes", NEW_SUBJECT),
+(None, _) => self.warn("subject_changes", CLIENT_AS_SUBJECT),
+}
+let has_attributes = service.as_ref().is_some_and(|service| service.has_attributes_or_groups);
+if has_attributes { self.warn("claims_differ", SERVICE_CLAIMS); }
         Some(service.map(|service| service.roles).unwrap_or_default())
     }
 }

@@ -22,6 +22,12 @@ impl Groups {
         line.take(MAX_DEPTH).flat_map(|(_, roles)| roles)
     }
 
+    pub(super) fn gives_role(&self, group: &str, role: &str) -> bool {
+        let line = std::iter::successors(self.0.get(group), |(parent, _)| self.0.get(parent.as_ref()?));
+        line.take(MAX_DEPTH)
+            .any(|(_, roles)| roles.binary_search_by(|other| other.as_str().cmp(role)).is_ok())
+    }
+
     /// Keycloak may write a slash within a name as `~/`, but a name may also contain these two characters.
     pub(super) fn name_of(&self, path: &str) -> String {
         let name = path.strip_prefix('/').unwrap_or(path);
@@ -63,6 +69,7 @@ pub(super) fn read(
         let (held, position) = (roles.resolve(json, &record.roles)?, json.position());
         if is_wanted {
             held.report(position, &name, out)?;
+            out.count_fields(&super::unread::GROUP, &name, json);
             let (description, parents) = (record.description, Vec::from_iter(parent.clone()));
             out.item(Item::Group(Group {
                 position,

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::credentials::{self, Credential};
+use super::flows::Flows;
 use super::groups::Groups;
 use super::roles::{Assigned, Roles, cost};
 use super::{lenient_flag, lenient_integer, or_default};
@@ -57,9 +58,11 @@ struct Link {
 
 /// The service account of a client.
 pub(super) struct Service {
+    pub(super) id: Option<String>,
     pub(super) position: Position,
     pub(super) login: String,
     pub(super) is_enabled: bool,
+pub(super) has_attributes_or_groups: bool,
     /// Including those of its groups.
     pub(super) roles: Vec<String>,
 }
@@ -81,7 +84,7 @@ impl<'r> Reader<'r> {
         Self { roles, groups, is_wanted, people: 0, services: Services::new() }
     }
 
-    pub(super) fn read(&mut self, json: Json<'_>, out: &mut Output<'_>) -> Result<(), Error> {
+    pub(super) fn read(&mut self, json: Json<'_>, flows: &Flows, out: &mut Output<'_>) -> Result<(), Error> {
         let mut record: Record = json.parse()?;
         let client = record.service_account_client_id.take();
         if client.is_none() && !self.is_wanted {
@@ -99,14 +102,13 @@ impl<'r> Reader<'r> {
             self.people += 1;
             let groups = record.groups.iter().map(|path| self.groups.name_of(path)).collect();
             let carried = find_carried(json, &record, out);
+            let actions = record.required_actions.clone();
             let user = person(record, position, &login, out)?;
-            return out.user(User {
-                groups,
-                roles: held.roles,
-                unstated: find_unstated(json),
-                carried,
-                ..user
-            });
+            let mut user = User { groups, roles: held.roles, unstated: find_unstated(json), carried, ..user };
+
+            flows.restrict_user(&mut user, &actions, self.groups, out)?;
+            out.count_fields(&super::unread::USER, &login, json);
+            return out.user(user);
         };
         let mut roles = BTreeSet::from_iter(held.roles);
         for role in record.groups.iter().flat_map(|path| self.groups.roles_of(&self.groups.name_of(path))) {
@@ -114,7 +116,8 @@ impl<'r> Reader<'r> {
             roles.insert(role.clone());
         }
         let (is_enabled, roles) = (record.enabled == Some(true), Vec::from_iter(roles));
-        self.services.insert(client, Service { position, login, is_enabled, roles });
+let has_attributes_or_groups = !record.attributes.is_empty() || !record.groups.is_empty();
+        self.services.insert(client, Service { id: record.id, position, login, is_enabled, has_attributes_or_groups, roles });
         Ok(())
     }
 
@@ -141,6 +144,9 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
         .filter_map(|link| Some(Identity { provider: link.identity_provider?, subject: link.user_id? }));
     let attributes: Map<String, Value> =
         record.attributes.into_iter().map(|(key, value)| (key, single(value))).collect();
+    // Local users may be able to write this attribute themselves.
+    let entry_id = attributes.get("LDAP_ID").and_then(Value::as_str).unwrap_or_default();
+    let directory_entry = some(record.federation_link.clone()).map(|_| entry_id.to_owned());
     let mut user = User {
         position,
         id: some(record.id),
@@ -159,6 +165,7 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
         language: language.as_ref().and_then(Value::as_str).and_then(text::some),
         attributes: (!attributes.is_empty()).then(|| Value::Object(attributes).to_string()),
         identities: identities.collect(),
+        directory_entry,
         ..User::default()
     };
     if let Some(end) = end {
@@ -174,7 +181,7 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
         |action: &String| action == "CONFIGURE_TOTP" || action.starts_with("webauthn-register");
     user.loses_factor |= record.required_actions.iter().any(is_enrollment);
     if record.federation_link.is_some() && user.password.is_none() {
-        out.note("Some users come from LDAP, and the export has no passwords for them. A password source keeps them.");
+        out.note("Some users come from LDAP, and the export has no passwords for them. Add the LDAP provider after the import.");
     }
     Ok(user)
 }

@@ -11,6 +11,8 @@ pub(super) struct Entry<'a> {
     pub(super) position: Position,
     /// The names are those of [`ATTRIBUTES`].
     values: Vec<(&'static str, Cow<'a, str>)>,
+    /// The names of the other attributes, with their values as they are written.
+    pub(super) unread: Vec<(&'a str, &'a str)>,
 }
 
 impl Entry<'_> {
@@ -37,10 +39,11 @@ pub(super) fn for_each<'a>(
     source: &'a Source<'_>,
     mut visit: impl FnMut(&Entry<'a>) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    let mut entry = Entry { position: Position::default(), values: Vec::new() };
+    let mut entry = Entry { position: Position::default(), values: Vec::new(), unread: Vec::new() };
     let mut finish = |entry: &mut Entry<'a>| {
         let result = if entry.values.is_empty() { Ok(()) } else { visit(entry) };
         entry.values.clear();
+        entry.unread.clear();
         result
     };
     let mut rest = source.text();
@@ -63,6 +66,11 @@ pub(super) fn for_each<'a>(
                 ));
             }
             entry.values.push((name, value));
+        } else if let Some((name, value)) = line.split_once(':')
+            && !line.starts_with('#')
+            && entry.unread.len() < MAX_USERS
+        {
+            entry.unread.push((name.split(';').next().unwrap_or(name), value.trim()));
         }
     }
     finish(&mut entry)
@@ -188,4 +196,15 @@ const ATTRIBUTES: &[&str] = &[
     "ds-pwp-account-disabled",
     "msDS-UserAccountDisabled",
     "isDeleted",
+    "pwdReset",
+    "pwdLastSet",
+    "shadowLastChange",
+    "shadowMax",
+    "shadowInactive",
+    "krbPasswordExpiration",
+    "passwordExpirationTime",
+    "lockoutTime",
+    "loginShell",
+    "oathTOTPToken",
+    "oathHOTPToken",
 ];

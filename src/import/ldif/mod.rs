@@ -5,6 +5,7 @@ mod entry;
 mod groups;
 mod kind;
 mod person;
+mod restrictions;
 mod state;
 
 use entry::Entry;

@@ -3,6 +3,7 @@
 use super::dn;
 use super::entry::Entry;
 use super::groups::Groups;
+use super::restrictions;
 use super::state::{self, LockedRoles};
 use crate::export::MFA_REQUIRED;
 use crate::output::Output;
@@ -29,12 +30,11 @@ pub(super) fn read(
     };
 
     read_state(&mut user, entry, locked_roles, out)?;
-    if entry.all("ipaUserAuthType").any(|kind| kind == "otp")
-        || entry.all("employeeType").any(|kind| kind == MFA_REQUIRED)
-    {
+    if restrictions::needs_factor(entry) || entry.all("employeeType").any(|kind| kind == MFA_REQUIRED) {
         out.factor_left_out(&mut user)?;
     }
     read_password(&mut user, entry, out)?;
+    restrictions::read(&mut user, entry, out)?;
 
     user.unstated = Unstated {
         first_name: user.first_name.is_none(),

@@ -76,7 +76,28 @@ pub(super) fn read(
     if !states_password(cells) {
         user.carried.password = NoPassword::Unstated;
     }
+    report_restrictions(cells, &user, out)?;
     out.user(user)
+}
+
+fn report_restrictions(cells: Cells<'_>, user: &User, out: &mut Output<'_>) -> Result<(), Error> {
+    let status = text::fold(cells.text(Field::Status));
+    if status == "lockedout" {
+        return out.report_restriction(user, "The user is locked out at the source");
+    }
+    if user.password.is_none() {
+        return Ok(());
+    }
+
+    if ["recovery", "passwordexpired", "passwordreset"].contains(&status.as_str()) {
+        out.report_restriction(user, "The source requires a new password")?;
+    }
+    let confirms =
+        matches!(cells.header.format, Format::Devise | Format::Supabase) && cells.has(Field::EmailVerified);
+    if confirms && user.email.is_some() && user.email_state != EmailState::Verified {
+        out.report_restriction(user, "The source may require a confirmed email address to sign in")?;
+    }
+    Ok(())
 }
 
 fn states_password(cells: Cells<'_>) -> bool {

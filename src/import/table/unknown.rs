@@ -110,6 +110,14 @@ pub(super) fn report(
     ));
 
     for index in named {
+        if header.has(Field::Password) && mentions(headings.text(index), RESETS) {
+            let detail = format!(
+                "The column {} may say who needs a new password, but was not read. Remove those passwords from the file.",
+                quote(headings, index)
+            );
+            out.warn(headings.position, "column_not_read", "", detail)?;
+        }
+
         let (subject, fields) = match find_doubt(headings, rows, index, out.options.now) {
             Some(Doubt::EndDate) => ("when access ends", "expires_at"),
             Some(Doubt::State) => ("who is disabled", "status, active, disabled or (for dates) expires_at"),
@@ -182,6 +190,8 @@ const OTHER_ADDRESSES: &str = "manager supervisor reportsto boss owner sponsor a
                                emergency createdby invitedby vorgesetzt responsable recovery alternat secondary proxy forward";
 const STATES: &str = "status state activ enabled disabl suspend block locked banned archiv terminat deleted deprovision \
                       expir leaver leaving leavedate enddate exitdate offboard aktiv sperr austritt bloqu actif";
+const RESETS: &str = "changepassword mustchange mustreset forcepassword forcereset resetrequired changerequired \
+                      passwordexpir temporarypassword";
 const ENDS: &str = "until ends ending endof departure lastday validto befrist";
 const FACTORS: &str = "mfa 2fa 2sv otp twofactor 2factor twostep 2step multifactor secondfactor authenticator strongauth \
                        passkey webauthn zweifaktor";

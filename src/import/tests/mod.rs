@@ -10,6 +10,7 @@ mod masks;
 mod mutations;
 mod previews;
 mod products;
+mod protections;
 mod samples;
 mod sources;
 mod tables;

@@ -110,7 +110,12 @@ fn django_models_are_known_by_their_fields() {
         {"model":"account.emailaddress","pk":1,"fields":{"user":["a@x.io"],"email":"A@x.io","verified":true}}"#;
     assert_eq!(
         lines(file),
-        ["warn factor_left_out a@x.io", "warn group_unknown a@x.io", "a@x.io verified factor +ops"]
+        [
+            "warn factor_left_out a@x.io",
+            "warn group_unknown a@x.io",
+            "a@x.io verified factor +ops",
+            "warn setting_left_out"
+        ]
     );
 }
 

@@ -150,13 +150,14 @@ fn plain_passwords_require_the_option() {
 #[test]
 fn the_states_of_products_are_kept() {
     let okta = "login,firstName,lastName,email,status\na,,,a@x.io,SUSPENDED\nb,,,b@x.io,DEPROVISIONED\nc,,,c@x.io,LOCKED_OUT\n";
-    assert_eq!(lines(okta), ["a a@x.io disabled", "skip deleted b", "c c@x.io"]);
+    assert_eq!(lines(okta), ["a a@x.io disabled", "skip deleted b", "warn protection_lost c", "c c@x.io"]);
     let devise = format!(
         "id\temail\tencrypted_password\tconfirmed_at\tlocked_at\tadmin\totp_required_for_login\n\
          1\ta@x.io\t{BCRYPT}\tNULL\t\\N\t1\t0\n2\tb@x.io\t\t2026-01-02\t01/02/2026\t0\t1\n"
     );
     let expected = [
         "warn administrator_not_copied a@x.io",
+        "warn protection_lost a@x.io",
         "a@x.io claimed hash",
         "warn factor_left_out b@x.io",
         "b@x.io verified disabled factor",

@@ -27,6 +27,10 @@ pub struct ImportView {
     pub detail: Option<String>,
     /// Whether it changes nothing.
     pub dry_run: bool,
+    /// The warnings that somebody may get in whom the source would stop or challenge. The report begins with them.
+    pub protections_lost: u64,
+    /// The warnings that a protection is stricter here, or works another way. They come next.
+    pub protections_changed: u64,
     /// The format of the files, such as `keycloak`.
     pub format: String,
     /// The names of the first 1,000 files.
@@ -109,6 +113,8 @@ impl ImportView {
             },
             detail: wording::state(&state),
             dry_run: plan.is_dry_run,
+            protections_lost: tally.count_lost_protections(),
+            protections_changed: tally.count_changed_protections(),
             format: plan.source.format.to_string(),
             files: plan.files.iter().map(ToString::to_string).collect(),
             total: plan.total,

@@ -3,7 +3,8 @@
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use conclave_import::{Binding, Error, Format, Grantee, Group, Manages, Position, Role};
+use conclave_import::{Binding, Client, Error, Format, Grantee, Group, Manages, Position, Role};
+use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 use super::Failure;
@@ -30,7 +31,7 @@ pub(super) struct Definitions {
     links: Batches,
     /// Known only when the files are read for the second time.
     pub(super) format: Option<Format>,
-    /// Whether that is necessary, to match a role.
+    /// Whether that is necessary, to match a role or to keep a username.
     pub(super) needs_source: Cell<bool>,
 }
 
@@ -132,6 +133,18 @@ impl Screen<'_> {
             ImportedGrantee::Group(_) => &mut self.definitions.links,
         };
         batches.push(&record(position, Entry::Binding { grantee, role, on, expires_at }), None);
+    }
+
+    /// Gives the roles of a client's access rule their names here. A role that is left out admits nobody.
+    pub(super) fn name_access_roles(&mut self, client: &mut Client) {
+        let Ok(mut body) = serde_json::from_str::<Value>(&client.body) else { return };
+        let Some(access) = body.get_mut("access").and_then(Value::as_object_mut) else { return };
+        let Some(names) = access.remove(Client::SOURCE_ROLES) else { return };
+
+        let names: Vec<String> = serde_json::from_value(names).unwrap_or_default();
+        let roles = self.roles(client.position, &names);
+        access.insert("roles".to_owned(), roles.iter().map(RoleName::as_str).collect());
+        client.body = body.to_string();
     }
 
     /// The names here of the roles that are not left out, each once.

@@ -120,7 +120,8 @@ impl<'s> Screen<'s> {
                 self.keys
                     .push(&record(Position::default(), Entry::HashKey { id: key.id, key: sealed }), None);
             }
-            (Item::Client(client), _) => {
+            (Item::Client(mut client), _) => {
+                self.name_access_roles(&mut client);
                 let roles = client.service_roles.as_ref().map(|roles| self.roles(client.position, roles));
                 self.clients.push((client, roles));
             }

@@ -159,7 +159,7 @@ fn an_imported_password_does_not_prove_the_address_for_a_first_factor() {
 }
 
 #[test]
-fn warnings_leave_room_for_skipped_users_in_the_report() {
+fn warnings_leave_room_for_skipped_users_and_protections_in_the_report() {
     let mut world = World::new();
     let (id, steps) = (world.start_import(1), u32::try_from(MAX_LINES / MAX_RECORDS as u64).unwrap() + 1);
     for number in 0..steps {
@@ -168,6 +168,10 @@ fn warnings_leave_room_for_skipped_users_in_the_report() {
     assert!(world.import_step(id, steps, vec![problem(Reason::NameTaken)]).tally.warnings > MAX_LINES);
     let lines = report::page(&world.rows, account(0), id, None, usize::MAX).unwrap();
     assert_eq!((lines.len() as u64, &lines.last().unwrap().1.reason), (MAX_LINES + 1, &Reason::NameTaken));
+
+    let tally = world.import_step(id, steps + 1, vec![problem(Reason::ActiveHere)]).tally;
+    let first = report::page(&world.rows, account(0), id, None, 1).unwrap();
+    assert_eq!((tally.count_lost_protections(), &first[0].1.reason), (1, &Reason::ActiveHere));
 }
 
 #[test]

@@ -216,7 +216,7 @@ fn a_list_of_addresses_disables_only_the_users_of_its_source() {
         ImportedUser { email: Email::parse("root0@x").ok(), ..by_address.clone() },
     ];
     for other in others {
-        assert_eq!(world.import(UPDATE, vec![detailed(other)]), ["email_taken", "active_here"]);
+        assert_eq!(world.import(UPDATE, vec![detailed(other)]), ["active_here", "email_taken"]);
     }
 
     assert_eq!(world.import(UPDATE, vec![detailed(by_address)]), ["email_taken", "only_disabled"]);
