@@ -17,6 +17,7 @@ mod chosen_ids;
 mod clients;
 mod credentials;
 mod definitions;
+mod directory_users;
 mod end_dates;
 mod grants;
 mod invitations;
@@ -46,11 +47,14 @@ use crate::{
     AccountId, Context, ImportId, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, SessionId,
     Timestamp, audit, level, mail,
 };
-pub(crate) use baseline::{ClientBaseline, ImportedApps, ImportedIdentities, record_migration};
+pub(crate) use baseline::{
+    ClientBaseline, ImportedApps, ImportedIdentities, list_identities, record_migration,
+};
 pub use changes::{ChangeSinceImport, visit_changes};
 pub(crate) use chosen_ids::find_early_importers;
 pub use credentials::{Carried, NoPassword};
 pub use definitions::{is_role_deleted, is_role_imported};
+pub use directory_users::EntryProtection;
 pub use end_dates::ImportedEndDates;
 pub use grants::may_copy_role;
 pub use marks::arrived_at;
@@ -262,11 +266,29 @@ impl Rule for ImportCommand {
         let spec = |level, callers| Spec::new(level, callers).standalone("an import has commands of its own");
         match self {
             Self::Start { .. } | Self::Stop { .. } => spec(level::IMPORTS, Callers::SignedIn),
+            Self::Step { records, .. } if records.iter().any(Record::names_entry) => {
+                spec(level::DIRECTORY_IMPORTS, Callers::System).unaudited()
+            }
+            Self::DetailedStep { records, .. } if records.iter().any(|one| one.record.names_entry()) => {
+                spec(level::DIRECTORY_IMPORTS, Callers::System).unaudited()
+            }
+            Self::Step { records, .. } if records.iter().any(Record::has_latin_name) => {
+                spec(level::LATIN_NAMES, Callers::System).unaudited()
+            }
+            Self::DetailedStep { records, .. } if records.iter().any(|one| one.record.has_latin_name()) => {
+                spec(level::LATIN_NAMES, Callers::System).unaudited()
+            }
             Self::Step { records, .. } if records.iter().any(Record::may_revoke) => {
                 spec(level::IMPORT_REVOCATIONS, Callers::System).unaudited()
             }
             Self::DetailedStep { records, .. } if records.iter().any(|one| one.record.may_revoke()) => {
                 spec(level::IMPORT_REVOCATIONS, Callers::System).unaudited()
+            }
+            Self::Step { records, .. } if records.iter().any(Record::has_mappers) => {
+                spec(level::KEYCLOAK_MAPPERS, Callers::System).unaudited()
+            }
+            Self::DetailedStep { records, .. } if records.iter().any(|one| one.record.has_mappers()) => {
+                spec(level::KEYCLOAK_MAPPERS, Callers::System).unaudited()
             }
             Self::Step { records, .. } if records.iter().any(Record::has_end_dates) => {
                 spec(level::IMPORTED_END_DATES, Callers::System).unaudited()

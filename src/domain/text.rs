@@ -63,7 +63,7 @@ macro_rules! text {
 text!(
     /// The name of a user or a service account; unique among the users, or the service accounts, of its account,
     /// without regard to case.
-    UserName, parse, "name", is_user_name, "a name has 1 to 128 of: letters, digits, and _ - . @ + : |"
+    UserName, stored, "name", is_user_name, "a name has 1 to 128 of: letters, digits, and _ - . @ + : |"
 );
 text!(
     /// An e-mail address, compared without regard to case. Only the syntax is checked; only a delivered mail shows
@@ -110,6 +110,17 @@ impl Email {
 }
 
 impl UserName {
+    /// Parses a name in ASCII. Only an import brings others, so nobody can choose `ánn` to pass for `ann`: [`UserName::stored`].
+    pub fn parse(text: &str) -> Result<Self, Rejection> {
+        // The empty name gives the same rejection as any other invalid one.
+        Self::stored(if text.is_ascii() { text } else { "" })
+    }
+
+    /// Other names require [`crate::level::LATIN_NAMES`].
+    pub fn is_ascii(&self) -> bool {
+        self.0.is_ascii()
+    }
+
     /// Refuses a name that could be read as an id or a keyword. Only for new names: existing users keep theirs.
     pub fn check_new(&self) -> Result<(), Rejection> {
         let folded = self.folded();
@@ -162,7 +173,15 @@ fn all(text: &str, longest: usize, extra: &str) -> bool {
 }
 
 fn is_user_name(text: &str) -> bool {
-    all(text, 128, "_-.@+:|")
+    // With `@`, such a name could be another spelling of somebody's address.
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "_-.+:|".contains(c) || is_latin_letter(c);
+    all(text, 128, "_-.@+:|") || ((1..=128).contains(&text.len()) && text.chars().all(is_allowed))
+}
+
+/// The letters of Latin-1 and Latin Extended-A, without those that pass for others: `Ð İ ı Ĳ ĳ ĸ Ŀ ŀ ŉ ſ`. Each is composed, and
+/// has the same lower case in every version of Unicode. A further letter needs a feature level.
+const fn is_latin_letter(c: char) -> bool {
+    matches!(c, 'À'..='Ï' | 'Ñ'..='Ö' | 'Ø'..='ö' | 'ø'..='į' | 'Ĵ'..='ķ' | 'Ĺ'..='ľ' | 'Ł'..='ň' | 'Ŋ'..='ž')
 }
 
 fn is_role_name(text: &str) -> bool {
@@ -218,6 +237,19 @@ mod tests {
             assert_eq!(Label::parse(label).is_ok(), is_good, "{label:?}");
         }
         assert!(Label::parse(&"é".repeat(200)).is_ok() && Label::parse(&"é".repeat(201)).is_err());
+    }
+
+    #[test]
+    fn a_stored_name_has_one_spelling_and_cannot_be_chosen() {
+        for letter in ('\u{80}'..'\u{3000}').filter(|c| is_latin_letter(*c)) {
+            let text = letter.to_string();
+            let folded = UserName::stored(&text).unwrap().folded();
+            assert!(UserName::parse(&text).is_err() && address::composed(&text) == text, "{text}");
+            assert!(folded.len() == text.len() && folded.chars().all(is_latin_letter), "{text}");
+        }
+        for bad in ["ju\u{308}rgen", "\u{430}dmin", "adm\u{131}n", "\u{212a}im", "a×b", "jü@example.com"] {
+            assert!(UserName::stored(bad).is_err(), "{bad}");
+        }
     }
 
     #[test]

@@ -9,6 +9,7 @@ mod samples;
 mod staff_lists;
 mod tenants;
 mod update;
+mod usernames;
 
 use std::fmt::Write as _;
 

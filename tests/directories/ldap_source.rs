@@ -3,6 +3,7 @@
 mod accounts;
 mod app_passwords;
 mod hidden;
+mod imported;
 mod server;
 mod settings;
 mod sign_in;

@@ -17,6 +17,7 @@ use super::{Api, Call, Operation, location, route};
 use crate::app::App;
 use crate::app::federation::redirect_uri;
 use crate::app::federation::saml::ServiceProviderUrls;
+use crate::app::federation::saml::find_subject_warning;
 use crate::app::permit::ReadSettings;
 use crate::call::bad_id;
 use crate::domain::federation::{
@@ -83,6 +84,7 @@ pub struct ProviderView {
     /// Whether users can sign in there.
     enabled: bool,
     /// The certificates in the SAML metadata that were left out, each with the reason. Only the response to that write has them.
+    /// Also a subject that may pass to another person, except in lists.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     warnings: Vec<String>,
@@ -343,7 +345,7 @@ async fn create(
     let kind = body.kind()?;
     let uid = ProviderUid::new(by.app.draw_id(&by.request)?);
     body.fetch_metadata(&by.app, account, kind).await?;
-    let warnings = body.list_warnings();
+    let mut warnings = body.list_warnings();
     let parsed = body.parse(&by.app, account, kind, uid)?;
     let options = parsed.new_options();
     let new = parsed.into_new()?;
@@ -355,6 +357,7 @@ async fn create(
     by.app.complete_saml(account, &command.action, &by.request).await;
 
     let stored = existing(&done.view, account, id.as_str())?;
+    warnings.extend(stored.value.saml().and_then(find_subject_warning));
     let body = ProviderView { warnings, ..ProviderView::new(&by.app, &done.view, account, &stored.value)? };
     Ok(Created::new(done.revision, stored.revision, &location(account, "identity-providers", &id), &body))
 }
@@ -362,7 +365,8 @@ async fn create(
 async fn show(by: Reader<ReadSettings>, api: &Api, id: &str) -> Result<Tagged<ProviderView>, Problem> {
     let (rows, account) = (&by.signed.rows, by.permit.account());
     let stored = existing(by.permit.rows(), account, id)?;
-    let body = ProviderView::new(&api.app, rows, account, &stored.value)?;
+    let warnings = Vec::from_iter(stored.value.saml().and_then(find_subject_warning));
+    let body = ProviderView { warnings, ..ProviderView::new(&api.app, rows, account, &stored.value)? };
     Ok(Tagged::new(rows.revision(), stored.revision, &body))
 }
 
@@ -376,7 +380,7 @@ async fn change(
     let rows = by.read_rows().await?;
     let before = existing(&rows, account, id)?.value;
     body.fetch_metadata(&by.app, account, before.kind()).await?;
-    let warnings = body.list_warnings();
+    let mut warnings = body.list_warnings();
     let parsed = body.parse(&by.app, account, before.kind(), before.uid)?;
     let options = parsed.changed_options(&rows, account)?;
     let changes = parsed.into_changes(&before)?;
@@ -384,6 +388,7 @@ async fn change(
     let action = Action::Federation(FederationCommand::update_provider(before.reference(), changes, options));
     let done = by.execute_on(Resource::Provider(before.id), action).await?;
     let stored = existing(&done.view, account, id)?;
+    warnings.extend(stored.value.saml().and_then(find_subject_warning));
     let body = ProviderView { warnings, ..ProviderView::new(&by.app, &done.view, account, &stored.value)? };
     Ok(Tagged::new(done.revision, stored.revision, &body))
 }

@@ -488,7 +488,7 @@ pub fn visible(typed: &str) -> String {
 pub(super) fn as_stored(login: &str) -> String {
     let login = visible(login);
     let email = Email::parse(&login).map(String::from);
-    email.or_else(|_| UserName::parse(&login).map(String::from)).unwrap_or_default()
+    email.or_else(|_| UserName::stored(&login).map(String::from)).unwrap_or_default()
 }
 
 pub(super) fn label(language: Option<&str>) -> Result<Option<Label>, Rejection> {

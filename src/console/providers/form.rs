@@ -81,8 +81,11 @@ pub(super) async fn create(page: &Page<'_>, kind: &str) -> Answer {
 
     // A switch that is off differs from this only if its default is on.
     let defaults = Values::from_iter([("update_profile", ON.to_owned())]);
-    let values =
-        if kind == ProviderKind::Saml { saml::with_metadata(page, &typed).await } else { Ok(typed.clone()) };
+    let values = if kind == ProviderKind::Saml {
+        saml::with_metadata(page, &typed).await.map(saml::fields::with_default_subject)
+    } else {
+        Ok(typed.clone())
+    };
     let left_out = values.as_ref().map(saml::describe_left_out).unwrap_or_default();
     let parsed = match values.and_then(|values| parse(page, (kind, uid), &fields, &values, &defaults)) {
         Ok(parsed) => parsed,

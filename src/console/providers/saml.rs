@@ -8,7 +8,7 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 
 use crate::api::Route;
-use crate::app::federation::saml::{CertificateFacts, NAME_ID, ServiceProviderUrls};
+use crate::app::federation::saml::{CertificateFacts, NAME_ID, PERSISTENT_NAME_ID, ServiceProviderUrls};
 use crate::domain::Label;
 use crate::domain::authority::permission;
 use crate::domain::federation::failure::{self, LastFailure};
@@ -101,7 +101,10 @@ impl SamlPanels {
             certificates,
             last_failure: last.map(|last| (Moment::new(last.at, page.now()), last)),
             has_domains: !provider.domains.is_empty(),
-            may_be_reassigned: saml.subject_attribute.as_ref().is_none_or(is_name),
+            may_be_reassigned: saml
+                .subject_attribute
+                .as_ref()
+                .is_none_or(|name| name.as_str() != PERSISTENT_NAME_ID && is_name(name)),
             encrypts: saml.encrypts,
             may_write: page.holds(permission::EVERYTHING)?,
             keys: keys::of(page, provider).panel(page, page.view).await?,

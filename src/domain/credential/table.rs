@@ -71,6 +71,8 @@ pub enum Cause {
     SourcePasswordRevoked,
     /// The source of an import has replaced or removed an authenticator app, perhaps that of a stolen phone.
     SourceFactorRevoked,
+    /// A directory gets a user whom an import has brought as one of a directory.
+    ImportedUserLinked,
 }
 
 /// Which credentials of a kind are revoked.
@@ -153,6 +155,7 @@ impl Cause {
             Self::MigrationTurnedOff       => [Migrated, Keep,    Keep,   Keep, Keep, Keep,   Keep,   Keep,      Keep],
             Self::SourcePasswordRevoked    => [All,      All,     All,    All,  Keep, Keep,   All,    Keep,      Keep],
             Self::SourceFactorRevoked      => [Keep,     All,     All,    Keep, Keep, Weak,   All,    Keep,      Keep],
+            Self::ImportedUserLinked       => [All,      All,     All,    All,  All,  Keep,   All,    Keep,      All],
         }
     }
 
@@ -171,6 +174,7 @@ impl Cause {
             | Self::EmailRestored
             | Self::OwnerSignedIn
             | Self::DirectoryTookOver
+            | Self::ImportedUserLinked
             | Self::MfaTurnedOn
             | Self::FactorRemoved
             | Self::MfaReset
@@ -195,6 +199,7 @@ impl Cause {
             | Self::EmailRestored
             | Self::OwnerSignedIn
             | Self::DirectoryTookOver
+            | Self::ImportedUserLinked
             | Self::Repaired
             | Self::Recovered
             | Self::MigrationTurnedOff
@@ -236,6 +241,7 @@ impl Cause {
             Self::EmailRestored => "the email address was restored",
             Self::MfaTurnedOn => "MFA was turned on",
             Self::FactorRemoved | Self::SourceFactorRevoked => "a factor was removed",
+            Self::ImportedUserLinked => "the user was linked to a directory",
             Self::MfaReset => "MFA was reset",
             Self::ProviderLost => "the identity provider was disabled, deleted or unlinked",
             Self::UserDisabled => "the user was disabled",

@@ -6,7 +6,7 @@
 use super::groups::{self, ManagedGroup};
 use super::leavers::{self, Leaver};
 use super::users::{self, ManagedUser};
-use super::{Directory, ExternalName, existing};
+use super::{Directory, ExternalName, existing, imported};
 use crate::address::is_same;
 use crate::credential::{self, Cause};
 use crate::effective::is_privileged;
@@ -16,7 +16,7 @@ use crate::{
     Context, GroupId, Principal, Rejection, Reply, Resource, ServiceId, UserId, audit, federation, group,
     mail,
 };
-use crate::{Email, level};
+use crate::{Email, factor, level};
 
 /// Rejects the directory unless it manages the user, or may take the user over.
 pub(super) fn may_have_user(
@@ -68,6 +68,27 @@ pub(super) fn take_over(
     adopt(context, user, row, is_doubtful)?;
     let detail = format!("{}{}", directory.cause(), if is_doubtful { "; credentials removed" } else { "" });
     record(context, Principal::User(user.id), directory, &detail)
+}
+
+/// Gives the directory the imported user who waits for the entry with this login.
+pub(super) fn link_imported(
+    context: &mut Context<'_>,
+    directory: &Directory,
+    id: UserId,
+    login: &ExternalName,
+) -> Result<(), Rejection> {
+    may_have_user(context, directory, id)?;
+    let user = user::existing(context.rows, context.account, id)?;
+
+    // Keycloak has logins in lower case, and applications know them so. With the entry's spelling in the row, the name stays.
+    let mut row = first_row(directory.id, &user)?;
+    if row.user_name.folded() == login.folded() {
+        row.user_name = login.clone();
+    }
+
+    // Somebody with fewer rights than the importer may have set a password meanwhile.
+    adopt(context, &user, &row, true)?;
+    record(context, Principal::User(id), directory, &format!("{}; imported", directory.cause()))
 }
 
 /// Records that the directory has taken over a user or a group.
@@ -151,8 +172,10 @@ fn adopt(
     is_doubtful: bool,
 ) -> Result<(), Rejection> {
     if is_doubtful {
-        credential::revoke(context, user.id, Cause::DirectoryTookOver)?;
+        revoke_doubtful(context, user)?;
     }
+    imported::stop_waiting(context, user.id)?;
+
     // From now on the address is the directory's entry, and no link may change it.
     email::assigned(context, user.id);
     mail::revoke_address_links(context, user.id)?;
@@ -160,6 +183,18 @@ fn adopt(
         deletion::forget(context, user.id)?;
     }
     users::set_managed(context, user.id, Some(row))
+}
+
+/// Removes what somebody else may have set up. No other link removes a factor, so this is where a link keeps MFA on.
+fn revoke_doubtful(context: &mut Context<'_>, user: &User) -> Result<(), Rejection> {
+    if imported::keeps_factors(context.rows, context.account, user)? {
+        return credential::revoke(context, user.id, Cause::ImportedUserLinked);
+    }
+
+    if context.level >= level::DIRECTORY_IMPORTS && factor::has_any(context.rows, context.account, user.id)? {
+        factor::demand::from_user(context, user.id)?;
+    }
+    credential::revoke(context, user.id, Cause::DirectoryTookOver)
 }
 
 fn not_handed_over(noun: &str) -> Rejection {

@@ -16,6 +16,7 @@ mod command;
 pub mod groups;
 pub(crate) mod guard;
 mod handover;
+pub mod imported;
 mod index;
 pub mod ldap;
 pub(crate) mod leavers;

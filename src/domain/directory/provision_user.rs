@@ -67,7 +67,10 @@ impl UserState {
     /// What the directory sends back as it has read it must be no edit, or disabling a user would take the user over.
     fn applied_to(&self, before: &User, old_user_name: &str) -> Result<User, Rejection> {
         let is_respelled = old_user_name != self.user_name.as_str()
-            && before.name.as_ref().is_some_and(|name| name.folded() == self.user_name.folded());
+            && before
+                .name
+                .as_ref()
+                .is_some_and(|name| name.is_ascii() && name.folded() == self.user_name.folded());
         let is_kept = old_user_name.to_lowercase() == self.user_name.folded()
             && !is_respelled
             && (before.name.is_some() || before.email == self.email);

@@ -1,4 +1,4 @@
-//! Requires MFA of a single user, whose factor at a previous identity provider could not be imported.
+//! Requires MFA of a single user, whose factor at a previous identity provider could not be imported, or was removed by a link.
 //!
 //! The requirement works like that of the account without a grace period: see [`crate::sign_in::demanded_from`]. It outlasts
 //! the first factor, because a passkey alone would not turn MFA on. It ends when the user's last factor is removed, which

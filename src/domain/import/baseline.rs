@@ -118,7 +118,7 @@ pub(super) fn list_apps(rows: &dyn Read, account: AccountId, user: &User) -> Res
     Ok(apps)
 }
 
-pub(super) fn list_identities(
+pub(crate) fn list_identities(
     rows: &dyn Read,
     account: AccountId,
     user: &User,

@@ -293,7 +293,7 @@ impl Step<'_> {
     }
 
     /// Removing a factor can let somebody in, so it requires the same rights as setting a password.
-    fn may_change_credentials(&self, id: UserId) -> Result<bool, Rejection> {
+    pub(super) fn may_change_credentials(&self, id: UserId) -> Result<bool, Rejection> {
         let principal = Principal::User(id);
         Ok(principal != self.author.principal
             && operator::rights(self.context.rows, self.context.account, &principal)?.is_none()

@@ -45,6 +45,7 @@ pub(crate) fn forget_user(context: &mut Context<'_>, user: UserId) -> Result<(),
         return Ok(());
     }
     baseline::forget_user(context, user)?;
+    crate::directory::imported::forget(context, user)?;
     tables::IMPORT_ARRIVAL.set(context.rows, context.account, user.uuid().as_bytes(), None)?;
     tables::IMPORT_INVITATION.set(context.rows, context.account, user.uuid().as_bytes(), None)
 }

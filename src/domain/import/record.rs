@@ -162,6 +162,18 @@ pub struct Digests {
 }
 
 impl Record {
+    pub(super) const fn names_entry(&self) -> bool {
+        matches!(
+            self.entry,
+            Entry::Supplement(Supplement::AwaitedEntry { .. } | Supplement::EntryProtection(_))
+        )
+    }
+
+    /// The other entries with a user are as new as such names.
+    pub(super) fn has_latin_name(&self) -> bool {
+        matches!(&self.entry, Entry::User(user) if user.name.as_ref().is_some_and(|name| !name.is_ascii()))
+    }
+
     pub(super) const fn may_revoke(&self) -> bool {
         matches!(self.entry, Entry::UpdatedUser(..) | Entry::UpdatedClient { .. } | Entry::Removal { .. })
     }

@@ -1,11 +1,11 @@
-//! What an export of this product says besides users, groups, roles and clients.
+//! What an export says besides users, groups, roles and clients.
 
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::marks;
 use super::report::{Part, Reason};
 use super::step::{Step, recoverable};
+use super::{EntryProtection, marks};
 use crate::group::NewGroup;
 use crate::ldap::posix;
 use crate::openid::imported::ImportedClient;
@@ -25,6 +25,10 @@ pub enum Supplement {
     AwaitedPassword { user: String, awaited: AwaitedPassword },
     /// Instead of [`super::Entry::Client`], if the client's service account is disabled.
     ClientWithDisabledService { id: String, client: Box<ImportedClient> },
+    /// Follows a user whom the source has from a directory. `user` is as in [`Self::AwaitedPassword`].
+    AwaitedEntry { user: String, entry: Option<Uuid> },
+    /// Comes before such a user, whose record reports a namesake who is still active.
+    EntryProtection(EntryProtection),
 }
 
 impl Step<'_> {
@@ -41,6 +45,8 @@ impl Step<'_> {
             }
             Supplement::PosixUser { user, login, number } => self.adopt_number(login, user.uuid(), *number),
             Supplement::AwaitedPassword { user, awaited } => self.keep_waiting(user, awaited),
+            Supplement::AwaitedEntry { user, entry } => self.await_entry(user, *entry),
+            Supplement::EntryProtection(stated) => self.protect_synced_user(stated),
             Supplement::ClientWithDisabledService { id, client } => {
                 self.create_client_with_disabled_service(id, client)
             }

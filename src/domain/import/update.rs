@@ -107,6 +107,12 @@ impl Step<'_> {
         unstated: Unstated,
     ) -> Result<bool, Rejection> {
         if self.is_exempt(user.id)? {
+            // The directory does not learn whom the source has disabled, or which roles it has removed.
+            if directory::imported::is_one(self.context.rows, self.context.account, user.id)
+                && self.may_change_credentials(user.id)?
+            {
+                self.end_access(user, mark, new, unstated)?;
+            }
             self.report(new.login(), Reason::NotUpdated);
             return Ok(false);
         }
@@ -202,9 +208,14 @@ impl Step<'_> {
         {
             self.await_password(before.id, new)?;
         }
+        // An earlier release has left such a name out, so applications know the user by the address.
+        let stays_unnamed = was.name == 0 && new.name.as_ref().is_some_and(|name| !name.is_ascii());
+        if stays_unnamed {
+            self.leave_out(new, Part::Update, "adding the username would change `preferred_username`");
+        }
         let label = |value: &Option<Label>| value.clone().unwrap_or_else(|| none.clone());
         let changes = UserChanges {
-            name: new.name.clone().filter(|_| is.name != was.name),
+            name: new.name.clone().filter(|_| is.name != was.name && !stays_unnamed),
             email: new.email.clone().filter(|_| is.email != was.email),
             first_name: (is.first_name != was.first_name).then(|| label(&new.first_name)),
             last_name: (is.last_name != was.last_name).then(|| label(&new.last_name)),

@@ -42,6 +42,7 @@ use crate::level::{
     HOSTED_FLOWS, IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING,
     OPENID, RESOURCE_GUARDS, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
+use crate::level::{DIRECTORY_IMPORTS, LATIN_NAMES};
 use crate::level::{END_DATES, GUARDS, IMPORT_REVOCATIONS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
 use crate::level::{EVIDENCE, LASTING_USES, OFFBOARDING};
 use crate::level::{INVITATION_END_DATES, KEPT_END_DATES, OPERATOR_GRANTORS, REVOKED_MIGRATIONS, TOMBSTONES};
@@ -70,7 +71,7 @@ use crate::openid::device::DeviceRequest;
 use crate::openid::federated::FederatedCredential;
 use crate::openid::imported::ImportMark;
 use crate::openid::key::Key;
-use crate::openid::keycloak::KeycloakFormat;
+use crate::openid::keycloak::{KeycloakExtras, KeycloakFormat};
 use crate::openid::launcher::Launcher;
 use crate::openid::logout::{Sweep, Target};
 use crate::openid::mapping::Mapping;
@@ -165,7 +166,7 @@ tables! {
     SELF_SERVICE: SelfService = 0x05, since ADDRESSES, restore FromBackup, times none;
     PASSKEYS_ENABLE_MFA: bool = 0x06, since GUARDS, restore FromBackup, times none;
     /// By user id.
-    USER: User = 0x10, since FIRST, restore FromBackup, times shift;
+    USER: User = 0x10, since FIRST, restore FromBackup, times shift, check is_user;
     /// By folded name.
     USER_NAME: UserId = 0x11, since FIRST, restore FromBackup, times none;
     /// By folded email address.
@@ -285,6 +286,10 @@ tables! {
     CLIENT_LEGACY_SUBJECT: () = 0x49, since IMPORTS, restore FromBackup, times none;
     /// By client id.
     CLIENT_KEYCLOAK: KeycloakFormat = 0x4a, since IMPORTS, restore FromBackup, times none;
+    /// By client id.
+    CLIENT_KEYCLOAK_EXTRAS: KeycloakExtras = 0xaf, since KEYCLOAK_MAPPERS, restore FromBackup, times none;
+    /// By client id: the clients whose `sub` is the username.
+    CLIENT_NAME_SUBJECT: () = 0xd4, since KEYCLOAK_MAPPERS, restore FromBackup, times none;
     /// By client id.
     IMPORTED_CLIENT: ImportMark = 0x4b, since IMPORTS, restore FromBackup, times none;
     /// By user id.
@@ -424,7 +429,7 @@ tables! {
     /// By expiry (big endian), then the tag and key of the row that expires.
     OPENID_EXPIRY: () = 0x9f, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
     /// By user id.
-    DELETED_LOGIN: DeletedLogin = 0xa3, since AUDIT_CHANGES, restore KeepCurrent, times shift;
+    DELETED_LOGIN: DeletedLogin = 0xa3, since AUDIT_CHANGES, restore KeepCurrent, times shift, check is_deleted_login;
     KEEP_DELETED_LOGINS: Keeping = 0xa4, since AUDIT_CHANGES, restore KeepCurrent, times shift;
     /// By id with all bits inverted, so that the newest comes first.
     MAIL: Mail = 0xa0, since MAILS, restore Never, times dropped, check is_mail;
@@ -578,6 +583,10 @@ tables! {
     IMPORTED_APPS: ImportedApps = 0xd7, since IMPORT_REVOCATIONS, restore FromBackup, times none;
     /// By user id.
     IMPORTED_IDENTITIES: ImportedIdentities = 0xec, since IMPORT_REVOCATIONS, restore FromBackup, times none;
+    /// By user id: the ID of the LDAP entry from which the source had the user, if it is known.
+    IMPORTED_ENTRY: Option<uuid::Uuid> = 0xef, since DIRECTORY_IMPORTS, restore FromBackup, times none;
+    /// By the ID of an LDAP entry: the imported user whom no directory has got yet.
+    AWAITED_ENTRY: UserId = 0x7e, since DIRECTORY_IMPORTS, restore FromBackup, times none;
     /// By user id: when lazy migration stored the password.
     PASSWORD_MIGRATED_AT: Timestamp = 0xed, since IMPORT_REVOCATIONS, restore FromBackup, times shift;
     /// By client id.
@@ -672,9 +681,23 @@ fn is_lasting_revocation(value: &[u8], level: u32) -> bool {
         level >= REVOKED_MIGRATIONS
             || !matches!(
                 last.cause,
-                Cause::MigrationTurnedOff | Cause::SourcePasswordRevoked | Cause::SourceFactorRevoked
+                Cause::MigrationTurnedOff
+                    | Cause::SourcePasswordRevoked
+                    | Cause::SourceFactorRevoked
+                    | Cause::ImportedUserLinked
             )
     })
+}
+
+/// And to usernames outside ASCII.
+fn is_user(value: &[u8], level: u32) -> bool {
+    from_bytes::<User>(value)
+        .is_ok_and(|user| level >= LATIN_NAMES || user.name.is_none_or(|name| name.is_ascii()))
+}
+
+fn is_deleted_login(value: &[u8], level: u32) -> bool {
+    from_bytes::<DeletedLogin>(value)
+        .is_ok_and(|row| level >= LATIN_NAMES || row.name.is_none_or(|name| name.is_ascii()))
 }
 
 /// And to hidden ranges.

@@ -62,7 +62,7 @@ pub(super) struct Service {
     pub(super) position: Position,
     pub(super) login: String,
     pub(super) is_enabled: bool,
-pub(super) has_attributes_or_groups: bool,
+    pub(super) has_attributes_or_groups: bool,
     /// Including those of its groups.
     pub(super) roles: Vec<String>,
 }
@@ -116,8 +116,11 @@ impl<'r> Reader<'r> {
             roles.insert(role.clone());
         }
         let (is_enabled, roles) = (record.enabled == Some(true), Vec::from_iter(roles));
-let has_attributes_or_groups = !record.attributes.is_empty() || !record.groups.is_empty();
-        self.services.insert(client, Service { id: record.id, position, login, is_enabled, has_attributes_or_groups, roles });
+        let has_attributes_or_groups = !record.attributes.is_empty() || !record.groups.is_empty();
+        self.services.insert(
+            client,
+            Service { id: record.id, position, login, is_enabled, has_attributes_or_groups, roles },
+        );
         Ok(())
     }
 

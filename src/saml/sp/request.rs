@@ -5,8 +5,7 @@ use crate::{Binding, Endpoint, Error, Header, Kind, Outgoing, PrivateKey};
 
 /// A request to sign a user in.
 ///
-/// It has no `RequestedAuthnContext` and no `NameIDPolicy`: with either, identity providers reject users who have signed in
-/// another way, such as with a passkey.
+/// It has no `RequestedAuthnContext`: identity providers would reject users who have signed in another way, such as with a passkey.
 #[derive(Clone, Copy, Debug)]
 pub struct AuthnRequest<'a> {
     /// The ID that the response must repeat, our entity ID and the time.
@@ -15,6 +14,8 @@ pub struct AuthnRequest<'a> {
     pub acs_url: &'a str,
     /// The user must sign in again, even with a session.
     pub force_authn: bool,
+    /// The format of the `NameID` to ask for. A provider that lacks it rejects the request.
+    pub name_id_format: Option<&'a str>,
     /// Comes back with the response, unsigned.
     pub relay_state: Option<&'a str>,
 }
@@ -26,10 +27,14 @@ impl AuthnRequest<'_> {
     }
 
     fn element(&self, sso_url: &str) -> Element {
+        let policy = self.name_id_format.map(|format| {
+            Element::new("samlp:NameIDPolicy").attribute("Format", format).attribute("AllowCreate", "true")
+        });
         self.header
             .message("samlp:AuthnRequest", sso_url)
             .optional("ForceAuthn", self.force_authn.then_some("true"))
             .attribute("ProtocolBinding", Binding::Post.uri())
             .attribute("AssertionConsumerServiceURL", self.acs_url)
+            .children(policy)
     }
 }

@@ -149,7 +149,13 @@ fn an_error_quotes_only_a_little_of_the_input() {
 #[test]
 fn our_request_asks_for_no_context_and_no_format() {
     let header = Header { id: "_request", issuer: SP, now: NOW };
-    let request = sp::AuthnRequest { header, acs_url: ACS, force_authn: true, relay_state: Some("a b") };
+    let request = sp::AuthnRequest {
+        header,
+        acs_url: ACS,
+        force_authn: true,
+        name_id_format: None,
+        relay_state: Some("a b"),
+    };
     let to = crate::Endpoint {
         binding: crate::Binding::Redirect,
         url: "https://idp.example/sso?idpid=1".to_owned(),

@@ -42,8 +42,8 @@ class Account:
 
 def move() -> None:
     account = create_account()
-    account.call("POST", "/identity-providers", DIRECTORY)
     print(account.cli("import", *sorted(EXPORT.iterdir()), "--yes", "--report", REPORT))
+    account.call("POST", "/identity-providers", DIRECTORY)
     sync_directory(account)
 
     if has_realm_issuers():

@@ -77,7 +77,13 @@ fn samples(directory: &str, key: &PrivateKey) -> Result<String, Box<dyn Error>> 
         relay_state: None,
     };
     let unsolicited = idp::Response { in_response_to: None, ..response };
-    let request = sp::AuthnRequest { header: HEADER, acs_url: ACS_URL, force_authn: true, relay_state: None };
+    let request = sp::AuthnRequest {
+        header: HEADER,
+        acs_url: ACS_URL,
+        force_authn: true,
+        name_id_format: None,
+        relay_state: None,
+    };
     let to = &Endpoint { binding: Binding::Post, url: ACS_URL.to_owned() };
     let bare = idp::Assertion { attributes: &[], session_not_on_or_after: None, ..assertion };
     let mut messages = vec![

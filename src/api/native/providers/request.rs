@@ -116,7 +116,8 @@ pub struct ProviderRequest {
     #[schema(min_items = 1, max_items = 10)]
     pub(super) certificates: Option<Vec<String>>,
     /// For SAML: the attribute that identifies a user, or `NameID`. Default: `objectidentifier` of Entra ID, else `subject-id` or
-    /// `pairwise-id`, else the `NameID`. It cannot change.
+    /// `pairwise-id`, else the `NameID`. `urn:oasis:names:tc:SAML:2.0:nameid-format:persistent` requests and requires a persistent
+    /// `NameID`. It cannot change.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     pub(super) subject_attribute: Patch<String>,

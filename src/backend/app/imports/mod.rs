@@ -7,6 +7,7 @@
 mod admission;
 mod batches;
 mod definitions;
+mod directory_users;
 mod end_dates;
 mod inventory;
 mod notes;
@@ -30,7 +31,7 @@ use tokio::time::{Instant, sleep};
 use super::{App, Caller, Done, Failure, Request};
 use crate::domain::import::{self, ImportCommand, Mode};
 use crate::domain::leader_work::{self, Work};
-use crate::domain::level::{IMPORT_REVOCATIONS, IMPORTS};
+use crate::domain::level::{IMPORT_REVOCATIONS, IMPORTS, KEYCLOAK_MAPPERS};
 use crate::domain::openid::imported::ImportedClient;
 use crate::domain::{AccountId, Action, ImportId, Label, Origin, Read, RoleName};
 use crate::replica::Consistency;
@@ -73,12 +74,13 @@ impl App {
         mut slot: Slot,
         caller: &Caller,
         origin: Origin,
-        new: NewImport,
+        mut new: NewImport,
     ) -> Result<(ImportId, Done), NotStarted> {
         let (app, account) = (Arc::clone(&self), caller.account());
         let level = if new.prunes { IMPORT_REVOCATIONS } else { IMPORTS };
         self.needs_level(level, Instant::now() + TIMEOUT).await?;
         self.view(Consistency::Linearizable, Instant::now() + TIMEOUT).await?;
+        new.options.is_upgrading = self.level()? < KEYCLOAK_MAPPERS;
 
         let turn = self.imports.parsers.wait(account).await;
         let read = move || -> Result<_, NotStarted> {

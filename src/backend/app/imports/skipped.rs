@@ -5,7 +5,7 @@ use conclave_import::{Position, User};
 use super::Failure;
 use super::repetitions::Kind;
 use super::screen::{Screen, record};
-use super::user::{MAX_ID_BYTES, email_state, parse_apps, parse_logins, unstated_parts};
+use super::user::{MAX_ID_BYTES, email_state, parse_apps, unstated_parts};
 use crate::auth::mint::Mint;
 use crate::domain::import::{DetailedRecord, Digests, Entry, ImportedUser, Unstated};
 use crate::domain::{Email, UserId, UserName, group, level};
@@ -23,7 +23,7 @@ impl Screen<'_> {
             return Ok(());
         }
 
-        let (name, email) = parse_logins(user);
+        let (name, email) = self.read_logins(user)?;
         let (name, email) = (name.ok().flatten(), email.ok().flatten());
         let login = name.as_ref().map(UserName::folded).or_else(|| email.as_ref().map(Email::folded));
         // A list may have one person in two rows, each with its own number.

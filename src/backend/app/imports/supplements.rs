@@ -35,6 +35,9 @@ impl Supplements {
 
 impl Screen<'_> {
     pub(super) fn take_user_with_supplements(&mut self, user: &User) -> Result<(), Failure> {
+        if let Some(entry_id) = &user.directory_entry {
+            return self.take_directory_user(user, entry_id);
+        }
         if user.posix_number.is_none() && user.awaited_password.is_none() {
             return self.take_user(user);
         }

@@ -13,7 +13,9 @@ use crate::domain::federation::oauth::{ANY_TENANT, OAuthKind};
 use crate::domain::federation::provider::{Provider, ProviderId};
 use crate::domain::import::{self, DetailedRecord, Digests, EmailState, ImportedUser, Source, Unstated};
 use crate::domain::user::attributes::Attributes;
-use crate::domain::{Email, FactorId, Label, PasswordHash, Rejection, Timestamp, UserId, UserName, user};
+use crate::domain::{
+    Email, FactorId, Label, PasswordHash, Rejection, Timestamp, UserId, UserName, level, user,
+};
 
 /// A line of the report that skips the user: its code and its sentence.
 type Skip = (&'static str, String);
@@ -99,7 +101,7 @@ impl Screen<'_> {
         if !self.users.push(&detailed, unhashed) {
             let detail = "The user has more than 128 KiB of groups, roles and other data.".to_owned();
             self.skip(position, "user_too_large", &login, detail);
-            let (name, email) = parse_logins(user);
+            let (name, email) = self.read_logins(user)?;
             return self.push_skipped(user, name.ok().flatten(), email.ok().flatten());
         }
 
@@ -169,6 +171,20 @@ impl Screen<'_> {
         }
     }
 
+    /// Like [`parse_logins`], but keeps the Latin letters of a name that applications know from an identity provider.
+    pub(super) fn read_logins(&self, user: &User) -> Result<(Parsed<UserName>, Parsed<Email>), Failure> {
+        let (name, email) = parse_logins(user);
+        // Without an ID, the name would hide the user whom an earlier release has imported by the address.
+        let text = given(user.name.as_deref()).filter(|text| !text.is_ascii() && user.id.is_some());
+        let Some(latin) = text.and_then(|text| UserName::stored(text).ok()) else { return Ok((name, email)) };
+
+        self.definitions.needs_source.set(true);
+        let is_kept =
+            matches!(self.definitions.format, Some(file::Format::Keycloak | file::Format::Conclave))
+                && self.app.level()? >= level::LATIN_NAMES;
+        Ok((if is_kept { Ok(Some(latin)) } else { name }, email))
+    }
+
     /// One of the two logins is enough.
     #[expect(clippy::type_complexity, reason = "a failure of the node, or else a result about the user")]
     fn logins(
@@ -176,7 +192,7 @@ impl Screen<'_> {
         user: &User,
         login: &str,
     ) -> Result<Result<(Option<UserName>, Option<Email>), Skip>, Failure> {
-        let (name, email, warning) = match parse_logins(user) {
+        let (name, email, warning) = match self.read_logins(user)? {
             (Ok(None), Ok(None)) => {
                 return Ok(Err((
                     "no_login",

@@ -43,6 +43,15 @@ pub fn reason(reason: &Reason) -> String {
         Reason::ClientChanged => {
             "The client's settings, secret or roles differ from the file, and stay as they are. Compare them by hand."
         }
+        Reason::SyncedFirst { is_weaker: true } => {
+            "A sync has already created this user, with another `sub` and without the second factor or the disabled status. Unless \
+             another line says `not_updated`, the user now has to set up MFA, or is disabled. To keep the ID and the factor, disable \
+             the LDAP provider, delete this user, and import again."
+        }
+        Reason::SyncedFirst { is_weaker: false } => {
+            "A sync has already created this user, with another `sub`. To keep the old one, disable the LDAP provider, delete this \
+             user, and import again."
+        }
         Reason::OnlyDisabled => "The user is disabled as this line says, although the line is skipped.",
         Reason::LoginDiffers => {
             "An earlier import brought this ID with another username or email address, so both count as one user. If the file \

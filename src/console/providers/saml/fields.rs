@@ -2,8 +2,9 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::app::federation::saml::{PERSISTENT_NAME_ID, ProviderMetadata, sends_usernames};
 use crate::controls::Input::{Block, Certificates, Choice, Code, File, Lines};
-use crate::controls::{FLAG, Field};
+use crate::controls::{FLAG, Field, Values};
 use crate::providers::attribute_names::AttributeNames;
 use crate::providers::fields::{About, CREATE, EXCLUSIVE, LINK, MAP, NAME, TRUST_MFA, UPDATE_PROFILE};
 use crate::upload::METADATA_FILE;
@@ -63,7 +64,8 @@ const SUBJECT: Field = Field::new(
     "subject_attribute",
     "Subject attribute",
     Code("objectidentifier, subject-id, or else NameID"),
-    "It identifies a user, and cannot change. Avoid email addresses and usernames: whoever gets one next would sign in as the same user.",
+    "It identifies a user, and cannot change. Avoid email addresses and usernames: whoever gets one next would sign in as the same user. \
+     For Keycloak, empty means a persistent NameID.",
 );
 const DOMAINS: Field = Field::new(
     "domains",
@@ -117,6 +119,17 @@ pub(in crate::providers) fn of(is_new: bool) -> Vec<Field> {
     }
     fields.extend([CREATE, UPDATE_PROFILE, TRUST_MFA, EXCLUSIVE, SIGN_REQUESTS, ENCRYPT]);
     fields
+}
+
+/// Has a new provider ask Keycloak for a persistent `NameID`. The API has no such default: programs may link identities by name.
+pub(in crate::providers) fn with_default_subject(mut values: Values) -> Values {
+    let read = ProviderMetadata::parse(METADATA.name, values.text(METADATA.name));
+    let entity_id = read.map_or_else(|_| values.text(ENTITY_ID.name).to_owned(), |read| read.entity_id);
+
+    if values.text(SUBJECT.name).trim().is_empty() && sends_usernames(&entity_id) {
+        values.set(SUBJECT.name, PERSISTENT_NAME_ID);
+    }
+    values
 }
 
 /// Gives the changed fields the form that they have in the API.

@@ -3,6 +3,7 @@
 //! | case | result |
 //! |---|---|
 //! | a user is linked to the entry's ID | that user, whatever the names are now |
+//! | an imported user waits for the entry's ID | linked, unless that is an administrator |
 //! | the entry is disabled, or the end date of its last user has passed | nobody |
 //! | an administrator has handed a user with its login or email address to the directory | linked; an administrator only by the login |
 //! | `verified-email`, a user has its address, and that is in `domains` | taken over, unless that is an administrator |
@@ -14,7 +15,7 @@ use super::change::{Counts, Outcome, Skip, Source};
 use super::{Preset, directory_id, migration, password_holder};
 use crate::credential::{self, Cause};
 use crate::directory::succession::{self, gives_way, holders};
-use crate::directory::{ExternalName, UserState, index, leavers, provision_user, users};
+use crate::directory::{ExternalName, UserState, handover, imported, index, leavers, provision_user, users};
 use crate::effective::is_privileged;
 use crate::federation::{LinkPolicy, former_owner, identity};
 use crate::import::attempt;
@@ -128,6 +129,9 @@ pub(super) fn store(
     };
     let link = |context: &mut Context<'_>| {
         vacate_names(context, source, id, entry)?;
+        if imported::find_waiting(context.rows, context.account, &entry.subject)? == Some(id) {
+            handover::link_imported(context, &source.directory, id, &entry.login)?;
+        }
         let state = UserState { active: Some(!entry.is_disabled), ..state_of(context, id, entry)? };
         let reply = if id == new_id {
             provision_user::create(context, &source.directory, id, &state)?
@@ -258,6 +262,9 @@ fn existing_for(
     if let Some(id) = identity::owner(rows, account, provider.uid, entry.subject.as_str())?
         && is_unlinked(id)?
     {
+        return Ok(Some(id));
+    }
+    if let Some(id) = imported::find_waiting(rows, account, &entry.subject)? {
         return Ok(Some(id));
     }
     if entry.is_disabled {

@@ -254,6 +254,13 @@ fn supplements() -> Vec<Supplement> {
         Supplement::PosixUser { user: user(), login: word(), number: 300 },
         Supplement::AwaitedPassword { user: "1".to_owned(), awaited },
         Supplement::ClientWithDisabledService { id: word(), client: Box::new(migration::imported_client()) },
+        Supplement::AwaitedEntry { user: word(), entry: Some(Uuid::from_u128(3)) },
+        Supplement::EntryProtection(crate::import::EntryProtection {
+            user: word(),
+            subject: crate::directory::ExternalName::parse("id", "7").unwrap(),
+            has_mfa: true,
+            is_disabled: false,
+        }),
     ]
 }
 
@@ -305,5 +312,6 @@ fn reasons() -> Vec<Reason> {
         Reason::Followed(Lost::App),
         Reason::Unfollowed(Lost::User),
         Reason::ClientChanged,
+        Reason::SyncedFirst { is_weaker: true },
     ]
 }

@@ -100,6 +100,7 @@ const fn event(cause: Cause) -> &'static str {
         Cause::EmailAssigned => "New email address from a directory or an import",
         Cause::EmailRestored => "An undo link is used",
         Cause::OwnerSignedIn => "A provider links the owner of an unconfirmed address",
+        Cause::ImportedUserLinked => "A directory links a user who was imported from it",
         Cause::DirectoryTookOver => "A directory takes over a user whom a stranger may have registered",
         Cause::MfaTurnedOn => "MFA is turned on",
         Cause::FactorRemoved => "A factor is removed",

@@ -59,6 +59,8 @@ pub(super) fn lines(text: &mut String) {
         IMPORTED_END_DATE(b"hash") = sample::at();
         IMPORTED_APPS(b"id") = imports::apps();
         IMPORTED_IDENTITIES(b"id") = imports::identities();
+        IMPORTED_ENTRY(b"id") = Some(*imports::mark().user.uuid());
+        AWAITED_ENTRY(b"id") = imports::mark().user;
         PASSWORD_MIGRATED_AT(b"id") = sample::at();
         CLIENT_BASELINE(b"id") = imports::client_baseline();
         IMPORT_LINE_ROW(b"path") = 300;
@@ -185,6 +187,8 @@ pub(super) fn lines(text: &mut String) {
         CLIENT_PREFIXES(b"id") = migration::prefixes();
         CLIENT_LEGACY_SUBJECT(b"id") = ();
         CLIENT_KEYCLOAK(b"id") = migration::keycloak();
+        CLIENT_KEYCLOAK_EXTRAS(b"id") = migration::keycloak_extras();
+        CLIENT_NAME_SUBJECT(b"id") = ();
         IMPORTED_CLIENT(b"id") = migration::mark();
         LEGACY_ID(b"id") = "auth0|42".to_owned();
         LEGACY_ID_USER(b"auth0|42") = sample::user();

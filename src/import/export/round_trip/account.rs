@@ -178,6 +178,7 @@ impl Random {
             // Only imports have these.
             position: Position::default(),
             has_list_id: false,
+            directory_entry: None,
             carried: crate::Carried::default(),
             has_unproven_id: false,
             source_login: None,

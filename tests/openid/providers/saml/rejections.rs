@@ -145,3 +145,26 @@ async fn a_denial_for_the_email_address_names_the_attributes_or_the_domains() {
     assert_eq!(stage.id_token(sign_in().await).await["email"], "ann@acme.test");
     assert_eq!(stage.events("identity-provider.refuse").await.len(), 2);
 }
+
+#[tokio::test]
+async fn keycloak_is_asked_for_a_persistent_name_id_and_must_send_one() {
+    let stage = Stage::new(1).await;
+    let idp = stage.saml(json!({"subject_attribute": uri::NAME_ID_PERSISTENT})).await;
+    let mut browser = stage.browser();
+    let url = stage.leave(&mut browser, "corp", &[]).await;
+    let request = testing::from_url(&url);
+    assert_eq!(
+        testing::attributes(request.unverified_xml(), "NameIDPolicy", "Format"),
+        [uri::NAME_ID_PERSISTENT]
+    );
+
+    let attributes = vec![Attribute::new("urn:oid:1.2.840.113549.1.9.1", ["ann@acme.test"])];
+    let good = TestSignIn { attributes, ..stage.answer(&url, "ann") };
+    let by_name = TestSignIn { name_id: NameId::new(uri::NAME_ID_UNSPECIFIED, "ann"), ..good.clone() };
+    stage.rejected(&mut browser, &idp.response(&by_name), "not persistent").await;
+    stage.id_token(stage.respond(&mut browser, &idp.response(&good)).await).await;
+
+    let metadata = TestIdp::new("https://idp.stories.test/realms/demo").metadata().to_xml();
+    stage.saml(json!({"id": "realm", "name": "Realm", "metadata": metadata})).await;
+    assert!(stage.get("/identity-providers/realm").await.json["warnings"][0].is_string());
+}

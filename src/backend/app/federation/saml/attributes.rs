@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use conclave_saml::{sp, uri};
 
+use super::subject::{PERSISTENT_NAME_ID, is_persistent};
 use crate::app::federation::gaps::Unread;
 use crate::domain::federation::failure::RejectedResponse;
 use crate::domain::federation::identity::MAX_SUBJECT_BYTES;
@@ -35,6 +36,8 @@ const EMAIL: &[&str] = &[
     "urn:oid:0.9.2342.19200300.100.1.3",
     "mail",
 ];
+/// What the built-in mapper of Keycloak sends. It comes after the `NameID`, so that no address of an existing user changes.
+const X500_EMAIL: &[&str] = &["urn:oid:1.2.840.113549.1.9.1"];
 const GIVEN_NAME: &[&str] = &[
     "given_name",
     "http://schemas.xmlsoap.org/ws/2005/05/identity/claims/givenname",
@@ -132,7 +135,7 @@ impl<'a> Attributes<'a> {
     fn subject(&self) -> Result<&'a str, RejectedResponse> {
         let chosen = self.saml.subject_attribute.as_ref();
         let subject = match (chosen.map(Label::as_str), self.values(chosen, SUBJECT).as_slice()) {
-            (Some(NAME_ID), _) | (None, []) => self.name_id()?,
+            (Some(NAME_ID), _) | (None | Some(PERSISTENT_NAME_ID), []) => self.name_id()?,
             (_, [only]) => only,
             (Some(name), []) => {
                 let rule = "The assertion lacks the attribute that identifies the user, or it is empty.";
@@ -160,6 +163,10 @@ impl<'a> Attributes<'a> {
                 let rule = "The NameID is transient, so it does not identify the user at the next sign-in.";
                 Err(RejectedResponse::new(rule).with(expected, &self.names()))
             }
+            Some(name) if is_persistent(self.saml) && name.format != PERSISTENT_NAME_ID => {
+                let rule = "The NameID is not persistent. Have the provider send the format that the request asks for.";
+                Err(RejectedResponse::new(rule).with(PERSISTENT_NAME_ID, &name.format))
+            }
             Some(name) => Ok(name.value.trim_ascii()),
         }
     }
@@ -176,9 +183,10 @@ impl<'a> Attributes<'a> {
             Some(email)
         };
         // A directory returns several addresses in any order.
-        let best =
-            self.values(chosen, EMAIL).into_iter().filter_map(parse).min_by_key(|email| !email.is_verified);
-        best.or_else(|| parse(name_id?.value.trim_ascii()))
+        let best = |usual: &'static [&'static str]| {
+            self.values(chosen, usual).into_iter().filter_map(parse).min_by_key(|email| !email.is_verified)
+        };
+        best(EMAIL).or_else(|| parse(name_id?.value.trim_ascii())).or_else(|| best(X500_EMAIL))
     }
 
     /// The values of the chosen attribute, or else of the first usual one that has any.

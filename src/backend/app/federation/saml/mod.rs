@@ -9,10 +9,12 @@ mod groups;
 mod metadata;
 mod request;
 mod response;
+mod subject;
 
 pub use attributes::NAME_ID;
 pub use metadata::{CertificateFacts, ProviderMetadata, parse_certificates};
 pub use response::{SamlOutcome, SamlResponse, VerifiedResponse, is_denied_at_provider};
+pub use subject::{PERSISTENT_NAME_ID, find_subject_warning, sends_usernames};
 
 use conclave_saml::Certificate;
 

@@ -5,6 +5,7 @@ use conclave_saml::sp::AuthnRequest;
 use conclave_saml::{Endpoint, Header, Outgoing};
 
 use super::ServiceProviderUrls;
+use super::subject::{PERSISTENT_NAME_ID, is_persistent};
 use crate::app::federation::Attempt;
 use crate::app::openid::IssuerUrls;
 use crate::app::saml::wire_binding;
@@ -46,6 +47,7 @@ impl App {
             header: Header { id: &id, issuer: &ours.entity_id, now: self.saml_now(view) },
             acs_url: &ours.acs_url,
             force_authn: attempt.is_forced,
+            name_id_format: is_persistent(saml).then_some(PERSISTENT_NAME_ID),
             relay_state: Some(if attempt.follows_unsolicited { RESTARTED } else { &id }),
         };
 
