@@ -1,6 +1,7 @@
 //! A Keycloak realm moves in, and its applications change only the issuer.
 
 mod clients;
+mod mappers;
 mod subjects;
 mod tokens;
 mod users;
@@ -145,7 +146,7 @@ async fn an_application_signs_mara_in_with_its_old_secret_and_a_wildcard_uri() {
     assert_has(&claims(&tokens.text("id_token")), &json!({"typ": "ID", "azp": "shop", "aud": "shop"}));
     let mut scopes: Vec<String> = tokens.text("scope").split(' ').map(str::to_owned).collect();
     scopes.sort();
-    assert_eq!(scopes, ["email", "openid", "orders", "profile", "roles"]);
+    assert_eq!(scopes, ["email", "openid", "orders", "profile"]);
     assert_eq!(tokens.json["expires_in"], 300);
     let refreshed = shop.refresh(0, &tokens.text("refresh_token")).await.is(200);
     assert_has(&claims(&refreshed.text("access_token")), &mara);

@@ -8,11 +8,11 @@ use super::references::Names;
 use crate::app::Failure;
 use crate::auth::mint::Mint;
 use crate::auth::token;
-use crate::domain::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
+use crate::domain::openid::client::{ClientId, ClientSetting, ClientType, NewClient, level_of};
 use crate::domain::openid::imported::{ImportedClient, ImportedService};
-use crate::domain::openid::pattern;
 use crate::domain::openid::secret::{ClientSecretId, NewClientSecret};
-use crate::domain::{AccountId, Read, Rejection, RoleName, ServiceId, UserName};
+use crate::domain::openid::{legacy_id, pattern};
+use crate::domain::{AccountId, Read, Rejection, RoleName, ServiceId, UserName, level};
 use crate::http::json::parse;
 use crate::http::problem::Problem;
 
@@ -50,12 +50,22 @@ fn convert(
     let mut body: Map<String, Value> = parse(client.body.as_bytes())?;
     // The API cannot create a disabled client, but a file may have one.
     let is_disabled = body.remove("enabled") == Some(Value::Bool(false));
+    // It is the `sub` of client credentials, so it must not be that of anybody else.
+    let service_id = body.remove("service_id");
+    let service_id = service_id
+        .as_ref()
+        .and_then(Value::as_str)
+        .filter(|text| !legacy_id::is_taken(names.rows, names.account, text))
+        .and_then(|text| uuid::Uuid::try_parse(text).ok());
     let request: ClientRequest = parse(Value::Object(body).to_string().as_bytes())?;
     if request.federated_credentials.is_some() {
         return Err(Rejection::invalid("federated_credentials", "an import creates none").into());
     }
     let client_type = request.client_type();
     let mut settings = parse_settings(request.into(), false, names)?;
+    if level_of(&settings) > level::of(names.rows)? {
+        return Err(Rejection::invalid("settings", "one of them requires that all nodes are upgraded").into());
+    }
     pattern::check_settings(&settings, None)?;
     settings.extend(is_disabled.then_some(ClientSetting::IsEnabled(false)));
 
@@ -70,7 +80,7 @@ fn convert(
     let service = match service_roles {
         Some(roles) => {
             let name = UserName::parse(&format!("service-account-{id}"))?;
-            Some(ImportedService { id: ServiceId::new(new_id()?), name, roles })
+            Some(ImportedService { id: ServiceId::new(service_id.unwrap_or(new_id()?)), name, roles })
         }
         None => None,
     };

@@ -6,6 +6,7 @@ pub(super) mod claims;
 mod compatibility;
 mod launcher;
 mod ldap;
+mod mappers;
 mod proxy;
 mod saml;
 

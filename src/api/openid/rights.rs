@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::texts::{Texts, fill};
-use crate::domain::openid::api_access;
 use crate::domain::openid::client::{self, ClientId, GroupsClaim};
 use crate::domain::openid::mapping::{self, Destination};
 use crate::domain::openid::session::OFFLINE_ACCESS;
+use crate::domain::openid::{api_access, keycloak};
 use crate::domain::{AccountId, Label, Read};
 
 /// One thing that an application may do.
@@ -55,7 +55,7 @@ pub fn of(
             rights.push(right("group", t.see_groups));
         }
     }
-    let claims = mapped_claims(rows, account, client, resources);
+    let claims = mapped_claims(rows, account, client, scopes, resources);
     if !claims.is_empty() {
         rights.push(right("card", &fill(t.see_claims, &[("claims", &claims.join(", "))])));
     }
@@ -69,7 +69,13 @@ pub fn of(
 }
 
 /// The sorted names of the mapped claims that the client can read: its own, and those in its access tokens for these resources.
-fn mapped_claims(rows: &dyn Read, account: AccountId, client: &ClientId, resources: &[Label]) -> Vec<String> {
+fn mapped_claims(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+    scopes: &[Label],
+    resources: &[Label],
+) -> Vec<String> {
     let own = [Destination::IdToken, Destination::UserInfo].into_iter().flat_map(|destination| {
         mapping::for_destination(rows, account, client, destination).unwrap_or_default()
     });
@@ -77,5 +83,14 @@ fn mapped_claims(rows: &dyn Read, account: AccountId, client: &ClientId, resourc
         .iter()
         .flat_map(|uri| mapping::for_resource(rows, account, uri.as_str()).unwrap_or_default());
     let entries = own.chain(of_apis.map(|(_, entry)| entry));
-    entries.map(|entry| entry.name.to_string()).collect::<BTreeSet<_>>().into_iter().collect()
+    let mut names: BTreeSet<String> = entries.map(|entry| entry.name.to_string()).collect();
+
+    let always =
+        keycloak::of(rows, account, client).ok().flatten().map(|format| format.scopes).unwrap_or_default();
+    for mapper in keycloak::extras_of(rows, account, client).unwrap_or_default().mappers {
+        if mapper.scope.as_ref().is_none_or(|scope| always.contains(scope) || scopes.contains(scope)) {
+            names.extend(mapper.claim().map(keycloak::mapper::MappedClaim::root));
+        }
+    }
+    names.into_iter().collect()
 }

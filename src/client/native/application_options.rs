@@ -2,6 +2,7 @@
 //!
 //! Each type serves responses and changes. In a change, `None` keeps a value. Start from `default()` and set fields.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use reqwest::Method;
@@ -96,6 +97,74 @@ pub struct KeycloakFormat {
     /// Where that claim goes: `id_token`, `userinfo` and `access_token`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub groups_in: Option<Vec<String>>,
+    /// Scopes that are granted on request, without a permission.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub optional_scopes: Option<Vec<String>>,
+    /// Default scopes that the claim `scope` does not name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hidden_scopes: Option<Vec<String>>,
+    /// Scopes that require one of these roles, by their names in Keycloak.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scope_roles: Option<BTreeMap<String, Vec<String>>>,
+    /// Further claims, audiences and roles in its tokens: at most 100.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mappers: Option<Vec<KeycloakMapper>>,
+    /// The owners of roles named `OWNER:NAME`, even if the account has no such client.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role_clients: Option<Vec<String>>,
+    /// What `sub` is instead of the ID: `login`, `email` or `attributes.KEY`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subject_from: Option<String>,
+    /// Origins that may read token responses, besides those of the redirect URIs, or `*`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub web_origins: Option<Vec<String>>,
+    /// Tokens from client credentials have the ID and name of the service account, and ID tokens have `jti`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub complete_claims: Option<bool>,
+    /// Refresh tokens have the shape of a JWT, as keycloak-js requires.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub jwt_refresh_tokens: Option<bool>,
+    /// A prefix on a loopback host accepts any port.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub any_loopback_port: Option<bool>,
+}
+
+/// A mapper of Keycloak's token format. It has one of `claim`, `audience` and `role`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct KeycloakMapper {
+    /// The name of a claim. A dot nests it, unless a backslash precedes the dot.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub claim: Option<String>,
+    /// `id`, `login`, `email`, `name`, `given_name`, `family_name`, `locale`, `attributes.KEY`, `realm_roles`, `client_roles`,
+    /// `client_roles.ID`, `group_names` or `group_paths`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
+    /// A constant of any JSON type, instead of `from`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<Value>,
+    /// Precedes each text in the claim.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prefix: Option<String>,
+    /// Converts each value: `string`, `long`, `boolean` or `json`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub r#type: Option<String>,
+    /// Whether the claim is an array of all values, and not the first one. Default: `false`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub list: Option<bool>,
+    /// Where the claim goes: `id_token`, `userinfo`, `access_token` and `introspection`. Default: all four.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub r#in: Option<Vec<String>>,
+    /// A value for the `aud` of access tokens, if the access rule of its client admits the user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audience: Option<String>,
+    /// A role that tokens list for everybody: a name as in Keycloak, or `CLIENT:NAME`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
+    /// The mapper applies only while this default or optional scope is granted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scope: Option<String>,
 }
 
 /// Who may use an application. One match is enough, and empty lists admit nobody.

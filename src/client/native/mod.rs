@@ -71,7 +71,7 @@ pub use accounts::{AccountState, AccountView, Jwk, Jwks, NewAccount, OpenedAccou
 pub use app_passwords::{AppPassword, AppPasswords, CreatedAppPassword};
 pub use application_options::{
     AccessDecision, AccessRule, ApiAccess, ApplicationOptions, ClaimMapping, ForwardAuth, KeycloakFormat,
-    Launcher, LdapTree, SharedGroups, UserApplication,
+    KeycloakMapper, Launcher, LdapTree, SharedGroups, UserApplication,
 };
 pub use applications::{
     Application, ApplicationChanges, ApplicationClaims, ApplicationKind, ApplicationSecret,

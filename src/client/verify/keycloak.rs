@@ -18,7 +18,7 @@ pub struct KeycloakVerifier(Verifier);
 pub struct KeycloakClaims {
     /// Issuer.
     pub iss: String,
-    /// The ID of the user, or of the client for client credentials.
+    /// The ID of the user, or of the client or its service account for client credentials.
     pub sub: String,
     /// The client that got the token.
     pub azp: String,

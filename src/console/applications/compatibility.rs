@@ -78,11 +78,98 @@ pub(super) const RESOLVE_AUDIENCES: Field = Field::new(
     "If the token lists a role of another client, add that client to aud.",
 )
 .only(KEYCLOAK);
+pub(super) const OPTIONAL_SCOPES: Field = Field::new(
+    "keycloak.optional_scopes",
+    "Optional client scopes",
+    Lines(""),
+    "Scopes that are granted on request, without a permission.",
+)
+.only(KEYCLOAK);
+pub(super) const HIDDEN_SCOPES: Field = Field::new(
+    "keycloak.hidden_scopes",
+    "Hidden scopes",
+    Lines(""),
+    "Default scopes that the claim scope does not name.",
+)
+.only(KEYCLOAK);
+pub(super) const SCOPE_ROLES: Field = Field::new(
+    "keycloak.scope_roles",
+    "Required roles of scopes",
+    Json("None"),
+    "A JSON object such as {\"audit\": [\"auditor\"]}. Only holders of one of the roles get the scope.",
+)
+.only(KEYCLOAK);
+pub(super) const MAPPERS: Field = Field::new(
+    "keycloak.mappers",
+    "Mappers",
+    Json("None"),
+    "A JSON list such as [{\"claim\": \"team\", \"from\": \"attributes.team\"}].",
+)
+.only(KEYCLOAK);
+pub(super) const ROLE_CLIENTS: Field = Field::new(
+    "keycloak.role_clients",
+    "Clients with roles",
+    Json("None"),
+    "A JSON list of the owners of roles named OWNER:NAME, even if the account has no such client.",
+)
+.only(KEYCLOAK);
+pub(super) const SUBJECT_FROM: Field = Field::new(
+    "keycloak.subject_from",
+    "Subject from",
+    Code("The ID"),
+    "What sub is instead of the ID: login, email or attributes.KEY.",
+)
+.only(KEYCLOAK);
+pub(super) const WEB_ORIGINS: Field = Field::new(
+    "keycloak.web_origins",
+    "Web origins",
+    Lines(""),
+    "Origins that may read token responses, besides those of the redirect URIs, or *.",
+)
+.only(KEYCLOAK);
+pub(super) const COMPLETE_CLAIMS: Field = Field::new(
+    "keycloak.complete_claims",
+    "Complete claims",
+    FLAG,
+    "Tokens from client credentials have the ID and name of the service account, and ID tokens have jti.",
+)
+.only(KEYCLOAK);
+pub(super) const JWT_REFRESH_TOKENS: Field = Field::new(
+    "keycloak.jwt_refresh_tokens",
+    "JWT refresh tokens",
+    FLAG,
+    "Refresh tokens have the shape of a JWT, as keycloak-js requires.",
+)
+.only(KEYCLOAK);
+pub(super) const ANY_LOOPBACK_PORT: Field = Field::new(
+    "keycloak.any_loopback_port",
+    "Any loopback port",
+    FLAG,
+    "A prefix on a loopback host accepts any port.",
+)
+.only(KEYCLOAK);
 
 const STANDARD: &str = "standard";
 const KEYCLOAK: &str = "keycloak";
-const OF_KEYCLOAK: [Field; 7] =
-    [SCOPES, AUDIENCES, ROLES, GROUPS_CLAIM, GROUPS_IN, GROUP_PATHS, RESOLVE_AUDIENCES];
+const OF_KEYCLOAK: [Field; 17] = [
+    SCOPES,
+    AUDIENCES,
+    ROLES,
+    GROUPS_CLAIM,
+    GROUPS_IN,
+    GROUP_PATHS,
+    RESOLVE_AUDIENCES,
+    OPTIONAL_SCOPES,
+    HIDDEN_SCOPES,
+    SCOPE_ROLES,
+    MAPPERS,
+    ROLE_CLIENTS,
+    SUBJECT_FROM,
+    WEB_ORIGINS,
+    COMPLETE_CLAIMS,
+    JWT_REFRESH_TOKENS,
+    ANY_LOOPBACK_PORT,
+];
 
 /// Fills in the format from a client's JSON. Another format shows the defaults that a change to Keycloak's would bring.
 pub(super) fn show(values: &mut Values, client: &Value) {
@@ -103,6 +190,9 @@ pub(super) fn show(values: &mut Values, client: &Value) {
     // The name of a role may contain spaces and commas.
     let roles = format.get("roles").filter(|roles| roles.is_array());
     values.set(ROLES.name, roles.map(Value::to_string).unwrap_or_default());
+    for field in [MAPPERS, ROLE_CLIENTS] {
+        values.set(field.name, flat.get(field.name).map(|list| format!("{list:#}")).unwrap_or_default());
+    }
 }
 
 /// Moves the changed settings of the format into the member `keycloak`. They are dropped while another format is selected.

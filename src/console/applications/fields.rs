@@ -76,7 +76,7 @@ pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result
     Ok(values)
 }
 
-const ALL: [(Tab, Field); 43] = [
+const ALL: [(Tab, Field); 53] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -106,6 +106,16 @@ const ALL: [(Tab, Field); 43] = [
     (Tab::Compatibility, compatibility::GROUPS_IN),
     (Tab::Compatibility, compatibility::GROUP_PATHS),
     (Tab::Compatibility, compatibility::RESOLVE_AUDIENCES),
+    (Tab::Compatibility, compatibility::OPTIONAL_SCOPES),
+    (Tab::Compatibility, compatibility::HIDDEN_SCOPES),
+    (Tab::Compatibility, compatibility::SCOPE_ROLES),
+    (Tab::Compatibility, compatibility::MAPPERS),
+    (Tab::Compatibility, compatibility::ROLE_CLIENTS),
+    (Tab::Compatibility, compatibility::SUBJECT_FROM),
+    (Tab::Compatibility, compatibility::WEB_ORIGINS),
+    (Tab::Compatibility, compatibility::COMPLETE_CLAIMS),
+    (Tab::Compatibility, compatibility::JWT_REFRESH_TOKENS),
+    (Tab::Compatibility, compatibility::ANY_LOOPBACK_PORT),
     (Tab::Scopes, SCOPES),
     (Tab::Scopes, DEFAULT_SCOPES),
     (Tab::Scopes, ALWAYS_SCOPES),

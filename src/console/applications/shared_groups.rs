@@ -169,6 +169,7 @@ fn gets_groups(client: &Client, options: &Options) -> bool {
     client.groups_claim == GroupsClaim::Groups
         || options.claims.iter().any(|claim| claim.source == Source::Groups)
         || options.keycloak.as_ref().is_some_and(|format| format.groups_claim.is_some())
+        || options.keycloak_extras.claims().any(|claim| claim.source.has_groups())
         || options.proxy.is_some()
         || options.saml.iter().flat_map(|saml| &saml.attributes).any(|one| one.source == Source::Groups)
         || options.ldap.is_some()

@@ -289,6 +289,8 @@ fn is_wider((here, options): (&Client, &Options), (stated, stated_options): (&Cl
         stated.is_key_bound && !here.is_key_bound,
         stated_options.access.is_some() && stated_options.access != options.access,
         stated_options.saml != options.saml,
+        options.keycloak_extras.has_complete_claims
+            && stated_options.keycloak_extras.scope_roles != options.keycloak_extras.scope_roles,
     ]
     .contains(&true)
 }

@@ -8,6 +8,8 @@ use crate::binding::Target;
 use crate::factor::TotpSecret;
 use crate::federation::provider::ProviderId;
 use crate::group::NewGroup;
+use crate::level::KEYCLOAK_MAPPERS;
+use crate::openid::client::level_of;
 use crate::openid::imported::ImportedClient;
 use crate::role::NewRole;
 use crate::user::attributes::Attributes;
@@ -176,6 +178,15 @@ impl Record {
 
     pub(super) const fn may_revoke(&self) -> bool {
         matches!(self.entry, Entry::UpdatedUser(..) | Entry::UpdatedClient { .. } | Entry::Removal { .. })
+    }
+
+    pub(super) fn has_mappers(&self) -> bool {
+        let (Entry::Client { client, .. }
+        | Entry::Supplement(Supplement::ClientWithDisabledService { client, .. })) = &self.entry
+        else {
+            return false;
+        };
+        level_of(&client.client.settings) >= KEYCLOAK_MAPPERS
     }
 
     pub(super) const fn has_end_dates(&self) -> bool {

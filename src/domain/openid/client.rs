@@ -181,7 +181,11 @@ pub enum ClientSetting {
 }
 
 /// The feature level that these settings require.
-pub(super) fn level_of(settings: &[ClientSetting]) -> u32 {
+pub fn level_of(settings: &[ClientSetting]) -> u32 {
+    if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::KeycloakExtra(_))))
+    {
+        return level::KEYCLOAK_MAPPERS;
+    }
     if settings
         .iter()
         .any(|setting| matches!(setting, ClientSetting::Option(ClientOption::AllowsPreflights(_))))

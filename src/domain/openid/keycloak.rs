@@ -3,6 +3,9 @@
 //! The format applies to ID tokens, to `userinfo`, and to access tokens that name no resource. A token for a resource has the
 //! claims that its API has chosen.
 
+mod extras;
+pub mod mapper;
+
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
@@ -13,6 +16,7 @@ use super::{api_access, resource};
 use crate::authority::permission;
 use crate::rows::tables;
 use crate::{AccountId, Label, Read, Rejection};
+pub use extras::{ExtraSetting, KeycloakExtras, extras_of};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeycloakFormat {
@@ -95,24 +99,10 @@ impl KeycloakFormat {
     }
 
     pub(super) fn check(&self) -> Result<(), Rejection> {
-        for (field, list) in [("keycloak.scopes", &self.scopes), ("keycloak.audiences", &self.audiences)] {
-            let bytes: usize = list.iter().map(|one| one.as_str().len()).sum();
-            if list.len() > MAX_ENTRIES || bytes > MAX_LIST_BYTES || !list.iter().all(is_word) {
-                let rule = format!(
-                    "must have at most {MAX_ENTRIES} entries of printable ASCII characters without spaces, and \
-                     {MAX_LIST_BYTES} bytes in all"
-                );
-                return Err(Rejection::invalid(field, &rule));
-            }
-        }
-        // Conclave's own API accepts only what `api_access` allows.
-        let is_own = |scope: &str| scope == api_access::SCOPE || permission::is_administrative(scope);
-        if let Some(scope) = self.scopes.iter().find(|scope| is_own(scope.as_str())) {
-            return Err(Rejection::invalid("keycloak.scopes", &format!("`{scope}` is reserved")));
-        }
-        if let Some(audience) = self.audiences.iter().find(|one| one.as_str() == api_access::AUDIENCE) {
-            return Err(Rejection::invalid("keycloak.audiences", &format!("`{audience}` is reserved")));
-        }
+        check_words("keycloak.scopes", &self.scopes)?;
+        check_words("keycloak.audiences", &self.audiences)?;
+        check_scopes("keycloak.scopes", &self.scopes)?;
+        check_audiences("keycloak.audiences", &self.audiences)?;
         if self.roles.as_ref().is_some_and(|roles| roles.len() > MAX_ROLES) {
             return Err(Rejection::invalid(
                 "keycloak.roles",
@@ -147,15 +137,25 @@ pub(super) fn audience_clients(
 ) -> Result<Vec<ClientId>, Rejection> {
     let mut clients = Vec::new();
     for audience in of(rows, account, client)?.map(|format| format.audiences).unwrap_or_default() {
-        clients.extend(ClientId::parse(audience.as_str()).ok());
-        if let Some(owner) = resource::owner_of(rows, account, audience.as_str())? {
-            clients.extend(owner.clients().cloned());
-        }
+        clients.extend(clients_behind(rows, account, audience.as_str())?);
     }
     Ok(clients)
 }
 
-/// The client IDs among the fixed audiences of other clients that users sign in to.
+/// The clients that an audience stands for, by their IDs or their resources.
+pub fn clients_behind(
+    rows: &dyn Read,
+    account: AccountId,
+    audience: &str,
+) -> Result<Vec<ClientId>, Rejection> {
+    let mut clients: Vec<ClientId> = ClientId::parse(audience).into_iter().collect();
+    if let Some(owner) = resource::owner_of(rows, account, audience)? {
+        clients.extend(owner.clients().cloned());
+    }
+    Ok(clients)
+}
+
+/// The client IDs among the fixed and mapped audiences of other clients that users sign in to.
 pub(crate) fn list_named_audiences(
     rows: &dyn Read,
     account: AccountId,
@@ -165,10 +165,39 @@ pub(crate) fn list_named_audiences(
         let id =
             str::from_utf8(&key).ok().and_then(|id| ClientId::parse(id).ok()).ok_or(Rejection::Damaged)?;
         if client::find(rows, account, &id)?.is_some_and(|row| !row.value.grants.is_empty()) {
-            named.extend(audience_clients(rows, account, &id)?.into_iter().filter(|other| *other != id));
+            let mut clients = audience_clients(rows, account, &id)?;
+            for audience in extras_of(rows, account, &id)?.mappers.iter().filter_map(mapper::Mapper::audience)
+            {
+                clients.extend(clients_behind(rows, account, audience.as_str())?);
+            }
+            named.extend(clients.into_iter().filter(|other| *other != id));
         }
     }
     Ok(named)
+}
+
+fn check_words(field: &str, list: &[Label]) -> Result<(), Rejection> {
+    let bytes: usize = list.iter().map(|one| one.as_str().len()).sum();
+    if list.len() > MAX_ENTRIES || bytes > MAX_LIST_BYTES || !list.iter().all(is_word) {
+        let rule = format!(
+            "must have at most {MAX_ENTRIES} entries of printable ASCII characters without spaces, and \
+             {MAX_LIST_BYTES} bytes in all"
+        );
+        return Err(Rejection::invalid(field, &rule));
+    }
+    Ok(())
+}
+
+/// Conclave's own API accepts only what `api_access` allows.
+fn check_scopes(field: &str, scopes: &[Label]) -> Result<(), Rejection> {
+    let is_own = |scope: &str| scope == api_access::SCOPE || permission::is_administrative(scope);
+    let own = scopes.iter().find(|scope| is_own(scope.as_str()));
+    own.map_or(Ok(()), |scope| Err(Rejection::invalid(field, &format!("`{scope}` is reserved"))))
+}
+
+fn check_audiences(field: &str, audiences: &[Label]) -> Result<(), Rejection> {
+    let own = audiences.iter().find(|one| one.as_str() == api_access::AUDIENCE);
+    own.map_or(Ok(()), |audience| Err(Rejection::invalid(field, &format!("`{audience}` is reserved"))))
 }
 
 fn is_word(text: &Label) -> bool {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::access::{self, Access, AccessChanges};
 use super::api_access::{self, ApiAccess};
 use super::client::{self, Client, ClientId, ClientSetting, MAX_ENTRIES};
-use super::keycloak::{self, KeycloakFormat, KeycloakSetting};
+use super::keycloak::{self, ExtraSetting, KeycloakExtras, KeycloakFormat, KeycloakSetting};
 use super::launcher::{self, Launcher, LauncherSetting};
 use super::legacy_id;
 use super::mapping::{self, Mapping};
@@ -41,6 +41,8 @@ pub struct Options {
     /// Whether `sub` is the legacy ID of a user who has one.
     pub has_legacy_subject: bool,
     pub keycloak: Option<KeycloakFormat>,
+    /// They are removed with `keycloak`.
+    pub keycloak_extras: KeycloakExtras,
 }
 
 /// The groups that an application is told about. New variants go at the end.
@@ -96,6 +98,8 @@ pub enum ClientOption {
     /// It also enables the format.
     Keycloak(KeycloakSetting),
     AllowsPreflights(bool),
+    /// It also enables the format.
+    KeycloakExtra(ExtraSetting),
 }
 
 impl Options {
@@ -110,6 +114,9 @@ impl Options {
         }
         options.api_access = options.api_access.filter(|access| *access != ApiAccess::default());
         options.allows_preflights &= options.proxy.is_some();
+        if options.keycloak.is_none() {
+            options.keycloak_extras = KeycloakExtras::default();
+        }
         options
     }
 
@@ -140,6 +147,10 @@ impl Options {
             }
             ClientOption::Keycloak(setting) => self.keycloak.get_or_insert_default().set(setting),
             ClientOption::AllowsPreflights(does) => self.allows_preflights = does,
+            ClientOption::KeycloakExtra(setting) => {
+                self.keycloak.get_or_insert_default();
+                self.keycloak_extras.set(setting);
+            }
         }
     }
 
@@ -199,7 +210,10 @@ impl Options {
     }
 
     pub(super) fn may_replace(&self, before: &Self, me: &Me<'_>) -> Result<(), Rejection> {
-        if self.prefixes.is_wider_than(&before.prefixes) {
+        let opens_ports = self.keycloak_extras.allows_any_loopback_port
+            && !before.keycloak_extras.allows_any_loopback_port
+            && self.prefixes != Prefixes::default();
+        if opens_ports || self.prefixes.is_wider_than(&before.prefixes) {
             me.need(permission::EVERYTHING)?;
         }
         // Its secret reads the users and groups.
@@ -215,6 +229,7 @@ impl Options {
         self.claims == other.claims
             && self.has_legacy_subject == other.has_legacy_subject
             && self.keycloak == other.keycloak
+            && self.keycloak_extras == other.keycloak_extras
             && self
                 .saml
                 .as_ref()
@@ -262,6 +277,7 @@ impl Options {
             claim.if_role.iter().try_for_each(|name| role::must_exist(rows, account, name, "claims"))?;
         }
         self.keycloak.iter().try_for_each(KeycloakFormat::check)?;
+        self.keycloak.iter().try_for_each(|format| self.keycloak_extras.check(format))?;
         self.saml.iter().try_for_each(|saml| saml.check(rows, account))?;
         if self.saml.is_some() && self.access.is_none() {
             let rule = "SAML requires an access rule; to admit all users, send {\"everyone\": true}";
@@ -299,6 +315,7 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         prefixes: prefix::of(rows, account, client)?,
         has_legacy_subject: legacy_id::is_subject(rows, account, client),
         keycloak: keycloak::of(rows, account, client)?,
+        keycloak_extras: keycloak::extras_of(rows, account, client)?,
     })
 }
 
@@ -308,6 +325,7 @@ pub fn trusts_names(rows: &dyn Read, account: AccountId) -> bool {
         || proxy::is_used(rows, account)
         || ldap::is_used(rows, account)
         || provisioning::is_used(rows, account)
+        || tables::CLIENT_NAME_SUBJECT.count(rows, account, &[], 1) > 0
 }
 
 pub fn integration(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Integration, Rejection> {
@@ -401,9 +419,11 @@ pub(crate) fn mapped_attributes(rows: &dyn Read, account: AccountId) -> Result<B
         saml.into_iter().flat_map(|(_, row)| row.value.attributes).map(|attribute| attribute.source);
     let provisioned = provisioning::list(rows, account)?;
     let of_scim = provisioned.into_iter().flat_map(|(_, row)| row.value.attributes).map(|one| one.source);
+    let extras = tables::CLIENT_KEYCLOAK_EXTRAS.scan(rows, account, &[], None, usize::MAX)?;
+    let of_mappers = extras.into_iter().flat_map(|(_, row)| row.value.list_sources());
 
     let key_of = |source| if let mapping::Source::Attribute(key) = source { Some(key) } else { None };
-    Ok(of_claims.chain(of_saml).chain(of_scim).filter_map(key_of).collect())
+    Ok(of_claims.chain(of_saml).chain(of_scim).chain(of_mappers).filter_map(key_of).collect())
 }
 
 /// The roles that any access rule or claim names.
@@ -515,12 +535,16 @@ pub(super) fn store(
         prefixes,
         has_legacy_subject,
         keycloak,
+        keycloak_extras,
     } = options;
     saml::store(context, client, saml.as_ref())?;
     let (rows, account, key) = (&mut *context.rows, context.account, client.as_str().as_bytes());
     tables::CLIENT_PREFIXES.set(rows, account, key, unless_default(prefixes))?;
     tables::CLIENT_LEGACY_SUBJECT.set(rows, account, key, has_legacy_subject.then_some(&()))?;
     tables::CLIENT_KEYCLOAK.set(rows, account, key, keycloak.as_ref())?;
+    tables::CLIENT_KEYCLOAK_EXTRAS.set(rows, account, key, unless_default(keycloak_extras))?;
+    let has_name_subject = keycloak_extras.subject == Some(mapping::Source::Login);
+    tables::CLIENT_NAME_SUBJECT.set(rows, account, key, has_name_subject.then_some(&()))?;
     tables::CLIENT_ACCESS.set(rows, account, key, access.as_ref())?;
     tables::CLIENT_SHARED_GROUPS.set(rows, account, key, shared_groups.as_ref())?;
     tables::CLIENT_LAUNCHER.set(rows, account, key, unless_default(launcher))?;
@@ -535,6 +559,20 @@ pub(super) fn store(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn keycloak_extras_wait_for_the_upgrade_and_a_step_up_and_end_with_the_format() {
+        let set = [ClientSetting::Option(ClientOption::KeycloakExtra(ExtraSetting::HasCompleteClaims(true)))];
+        assert_eq!(client::level_of(&set), crate::level::KEYCLOAK_MAPPERS);
+
+        let before = Options { keycloak: Some(KeycloakFormat::default()), ..Options::default() };
+        let after = before.with(&set);
+        assert!(after.is_wider_than(&before));
+        assert_eq!(
+            after.with(&[ClientSetting::Option(ClientOption::KeycloakFormat(false))]),
+            Options::default()
+        );
+    }
 
     #[test]
     fn preflights_wait_for_the_upgrade_and_a_step_up_and_end_with_forward_auth() {

@@ -34,6 +34,7 @@ use crate::key::SigningKey;
 use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
+use crate::level::KEYCLOAK_MAPPERS;
 use crate::level::PROVISIONING;
 use crate::level::REALM_ISSUERS;
 use crate::level::{

@@ -6,9 +6,9 @@ use serde_json::{Map, Value, json};
 use super::flows::{ClientRule, Flows};
 use super::format::Extras;
 use super::mappers::Mapper;
-use super::scopes::{Scopes, Wanted, report_common_differences};
 use super::redirects::{self, Redirects};
 use super::roles::Roles;
+use super::scopes::{Scopes, Wanted, report_common_differences};
 use super::users::Services;
 use super::{Document, Settings, integer, is_own_client, lenient_flag, or_default};
 use crate::export::ACCESS_RULE_LEFT_OUT;
@@ -50,8 +50,8 @@ struct Record {
     optional_client_scopes: Vec<String>,
     #[serde(deserialize_with = "or_default")]
     redirect_uris: Vec<String>,
-#[serde(deserialize_with = "or_default")]
-web_origins: Vec<String>,
+    #[serde(deserialize_with = "or_default")]
+    web_origins: Vec<String>,
     #[serde(deserialize_with = "or_default")]
     protocol_mappers: Vec<Mapper>,
     #[serde(deserialize_with = "or_default")]
@@ -70,7 +70,8 @@ const MAX_REFRESH_SECONDS: u64 = 366 * 86_400;
 const NEW_SUBJECT: &str = "Tokens from client credentials have a new `sub`. Check the APIs that it calls.";
 const CLIENT_AS_SUBJECT: &str = "Tokens from client credentials have the client ID as `sub`, and no `preferred_username`. \
                                  Check the APIs that it calls.";
-const SERVICE_CLAIMS: &str = "The `attributes` and `groups` of its service account reach no claim. It keeps the roles.";
+const SERVICE_CLAIMS: &str =
+    "The `attributes` and `groups` of its service account reach no claim. It keeps the roles.";
 
 /// Takes the service accounts of the imported clients out of `services`.
 pub(super) fn read(
@@ -81,7 +82,7 @@ pub(super) fn read(
     out: &mut Output<'_>,
 ) -> Result<(), Error> {
     let scopes = Scopes::read(realm, roles, out.options.is_upgrading)?;
-let mut is_first = true;
+    let mut is_first = true;
     for json in realm.list("clients") {
         let (record, position): (Record, _) = (json.parse()?, json.position());
         let id = record.client_id.as_deref().unwrap_or_default();
@@ -94,7 +95,9 @@ let mut is_first = true;
             out.skip(position, "protocol_not_supported", id, detail)?;
             continue;
         }
-if std::mem::take(&mut is_first) { report_common_differences(realm, out)?; }
+        if std::mem::take(&mut is_first) {
+            report_common_differences(realm, out)?;
+        }
         let wanted = Wanted {
             id,
             default_scopes: record.default_client_scopes.as_deref(),
@@ -103,11 +106,14 @@ if std::mem::take(&mut is_first) { report_common_differences(realm, out)?; }
             has_full_scope: record.full_scope_allowed != Some(false),
         };
         let mut format = scopes.format(json, &wanted, roles)?;
-format.add_origins(&record.web_origins);
-if let Some(extras) = &mut format.extras {
-extras.jwt_refresh_tokens = record.is_public();
-extras.any_loopback_port = record.redirect_uris.iter().any(|uri| redirects::has_any_port(&redirects::absolute(uri, record.root())));
-}
+        format.add_origins(&record.web_origins);
+        if let Some(extras) = &mut format.extras {
+            extras.jwt_refresh_tokens = record.is_public();
+            extras.any_loopback_port = record
+                .redirect_uris
+                .iter()
+                .any(|uri| redirects::has_any_port(&redirects::absolute(uri, record.root())));
+        }
         let mut draft = Draft::new(&record, id);
         draft.set("keycloak", json!(format));
         draft.add_flows();
@@ -132,7 +138,8 @@ extras.any_loopback_port = record.redirect_uris.iter().any(|uri| redirects::has_
 }
 
 fn is_uuid(text: &str) -> bool {
-text.split('-').map(str::len).eq([8_usize, 4, 4, 4, 12]) && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f' | b'-'))
+    text.split('-').map(str::len).eq([8_usize, 4, 4, 4, 12])
+        && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f' | b'-'))
 }
 
 impl Record {
@@ -411,7 +418,12 @@ impl<'r> Draft<'r> {
         self.set("assertion_audience", "token_endpoint");
     }
 
-    fn take_service(&mut self, id: &str, services: &mut Services, extras: Option<&Extras>) -> Option<Vec<String>> {
+    fn take_service(
+        &mut self,
+        id: &str,
+        services: &mut Services,
+        extras: Option<&Extras>,
+    ) -> Option<Vec<String>> {
         let record = self.record;
         if record.service_accounts_enabled != Some(true) || record.is_public() || record.is_api() {
             return None;
@@ -422,14 +434,16 @@ impl<'r> Draft<'r> {
             return None;
         }
 
-let old_id = service.as_ref().and_then(|service| service.id.as_deref()).filter(|old| is_uuid(old));
-match (extras, old_id) {
-(Some(extras), Some(old_id)) if extras.subject_from.is_none() => self.set("service_id", old_id),
-(Some(_), _) => self.warn("subject_changes", NEW_SUBJECT),
-(None, _) => self.warn("subject_changes", CLIENT_AS_SUBJECT),
-}
-let has_attributes = service.as_ref().is_some_and(|service| service.has_attributes_or_groups);
-if has_attributes { self.warn("claims_differ", SERVICE_CLAIMS); }
+        let old_id = service.as_ref().and_then(|service| service.id.as_deref()).filter(|old| is_uuid(old));
+        match (extras, old_id) {
+            (Some(extras), Some(old_id)) if extras.subject_from.is_none() => self.set("service_id", old_id),
+            (Some(_), _) => self.warn("subject_changes", NEW_SUBJECT),
+            (None, _) => self.warn("subject_changes", CLIENT_AS_SUBJECT),
+        }
+        let has_attributes = service.as_ref().is_some_and(|service| service.has_attributes_or_groups);
+        if has_attributes {
+            self.warn("claims_differ", SERVICE_CLAIMS);
+        }
         Some(service.map(|service| service.roles).unwrap_or_default())
     }
 }

@@ -52,6 +52,14 @@ pub(super) fn absolute(uri: &str, root: &str) -> String {
     }
 }
 
+/// Whether Keycloak accepts any port for a wildcard URI.
+pub(super) fn has_any_port(uri: &str) -> bool {
+    uri.ends_with('*')
+        && ["http://localhost/", "http://127.0.0.1/", "http://[::1]/"]
+            .iter()
+            .any(|start| uri.starts_with(start))
+}
+
 /// Whether the server can send requests to the URL.
 pub(super) fn is_https(url: &str) -> bool {
     url.starts_with("https://") && check(url).is_ok()

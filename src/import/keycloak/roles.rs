@@ -94,6 +94,15 @@ impl Roles {
         self.clients.contains(id)
     }
 
+    /// The clients that have roles, without Keycloak's own.
+    pub(super) fn list_owners(&self) -> Vec<String> {
+        let all: BTreeSet<&String> = self.defined.keys().map(|(client, _)| client).collect();
+        all.into_iter()
+            .filter(|client| !client.is_empty() && !is_own_client(&self.realm, client))
+            .cloned()
+            .collect()
+    }
+
     /// The names of a client's own roles.
     pub(super) fn of_client(&self, id: &str) -> Vec<String> {
         let own =
@@ -162,8 +171,9 @@ impl Roles {
     }
 
     fn looks_like_client_role(&self, name: &str) -> bool {
-        name.split_once(':')
-            .is_some_and(|(client, _)| self.has_client(client) && !is_own_client(&self.realm, client))
+        name.match_indices(':')
+            .filter_map(|(at, _)| name.get(..at))
+            .any(|client| self.has_client(client) && !is_own_client(&self.realm, client))
     }
 
     fn is_administrative(&self, client: &str, name: &str) -> bool {

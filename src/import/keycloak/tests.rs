@@ -200,6 +200,17 @@ fn clients_become_bodies_and_lines_of_the_report() {
     realm["users"][4]["groups"] = json!(["/staff/engineering"]);
     let Read { clients, lines, .. } = read(&realm);
     let [shop, billing, dashboard] = &clients[..] else { panic!("{clients:?}") };
+    let mapper = json!({
+        "claim": "cost_center", "from": "attributes.cost_center", "type": "string", "list": false,
+        "in": ["id_token", "userinfo"],
+    });
+    let keycloak = json!({
+        "scopes": ["profile", "roles", "email", "orders"], "audiences": ["billing", "account"], "resolve_audiences": true,
+        "groups_claim": "groups", "group_paths": true, "groups_in": ["id_token", "userinfo", "access_token"],
+        "optional_scopes": ["address", "phone", "offline_access", "microprofile-jwt"], "hidden_scopes": ["roles"],
+        "scope_roles": {}, "mappers": [mapper], "role_clients": ["shop"], "subject_from": null, "web_origins": [],
+        "complete_claims": true, "jwt_refresh_tokens": false, "any_loopback_port": false,
+    });
     let expected = json!({
         "id": "shop", "name": "Shop", "type": "confidential", "consent": "never", "pkce": "optional",
         "home_page": "https://shop.example.com/", "grant_types": ["authorization_code", "refresh_token"],
@@ -207,10 +218,7 @@ fn clients_become_bodies_and_lines_of_the_report() {
         "logout_uris": ["https://www.example.com/bye", "https://shop.example.com/app"],
         "logout_prefixes": ["https://shop.example.com/app/"],
         "access_token_seconds": 300, "subject": "legacy_id", "token_format": "keycloak",
-        "keycloak": {
-            "scopes": ["profile", "roles", "email", "orders"], "audiences": ["billing", "account"], "resolve_audiences": true,
-            "groups_claim": "groups", "group_paths": true, "groups_in": ["id_token", "userinfo", "access_token"],
-        },
+        "keycloak": keycloak,
     });
     assert_eq!(body(shop), expected);
     assert_eq!(
@@ -226,9 +234,9 @@ fn clients_become_bodies_and_lines_of_the_report() {
     };
     assert_eq!(
         codes("shop"),
-        "issuer_changes redirect_left_out redirect_left_out redirect_prefix grant_not_supported mapper_left_out"
+        "issuer_changes redirect_left_out redirect_left_out redirect_prefix grant_not_supported"
     );
-    assert_eq!(codes("billing"), "issuer_changes weak_secret subject_changes");
+    assert_eq!(codes("billing"), "issuer_changes weak_secret claims_differ");
     assert_eq!(codes("dashboard"), "issuer_changes redirect_prefix needs_pkce");
     assert_eq!(lines.last().unwrap(), "protocol_not_supported https://wiki.example.com/saml");
 
@@ -244,8 +252,34 @@ fn a_scope_that_requires_a_role_is_not_granted_to_all() {
     let mappings = json!([{"clientScope": "refunds", "roles": ["manager"]}]);
     let read =
         read(&sample_with(&json!({"clients": [client], "clientScopes": scopes, "scopeMappings": mappings})));
-    assert_eq!((&body(&read.clients[0])["keycloak"]["scopes"], &read.clients[0].secret), (&json!([]), &None));
-    assert!(read.lines.join(",").contains("secret_missing shop,scope_left_out shop,scope_left_out shop"));
+    assert_eq!(
+        (&body(&read.clients[0])["keycloak"]["scopes"], &read.clients[0].secret),
+        (&json!(["refunds"]), &None)
+    );
+    assert_eq!(body(&read.clients[0])["keycloak"]["scope_roles"], json!({"refunds": ["manager"]}));
+    assert!(read.lines.join(",").contains("secret_missing shop,scope_left_out shop"));
+}
+
+#[test]
+fn during_an_upgrade_the_newer_settings_are_reported_instead() {
+    let mut realm = sample_with(&serde_json::from_str(APPLICATIONS).unwrap());
+    realm["scopeMappings"] = json!([{"clientScope": "orders", "roles": ["manager"]}]);
+    let text = realm.to_string();
+    let options = Options { is_upgrading: true, ..Options::default() };
+
+    let mut details = String::new();
+    crate::read(&[File { name: "realm.json", bytes: text.as_bytes() }], &options, &mut |item| {
+        if let Item::Client(client) = &item {
+            assert!(!client.body.contains("mappers") && !client.body.contains("\"orders\""));
+        } else if let Item::Problem(problem) = &item {
+            details.push_str(&problem.detail);
+        }
+        Ok(())
+    })
+    .unwrap();
+    for name in ["`cost_center`", "`orders`", "`phone`", "`sub`"] {
+        assert!(details.contains(name), "{name}");
+    }
 }
 
 #[test]

@@ -5,7 +5,7 @@ use serde_json::json;
 
 pub(super) async fn call_all(account: &Account) {
     let applications = account.applications();
-    let all = json!({
+    let mut all = json!({
         "access": {"everyone": true, "groups": [], "roles": [], "users": [], "assurance": "aal2"},
         "shared_groups": "all",
         "launcher": {"hidden": false, "description": "Team notes"},
@@ -25,6 +25,13 @@ pub(super) async fn call_all(account: &Account) {
             "groups_claim": "teams", "group_paths": false, "groups_in": ["userinfo"],
         },
     });
+    let extras = json!({
+        "optional_scopes": ["audit"], "hidden_scopes": ["roles"], "scope_roles": {"audit": ["auditor"]},
+        "mappers": [{"claim": "a.b", "from": "attributes.b", "type": "long", "in": ["userinfo"]}, {"role": "guest"}],
+        "role_clients": ["urn:wiki"], "subject_from": "email", "web_origins": ["https://www.example.com"],
+        "complete_claims": true, "jwt_refresh_tokens": true, "any_loopback_port": true,
+    });
+    all["keycloak"].as_object_mut().unwrap().extend(extras.as_object().unwrap().clone());
     let options: ApplicationOptions = serde_json::from_value(all.clone()).unwrap();
     assert_eq!((json!(options), &options.shared_groups), (all, &Some(SharedGroups::All)));
     let new = NewApplication::named("Wiki", &["https://wiki.stories.test/callback"]);

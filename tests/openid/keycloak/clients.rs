@@ -31,7 +31,7 @@ async fn each_setting_is_kept_or_reported() {
         "redirect_left_out shop",
         "redirect_prefix shop",
         "grant_not_supported shop",
-        "mapper_left_out shop",
+        "claims_differ demo",
         "weak_secret billing",
         "needs_pkce dashboard",
         "secret_missing masked",
@@ -72,7 +72,7 @@ async fn each_setting_is_kept_or_reported() {
     let roles = json!({"shop": {"roles": ["orders-read"]}});
     assert_has(
         &claims(&token),
-        &json!({"sub": "billing", "aud": ["account", "shop"], "resource_access": roles}),
+        &json!({"sub": realm["users"][4]["id"], "aud": ["account", "shop"], "resource_access": roles}),
     );
     for _ in 0..5 {
         assert_eq!(billing.introspect(0, &token).await.is(200).json["active"], true);
@@ -96,6 +96,7 @@ async fn each_setting_is_kept_or_reported() {
         (json!({"subject": "id"}), 403),
         (json!({"token_format": "standard"}), 403),
         (json!({"keycloak": {"scopes": ["refunds"]}}), 403),
+        (json!({"keycloak": {"mappers": [{"role": "manager"}]}}), 403),
         (json!({"name": "Store", "redirect_prefixes": []}), 200),
     ] {
         gus.send(node, 0, "PATCH", "/clients/shop", changes).await.is(status);

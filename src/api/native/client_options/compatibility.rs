@@ -1,12 +1,15 @@
 //! The members that let an application keep what it had at a previous provider.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::claims::{destination_names, destinations};
+use super::claims::{destination_names, destinations, source, source_name};
+use super::mappers::MapperBody;
 use super::{changed, label, texts, unless_empty};
 use crate::domain::Label;
-use crate::domain::openid::keycloak::{KeycloakFormat, KeycloakSetting};
+use crate::domain::openid::keycloak::{ExtraSetting, KeycloakFormat, KeycloakSetting};
 use crate::domain::openid::options::{ClientOption, Options};
 use crate::fields::RoleNameText;
 use crate::http::Patch;
@@ -60,10 +63,50 @@ pub(in crate::native) struct KeycloakPatch {
     #[serde(default)]
     #[schema(value_type = Option<Vec<String>>)]
     groups_in: Patch<Vec<String>>,
+    /// Scopes that are granted on request, without a permission.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<String>>)]
+    optional_scopes: Patch<Vec<String>>,
+    /// Default scopes that the claim `scope` does not name.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<String>>)]
+    hidden_scopes: Patch<Vec<String>>,
+    /// Scopes that require one of these roles, by their names in Keycloak.
+    #[serde(default)]
+    #[schema(value_type = Option<BTreeMap<String, Vec<String>>>)]
+    scope_roles: Patch<BTreeMap<String, Vec<String>>>,
+    /// Further claims, audiences and roles in its tokens: at most 100.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<MapperBody>>)]
+    mappers: Patch<Vec<MapperBody>>,
+    /// The owners of roles named `OWNER:NAME`, even if the account has no such client.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<String>>)]
+    role_clients: Patch<Vec<String>>,
+    /// What `sub` is instead of the ID: `login`, `email` or `attributes.KEY`.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    subject_from: Patch<String>,
+    /// Origins that may read token responses, besides those of the redirect URIs, or `*`.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<String>>)]
+    web_origins: Patch<Vec<String>>,
+    /// Tokens from client credentials have the ID and name of the service account, and ID tokens have `jti`.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    complete_claims: Patch<bool>,
+    /// Refresh tokens have the shape of a JWT, as keycloak-js requires.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    jwt_refresh_tokens: Patch<bool>,
+    /// A prefix on a loopback host accepts any port.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    any_loopback_port: Patch<bool>,
 }
 
 impl KeycloakPatch {
-    fn settings(self) -> Result<Vec<KeycloakSetting>, Problem> {
+    fn settings(self) -> Result<Vec<ClientOption>, Problem> {
         let labels = |list: Vec<String>, field: &str| {
             list.iter().map(|text| label(text, field)).collect::<Result<Vec<Label>, Problem>>()
         };
@@ -82,7 +125,38 @@ impl KeycloakPatch {
             self.group_paths.or(default.has_group_paths).map(KeycloakSetting::HasGroupPaths),
             groups_in.or(default.groups_in).map(KeycloakSetting::GroupsIn),
         ];
-        Ok(settings.into_iter().flatten().collect())
+
+        let optional_scopes =
+            self.optional_scopes.try_map(|list| labels(list, "keycloak.optional_scopes"))?;
+        let hidden_scopes = self.hidden_scopes.try_map(|list| labels(list, "keycloak.hidden_scopes"))?;
+        let role_clients = self.role_clients.try_map(|list| labels(list, "keycloak.role_clients"))?;
+        let web_origins = self.web_origins.try_map(|list| labels(list, "keycloak.web_origins"))?;
+        let scope_roles = self.scope_roles.try_map(|all| {
+            let mut parsed = BTreeMap::new();
+            for (scope, names) in all {
+                parsed.insert(label(&scope, "keycloak.scope_roles")?, labels(names, "keycloak.scope_roles")?);
+            }
+            Ok(parsed)
+        })?;
+        let subject = self.subject_from.try_map(|from| source(&from, "keycloak.subject_from"))?;
+        let mappers = self
+            .mappers
+            .try_map(|list| list.into_iter().map(MapperBody::parse).collect::<Result<Vec<_>, _>>())?;
+        let extras = [
+            optional_scopes.or(Vec::new()).map(ExtraSetting::OptionalScopes),
+            hidden_scopes.or(Vec::new()).map(ExtraSetting::HiddenScopes),
+            role_clients.or(Vec::new()).map(ExtraSetting::RoleClients),
+            web_origins.or(Vec::new()).map(ExtraSetting::WebOrigins),
+            mappers.or(Vec::new()).map(ExtraSetting::Mappers),
+            scope_roles.or(BTreeMap::new()).map(ExtraSetting::ScopeRoles),
+            changed(subject).map(ExtraSetting::Subject),
+            self.complete_claims.or(false).map(ExtraSetting::HasCompleteClaims),
+            self.jwt_refresh_tokens.or(false).map(ExtraSetting::HasJwtRefreshTokens),
+            self.any_loopback_port.or(false).map(ExtraSetting::AllowsAnyLoopbackPort),
+        ];
+
+        let extras = extras.into_iter().flatten().map(ClientOption::KeycloakExtra);
+        Ok(settings.into_iter().flatten().map(ClientOption::Keycloak).chain(extras).collect())
     }
 }
 
@@ -98,7 +172,7 @@ impl CompatibilityPatch {
         let keycloak = match self.keycloak {
             Patch::Keep => Vec::new(),
             Patch::Remove => vec![ClientOption::KeycloakFormat(false)],
-            Patch::Set(patch) => patch.settings()?.into_iter().map(ClientOption::Keycloak).collect(),
+            Patch::Set(patch) => patch.settings()?,
         };
         let is_keycloak = |format| ClientOption::KeycloakFormat(format == TokenFormat::Keycloak);
         Ok(keycloak.into_iter().chain(self.token_format.or(TokenFormat::Standard).map(is_keycloak)).collect())
@@ -149,10 +223,53 @@ struct KeycloakView {
     group_paths: bool,
     /// Where that claim goes.
     groups_in: Vec<String>,
+    /// Scopes that are granted on request, without a permission.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    optional_scopes: Option<Vec<String>>,
+    /// Default scopes that the claim `scope` does not name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    hidden_scopes: Option<Vec<String>>,
+    /// Scopes that require one of these roles, by their names in Keycloak.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    scope_roles: Option<BTreeMap<String, Vec<String>>>,
+    /// Further claims, audiences and roles in its tokens: at most 100.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    mappers: Option<Vec<MapperBody>>,
+    /// The owners of roles named `OWNER:NAME`, even if the account has no such client.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    role_clients: Option<Vec<String>>,
+    /// What `sub` is instead of the ID: `login`, `email` or `attributes.KEY`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    subject_from: Option<String>,
+    /// Origins that may read token responses, besides those of the redirect URIs, or `*`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    web_origins: Option<Vec<String>>,
+    /// Tokens from client credentials have the ID and name of the service account, and ID tokens have `jti`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    complete_claims: Option<bool>,
+    /// Refresh tokens have the shape of a JWT, as keycloak-js requires.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    jwt_refresh_tokens: Option<bool>,
+    /// A prefix on a loopback host accepts any port.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    any_loopback_port: Option<bool>,
 }
 
 impl CompatibilityView {
     pub(super) fn new(options: &Options) -> Self {
+        let extras = &options.keycloak_extras;
+        let scope_roles: BTreeMap<String, Vec<String>> =
+            extras.scope_roles.iter().map(|(scope, roles)| (scope.to_string(), texts(roles))).collect();
         let keycloak = options.keycloak.as_ref().map(|format| KeycloakView {
             scopes: texts(&format.scopes),
             audiences: texts(&format.audiences),
@@ -161,6 +278,16 @@ impl CompatibilityView {
             groups_claim: format.groups_claim.as_ref().map(ToString::to_string),
             group_paths: format.has_group_paths,
             groups_in: destination_names(&format.groups_in),
+            optional_scopes: unless_empty(texts(&extras.optional_scopes)),
+            hidden_scopes: unless_empty(texts(&extras.hidden_scopes)),
+            role_clients: unless_empty(texts(&extras.role_clients)),
+            web_origins: unless_empty(texts(&extras.web_origins)),
+            scope_roles: (!scope_roles.is_empty()).then_some(scope_roles),
+            mappers: unless_empty(extras.mappers.iter().map(MapperBody::new).collect()),
+            subject_from: extras.subject.as_ref().and_then(source_name),
+            complete_claims: extras.has_complete_claims.then_some(true),
+            jwt_refresh_tokens: extras.has_jwt_refresh_tokens.then_some(true),
+            any_loopback_port: extras.allows_any_loopback_port.then_some(true),
         });
         Self {
             redirect_prefixes: unless_empty(texts(&options.prefixes.redirect)),

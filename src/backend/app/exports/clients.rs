@@ -28,6 +28,13 @@ impl Contents<'_> {
         remove_local_members(&mut body);
         self.name_groups(&mut body);
         self.remove_absent_users(&mut body)?;
+        // It is the `sub` of client credentials.
+        if let Some(id) = client.acts_as
+            && body.pointer("/keycloak/complete_claims").is_some()
+            && let Some(members) = body.as_object_mut()
+        {
+            members.insert("service_id".to_owned(), id.to_string().into());
+        }
 
         let service = client.acts_as.map(|id| service::find(self.rows, self.account, id)).transpose()?;
         Ok(item::Client {

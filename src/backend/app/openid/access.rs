@@ -32,12 +32,14 @@ use crate::domain::{AccountId, Action, Label, Permission, Principal, Rejection, 
 #[derive(Clone, Debug, Deserialize)]
 pub struct IdHint {
     pub iss: String,
-    /// The ID of the user, also if the token has a legacy ID.
+    /// The ID of the user, also if the token has a legacy ID or a mapped `sub`.
     pub sub: String,
     pub sid: SessionId,
     pub aud: String,
     /// Only access tokens have it. In the format of Keycloak, their header is that of an ID token.
     client_id: Option<String>,
+    /// Ends in `:` and the ID of the user.
+    jti: Option<String>,
 }
 
 /// A valid access token, and its session.
@@ -146,7 +148,7 @@ impl App {
             let subject = Subject { view, account, principal: &good.live.session.principal };
             if claims.is_of_keycloak() {
                 let id = ClientId::parse(&claims.client_id)?;
-                if let Some(keycloak) = Keycloak::of(subject, &id)? {
+                if let Some(keycloak) = Keycloak::of(subject, &id, &claims.scope)? {
                     keycloak.complete(&mut claims, &good.claims.scope)?;
                 }
             } else if std::mem::take(&mut claims.claims_omitted) {
@@ -170,7 +172,8 @@ impl App {
         let is_good = own.client == client.row.id && self.is_current_refresh(view, account, token)?;
         Ok(if is_good {
             let scopes: Vec<String> = own.scopes.iter().map(ToString::to_string).collect();
-            let subject = legacy_id::subject(view, account, &client.row.id, &session.principal)?;
+            let subject =
+                Subject { view, account, principal: &session.principal }.identify_at(&client.row.id)?;
             json!({
                 "active": true, "client_id": client.name, "sub": subject, "scope": scopes.join(" "),
                 "exp": self.ahead(view).date(session.expires_at).seconds(), "token_type": "refresh_token",
@@ -272,7 +275,9 @@ impl App {
         if hint.iss != issuer && !is_realm_issuer(view, account, &hint.iss)? {
             return Ok(None);
         }
-        if let Some(user) = legacy_id::user_of(view, account, &hint.sub)? {
+        if let Some((_, user)) = hint.jti.as_deref().and_then(|jti| jti.split_once(':')) {
+            user.clone_into(&mut hint.sub);
+        } else if let Some(user) = legacy_id::user_of(view, account, &hint.sub)? {
             hint.sub = user.to_string();
         }
         Ok(Some(hint))
@@ -309,8 +314,8 @@ pub(super) fn userinfo_of(
     let of_id_token = subject.mapped(&client.row.id, Destination::IdToken, access)?;
     let may_be_omitted = of_id_token.may_exceed_id_token(&told, access);
 
-    if let Some(keycloak) = Keycloak::of(subject, &client.row.id)? {
-        told.extend(keycloak.for_userinfo()?);
+    if let Some(keycloak) = Keycloak::of(subject, &client.row.id, &access.scope)? {
+        keycloak.add_to_userinfo(&mut told)?;
     } else {
         Lists::read(view, account, principal, &access.scope, &client.row, usize::MAX)?
             .add_to_userinfo(&mut told);

@@ -3,9 +3,10 @@
 use conclave_cluster::state::View;
 use serde_json::{Map, Value};
 
+use super::mapped::Subject;
 use crate::app::Failure;
 use crate::domain::openid::client::ClientId;
-use crate::domain::openid::{email, legacy_id};
+use crate::domain::openid::email;
 use crate::domain::user::{self, User};
 use crate::domain::{AccountId, Label, Principal, Rejection};
 
@@ -22,7 +23,7 @@ pub(super) fn of(
     let has = |scope: &str| scopes.split(' ').any(|given| given == scope);
     let mut claims = Map::new();
     let mut tell = |name: &str, value: Value| drop(claims.insert(name.to_owned(), value));
-    tell("sub", legacy_id::subject(view, account, client, principal)?.into());
+    tell("sub", Subject { view, account, principal }.identify_at(client)?.into());
     if has("profile") {
         let (first, last) = (user.first_name.as_ref(), user.last_name.as_ref());
         let texts = [

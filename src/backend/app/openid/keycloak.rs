@@ -1,7 +1,10 @@
 //! The claims of `token_format: "keycloak"`: see [`keycloak`].
 
-use std::collections::BTreeMap;
+mod mappers;
+mod roles;
+mod subject;
 
+use conclave_cluster::state::View;
 use serde_json::{Map, Value, json};
 
 use super::assurance::Assurance;
@@ -11,30 +14,31 @@ use super::mapped::Subject;
 use super::request::SCOPES;
 use super::token::{AccessClaims, Audience};
 use crate::app::Failure;
-use crate::domain::openid::client::{self, ClientId};
-use crate::domain::openid::keycloak::{self, KeycloakFormat};
-use crate::domain::openid::mapping::Destination;
-use crate::domain::openid::options::{self, SharedGroups};
-use crate::domain::openid::{access, source_role};
-use crate::domain::{GroupId, Label, Principal, Rejection, effective, group};
+use crate::domain::openid::access;
+use crate::domain::openid::client::ClientId;
+use crate::domain::openid::keycloak::mapper::{ClaimPlace, MappedClaim, Mapper};
+use crate::domain::openid::keycloak::{self, KeycloakExtras, KeycloakFormat};
+use crate::domain::openid::mapping::{Destination, Source};
+use crate::domain::{AccountId, Label, Principal, Rejection};
+use roles::Roles;
 
 /// The type in the header of Keycloak's access tokens. Spring Security rejects `at+jwt` by default.
 pub(super) const HEADER_TYP: &str = "JWT";
 /// The claim `typ` of an access token, by which Keycloak's adapters tell it from an ID token.
 const ACCESS_TYP: &str = "Bearer";
+/// With `complete_claims`, no audience is resolved beyond this size of `aud`.
+const MAX_AUDIENCE_BYTES: usize = 2_048;
 
 /// The format of one client, for one principal.
 pub(super) struct Keycloak<'k> {
     subject: Subject<'k>,
     client: &'k ClientId,
     format: KeycloakFormat,
-}
-
-/// The old names of a principal's roles.
-#[derive(Default)]
-struct Roles {
-    of_realm: Vec<String>,
-    by_client: BTreeMap<ClientId, Vec<String>>,
+    extras: KeycloakExtras,
+    /// The default scopes and the requested optional ones, unless they are denied.
+    scopes: Vec<Label>,
+    /// The scopes that require a role which the principal lacks.
+    denied: Vec<Label>,
 }
 
 impl AccessClaims {
@@ -45,22 +49,30 @@ impl AccessClaims {
 }
 
 impl<'k> Keycloak<'k> {
-    /// `None` for a client with the standard format.
-    pub(super) fn of(subject: Subject<'k>, client: &'k ClientId) -> Result<Option<Self>, Rejection> {
-        let format = keycloak::of(subject.view, subject.account, client)?;
-        Ok(format.map(|format| Self { subject, client, format }))
+    /// For a token with this `scope`. `None` for a client with the standard format.
+    pub(super) fn of(
+        subject: Subject<'k>,
+        client: &'k ClientId,
+        scope: &str,
+    ) -> Result<Option<Self>, Rejection> {
+        let Some(format) = keycloak::of(subject.view, subject.account, client)? else { return Ok(None) };
+        let extras = keycloak::extras_of(subject.view, subject.account, client)?;
+
+        let held = if extras.scope_roles.is_empty() { Vec::new() } else { roles::list_held(subject)? };
+        let unmet =
+            extras.scope_roles.iter().filter(|(_, roles)| !held.iter().any(|role| contains(roles, role)));
+        let denied: Vec<Label> = unmet.map(|(name, _)| name.clone()).collect();
+
+        let requested =
+            extras.optional_scopes.iter().filter(|one| scope.split(' ').any(|given| given == one.as_str()));
+        let scopes =
+            format.scopes.iter().chain(requested).filter(|one| !denied.contains(one)).cloned().collect();
+        Ok(Some(Self { subject, client, format, extras, scopes, denied }))
     }
 
-    pub(super) fn audiences(&self) -> &[Label] {
-        &self.format.audiences
-    }
-
-    /// Appends the default scopes that are not standard. Standard ones are granted with the request.
-    fn with_scopes(&self, scope: &str) -> String {
-        let granted = || scope.split(' ').filter(|one| !one.is_empty());
-        let is_added = |one: &&str| !SCOPES.contains(one) && !granted().any(|known| known == *one);
-        let added = self.format.scopes.iter().map(Label::as_str).filter(is_added);
-        granted().chain(added).collect::<Vec<_>>().join(" ")
+    /// The fixed audiences, and those of the mappers that apply.
+    pub(super) fn audiences(&self) -> Vec<Label> {
+        self.format.audiences.iter().chain(self.mappers().filter_map(Mapper::audience)).cloned().collect()
     }
 
     /// Returns the names of the claims that did not fit.
@@ -71,15 +83,7 @@ impl<'k> Keycloak<'k> {
     ) -> Result<Vec<String>, Failure> {
         let Subject { view, account, principal } = self.subject;
         let roles = self.roles()?;
-        let mut audiences: Vec<String> = self.audiences().iter().map(ToString::to_string).collect();
-        for api in roles.by_client.keys().filter(|api| self.format.resolves_audiences && *api != self.client)
-        {
-            if !audiences.iter().any(|one| one == api.as_str())
-                && access::admits_at(view, account, principal, api, reached)?
-            {
-                audiences.push(api.to_string());
-            }
-        }
+        let audiences = self.list_admitting_audiences(&roles, reached)?;
         match audiences.as_slice() {
             [] => {}
             [one] => token.aud = Audience::One(one.clone()),
@@ -87,21 +91,44 @@ impl<'k> Keycloak<'k> {
         }
         token.typ = Some(ACCESS_TYP.to_owned());
         token.scope = self.with_scopes(&token.scope);
+
         if let Principal::User(_) = principal {
             token.mapped = claims::of(view, account, self.client, principal, &token.scope)?;
-            token.mapped.remove("sub");
+            if let Some(Value::String(sub)) = token.mapped.remove("sub") {
+                token.sub = sub;
+            }
+        } else if self.extras.has_complete_claims {
+            token.sub = principal.id();
+            token.acr = Some("1".to_owned());
+            let name = self.read(&Source::Login)?.filter(|_| self.has_scope("profile"));
+            token.mapped.extend(name.map(|name| ("preferred_username".to_owned(), name)));
         }
-        let (lists, omitted) = fitting(self.lists(roles, Destination::AccessToken)?, room_beside(&*token));
-        add_lists(token, lists);
+        self.adjust_built_in(&mut token.mapped, ClaimPlace::AccessToken);
+
+        let (added, omitted) =
+            fitting(self.build_claims(&roles, ClaimPlace::AccessToken)?, room_beside(&*token));
+        add_claims(token, added);
         token.claims_omitted = !omitted.is_empty();
         Ok(omitted)
     }
 
+    /// Comes before the claim mappings.
+    pub(super) fn begin_id_token(&self, claims: &mut Map<String, Value>, access: &AccessClaims) {
+        claims.insert("typ".to_owned(), "ID".into());
+        claims.insert("azp".to_owned(), access.client_id.clone().into());
+        if self.extras.has_complete_claims || self.extras.subject.is_some() {
+            claims.insert("jti".to_owned(), format!("{}:{}", access.jti, self.subject.principal.id()).into());
+        }
+    }
+
     /// Returns the names of the claims that did not fit. A claim mapping of the same name wins.
     pub(super) fn add_to_id_token(&self, claims: &mut Map<String, Value>) -> Result<Vec<String>, Failure> {
-        let (lists, omitted) =
-            fitting(self.lists(self.roles()?, Destination::IdToken)?, room_beside(&*claims));
-        for (name, value) in lists {
+        let (mut added, omitted) =
+            fitting(self.build_claims(&self.roles()?, ClaimPlace::IdToken)?, room_beside(&*claims));
+        if claims.contains_key("email") {
+            added.remove("email_verified");
+        }
+        for (name, value) in added {
             claims.entry(name).or_insert(value);
         }
         if !omitted.is_empty() {
@@ -110,106 +137,136 @@ impl<'k> Keycloak<'k> {
         Ok(omitted)
     }
 
-    /// The roles and groups, whatever their size.
-    pub(super) fn for_userinfo(&self) -> Result<Map<String, Value>, Failure> {
-        self.lists(self.roles()?, Destination::UserInfo)
+    /// Adds the claims whatever their size.
+    pub(super) fn add_to_userinfo(&self, claims: &mut Map<String, Value>) -> Result<(), Failure> {
+        self.adjust_built_in(claims, ClaimPlace::UserInfo);
+        claims.extend(self.build_claims(&self.roles()?, ClaimPlace::UserInfo)?);
+        Ok(())
     }
 
-    /// Updates the claims of a token for its introspection: the default scopes that it was `issued` with and still has, and the
-    /// current roles and groups, whatever their size.
+    /// Updates the claims of a token for its introspection: the scopes that it was `issued` with and still has, and the
+    /// current roles, groups and mapped claims, whatever their size.
     pub(super) fn complete(&self, token: &mut AccessClaims, issued: &str) -> Result<(), Failure> {
         let current = self.with_scopes(&token.scope);
         let is_kept = |scope: &&str| current.split(' ').any(|one| one == *scope);
         token.scope = issued.split(' ').filter(is_kept).collect::<Vec<_>>().join(" ");
-        token.mapped.retain(|_, value| !value.is_array() && !value.is_object());
-        add_lists(token, self.lists(self.roles()?, Destination::AccessToken)?);
+
+        let in_token = self.extras.claims().filter(|claim| claim.places.contains(&ClaimPlace::AccessToken));
+        let stale: Vec<String> = in_token.map(MappedClaim::root).collect();
+        token.mapped.retain(|name, value| !value.is_array() && !value.is_object() && !stale.contains(name));
+        self.remove_replaced(&mut token.mapped, ClaimPlace::Introspection);
+        add_claims(token, self.build_claims(&self.roles()?, ClaimPlace::Introspection)?);
         token.claims_omitted = false;
         Ok(())
     }
 
-    /// Like Keycloak, it leaves out a claim that would be empty.
-    fn lists(&self, roles: Roles, destination: Destination) -> Result<Map<String, Value>, Failure> {
+    /// Prepares the claims of the standard scopes for the mappers.
+    pub(super) fn adjust_built_in(&self, claims: &mut Map<String, Value>, place: ClaimPlace) {
+        if self.extras.has_complete_claims && self.has_scope("email") {
+            claims.entry("email_verified").or_insert(Value::Bool(false));
+        }
+        self.remove_replaced(claims, place);
+    }
+
+    fn has_scope(&self, scope: &str) -> bool {
+        contains(&self.scopes, scope)
+    }
+
+    fn mappers(&self) -> impl Iterator<Item = &Mapper> {
+        self.extras
+            .mappers
+            .iter()
+            .filter(move |mapper| mapper.scope.as_ref().is_none_or(|scope| self.scopes.contains(scope)))
+    }
+
+    /// Appends the default scopes, and removes the denied and hidden ones. Users get the standard ones with the request.
+    fn with_scopes(&self, scope: &str) -> String {
+        let has_standard =
+            self.extras.has_complete_claims && matches!(self.subject.principal, Principal::Service(_));
+        let granted = || scope.split(' ').filter(|one| !one.is_empty());
+        let is_added =
+            |one: &&str| (has_standard || !SCOPES.contains(one)) && !granted().any(|known| known == *one);
+        let added = self.format.scopes.iter().map(Label::as_str).filter(is_added);
+
+        let is_hidden = |one: &str| self.format.has_scope(one) && contains(&self.extras.hidden_scopes, one);
+        let shown = granted().chain(added).filter(|one| !is_hidden(one) && !contains(&self.denied, one));
+        shown.collect::<Vec<_>>().join(" ")
+    }
+
+    /// The rules of the fixed audiences have admitted the session. Those of the others are applied here.
+    fn list_admitting_audiences(&self, roles: &Roles, reached: Assurance) -> Result<Vec<String>, Rejection> {
+        let Subject { view, account, principal } = self.subject;
+        let mapped = self.mappers().filter_map(Mapper::audience).map(Label::as_str);
+        let owners = roles.by_client.keys().map(String::as_str);
+        let resolved = owners.filter(|api| self.format.resolves_audiences && *api != self.client.as_str());
+
+        let mut audiences: Vec<String> = self.format.audiences.iter().map(ToString::to_string).collect();
+        for audience in mapped.chain(resolved) {
+            if self.extras.has_complete_claims && json_bytes(&audiences) > MAX_AUDIENCE_BYTES {
+                break;
+            }
+            let mut is_added = !audiences.iter().any(|known| known == audience);
+            for api in keycloak::clients_behind(view, account, audience)? {
+                is_added = is_added && access::admits_at(view, account, principal, &api, reached)?;
+            }
+            audiences.extend(is_added.then(|| audience.to_owned()));
+        }
+        Ok(audiences)
+    }
+
+    /// The roles, groups and mapped claims. Like Keycloak, it leaves out a claim that would be empty.
+    fn build_claims(&self, roles: &Roles, place: ClaimPlace) -> Result<Map<String, Value>, Failure> {
         let mut claims = Map::new();
-        if !roles.of_realm.is_empty() {
+        if self.has_scope("roles") && !roles.of_realm.is_empty() {
             claims.insert("realm_access".to_owned(), json!({"roles": roles.of_realm}));
         }
-        if !roles.by_client.is_empty() {
-            let by_client = roles
-                .by_client
-                .into_iter()
-                .map(|(client, roles)| (String::from(client), json!({"roles": roles})));
+        if self.has_scope("roles") && !roles.by_client.is_empty() {
+            let by_client =
+                roles.by_client.iter().map(|(client, roles)| (client.clone(), json!({"roles": roles})));
             claims.insert("resource_access".to_owned(), Value::Object(by_client.collect()));
         }
+
+        let destination = match place {
+            ClaimPlace::IdToken => Destination::IdToken,
+            ClaimPlace::UserInfo => Destination::UserInfo,
+            ClaimPlace::AccessToken | ClaimPlace::Introspection => Destination::AccessToken,
+        };
         if let Some(name) = &self.format.groups_claim
             && self.format.groups_in.contains(&destination)
         {
-            let groups = self.groups()?;
+            let groups = self.groups(self.format.has_group_paths)?;
             if !groups.is_empty() {
                 claims.insert(name.to_string(), groups.into());
             }
         }
+
+        self.add_mapped(&mut claims, roles, place)?;
         Ok(claims)
-    }
-
-    /// A role `CLIENT:NAME` belongs to that client, if the account has it. Any other role belongs to the realm.
-    fn roles(&self) -> Result<Roles, Failure> {
-        let Subject { view, account, principal } = self.subject;
-        let mut roles = Roles::default();
-        if !self.format.has_scope("roles") {
-            return Ok(roles);
-        }
-        for role in effective::roles_of(view, account, principal)? {
-            let name = source_role::name_of(view, account, &role)?;
-            let is_listed =
-                self.format.roles.as_ref().is_none_or(|listed| listed.iter().any(|one| one.as_str() == name));
-            let owner =
-                name.split_once(':').and_then(|(id, own)| Some((ClientId::parse(id).ok()?, own.to_owned())));
-            match owner {
-                Some((id, own)) if client::find(view, account, &id)?.is_some() => {
-                    if is_listed || id == *self.client {
-                        roles.by_client.entry(id).or_default().push(own);
-                    }
-                }
-                Some(_) | None => roles.of_realm.extend(is_listed.then_some(name)),
-            }
-        }
-        Ok(roles)
-    }
-
-    /// Keycloak lists only the groups of which the user is a direct member.
-    fn groups(&self) -> Result<Vec<String>, Failure> {
-        let Subject { view, account, principal } = self.subject;
-        let shared = options::shared_groups(view, account, self.client)?;
-        let is_shared = |id: &GroupId| match &shared {
-            SharedGroups::All => true,
-            SharedGroups::Only(groups) => groups.contains(id),
-        };
-        let mut names = Vec::new();
-        for id in group::groups_of(view, account, principal)?.into_iter().filter(is_shared) {
-            let Some(row) = group::find(view, account, id)? else { continue };
-            let path = row.value.name.as_str();
-            names.push(if self.format.has_group_paths {
-                format!("/{path}")
-            } else {
-                // Only a parent's path is cut off: a name may have slashes of its own.
-                let mut name = path;
-                for parent in group::nested::parents_of(view, account, id)? {
-                    let prefix =
-                        group::find(view, account, parent)?.map(|row| format!("{}/", row.value.name));
-                    name = prefix.and_then(|prefix| path.strip_prefix(prefix.as_str())).unwrap_or(name);
-                }
-                name.to_owned()
-            });
-        }
-        names.sort_unstable();
-        names.dedup();
-        Ok(names)
     }
 }
 
-fn add_lists(token: &mut AccessClaims, mut lists: Map<String, Value>) {
-    token.groups = lists.remove("groups").and_then(|groups| serde_json::from_value(groups).ok());
-    token.mapped.extend(lists);
+/// The scopes that a client gets on request, without a permission. A token for a resource or for Conclave's API has none.
+pub(super) fn list_optional_scopes(
+    view: &View,
+    account: AccountId,
+    client: &ClientId,
+    resources: &[Label],
+    is_for_api: bool,
+) -> Result<Vec<Label>, Rejection> {
+    if is_for_api || !resources.is_empty() {
+        return Ok(Vec::new());
+    }
+    Ok(keycloak::extras_of(view, account, client)?.optional_scopes)
+}
+
+fn contains(list: &[Label], text: &str) -> bool {
+    list.iter().any(|one| one.as_str() == text)
+}
+
+fn add_claims(token: &mut AccessClaims, mut claims: Map<String, Value>) {
+    token.roles = claims.remove("roles").and_then(|roles| serde_json::from_value(roles).ok());
+    token.groups = claims.remove("groups").and_then(|groups| serde_json::from_value(groups).ok());
+    token.mapped.extend(claims);
 }
 
 /// The claims that fit into `room`, each as a whole, and the names of the others.

@@ -15,6 +15,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use super::IssuerUrls;
+use super::mapped::Subject;
 use crate::app::changed_accounts::ChangedAccounts;
 use crate::app::sender::Queue;
 use crate::app::{App, Failure};
@@ -25,7 +26,7 @@ use crate::domain::offboarding::logouts::{Delivery, LogoutFailure};
 use crate::domain::openid::client::{self, Client, ClientId};
 use crate::domain::openid::logout::{self, Logout, TargetKey};
 use crate::domain::openid::notice::{self, BrowserState, NoticeKey};
-use crate::domain::openid::{OpenIdCommand, legacy_id, realm};
+use crate::domain::openid::{OpenIdCommand, realm};
 use crate::domain::{AccountId, Action, Actor, Origin, Principal, level};
 
 /// The tokens of an account that are sent again.
@@ -320,7 +321,8 @@ impl App {
             .map_or_else(|| IssuerUrls::of(&base, account).issuer, String::from);
         let now = self.now(view);
         let date = self.ahead(view).date(now).seconds();
-        let subject = legacy_id::subject(view, account, &client.id, &Principal::User(target.user))?;
+        let subject =
+            Subject { view, account, principal: &Principal::User(target.user) }.identify_at(&client.id)?;
         let claims = json!({
             "iss": issuer, "aud": client.id.as_str(), "sub": subject, "sid": target.browser,
             "iat": date, "exp": date + TOKEN_SECS, "jti": Mint::random().jti()?,

@@ -8,6 +8,7 @@ use conclave_cluster::state::View;
 use super::api_scope::{NO_DPOP, ScopeRequest};
 use super::clients::KnownClient;
 use super::grants::{Outcome, Sought, narrower};
+use super::keycloak::list_optional_scopes;
 use super::request::{OAuthError, SCOPES, TOO_LONG, are_known, fit_into_token};
 use super::token::{ACCESS_LIFETIME, TokenInput};
 use crate::app::terms::scopes_as_given;
@@ -85,9 +86,11 @@ impl App {
                 return Ok(Err(OAuthError("invalid_scope", description)));
             }
             let open = resource::open_scopes(view, account, &resources)?;
+            let optional = list_optional_scopes(view, account, &client.row.id, &resources, is_for_api)?;
             for scope in asked {
                 // The scopes of Conclave itself are only for its own tokens.
                 let is_owned = matches!(scope, "roles" | "groups")
+                    || optional.iter().any(|one| one.as_str() == scope)
                     || (is_for_api && scope == api_access::SCOPE)
                     || open.iter().any(|open| open.as_str() == scope)
                     || (!scope.starts_with("iam:") && authority::holds(view, account, &principal, scope)?);

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::api_scope::{self, ScopeRequest};
 use super::assurance::Assurance;
 use super::clients::{KnownClient, with_always_scopes};
+use super::keycloak::list_optional_scopes;
 use super::pushed;
 use super::realm::is_realm_issuer;
 use crate::app::{App, Failure};
@@ -262,8 +263,10 @@ impl App {
         for one in &resources {
             open.extend(resource::open_scopes(view, account, std::slice::from_ref(one))?);
         }
+        let optional = list_optional_scopes(view, account, &client.row.id, &resources, is_for_api)?;
         let is_given = |scope: &&str| {
             SCOPES.contains(scope)
+                || optional.iter().any(|one| one.as_str() == *scope)
                 || (is_for_api && *scope == api_access::SCOPE)
                 || client.row.scopes.iter().chain(&open).any(|allowed| allowed.as_str() == *scope)
                 // Scopes of foreign APIs mean nothing here, and `aud` limits the token to those APIs.

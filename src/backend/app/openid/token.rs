@@ -23,6 +23,7 @@ use crate::auth::claims::{Status, dated_id, made_at};
 use crate::auth::mint::Mint;
 use crate::auth::signer::ACCESS_TOKEN_TYP;
 use crate::domain::openid::key::Algorithm;
+use crate::domain::openid::keycloak::mapper::ClaimPlace;
 use crate::domain::openid::mapping::Destination;
 use crate::domain::openid::session::{self as client_session, ClientSession};
 use crate::domain::openid::{api_access, client, idle, legacy_id, resource, settings};
@@ -242,16 +243,18 @@ impl App {
         let has = |wanted: &str| scopes.iter().any(|scope| scope == wanted);
         let is_user = matches!(session.principal, Principal::User(_));
         let subject = Subject { view, account, principal: &session.principal };
-        let keycloak = Keycloak::of(subject, &client.row.id)?.filter(|_| resources.is_empty() && !is_for_api);
-        let apis = keycloak.as_ref().map_or(resources.as_slice(), Keycloak::audiences);
-        let lifetime = longest_for(view, account, apis)?.unwrap_or(session.grant.access);
+        let scope = scopes.join(" ");
+        let keycloak =
+            Keycloak::of(subject, &client.row.id, &scope)?.filter(|_| resources.is_empty() && !is_for_api);
+        let apis = keycloak.as_ref().map(Keycloak::audiences);
+        let lifetime = longest_for(view, account, apis.as_deref().unwrap_or(&resources))?
+            .unwrap_or(session.grant.access);
         let expires_at = at.plus(lifetime.min(session.grant.access)).min(session.expires_at);
         let expires_at = idle::deadline(view, account, &own.client, session)?
             .map_or(expires_at, |idle| idle.min(expires_at));
         // A lost role sets no bit in a status list.
         let expires_at = end_date::cap(view, account, &session.principal, expires_at)?;
         let ahead = self.ahead(view);
-        let scope = scopes.join(" ");
         let lists = Lists::read(view, account, &session.principal, &scope, &client.row, MAX_ROLES_IN_TOKEN)?;
         let shown = if is_user { Some(client_session::factors(view, account, session.id)?) } else { None };
         let mut access = AccessClaims {
@@ -314,9 +317,12 @@ pub(super) fn id_claims(
     told.extend(of_token.as_object().cloned().unwrap_or_default());
     told.extend(given.nonce.clone().map(|nonce| ("nonce".to_owned(), Value::from(nonce))));
     let subject = Subject { view, account, principal: &session.principal };
-    let keycloak = Keycloak::of(subject, &client.row.id)?;
-    if keycloak.is_some() {
-        told.extend([("typ".to_owned(), Value::from("ID")), ("azp".to_owned(), client.name.clone().into())]);
+    let keycloak = Keycloak::of(subject, &client.row.id, &access.scope)?;
+    if let Some(keycloak) = &keycloak {
+        keycloak.begin_id_token(&mut told, access);
+        if !client.row.has_small_id_tokens {
+            keycloak.adjust_built_in(&mut told, ClaimPlace::IdToken);
+        }
     }
     let mapped = subject.mapped(&client.row.id, Destination::IdToken, access)?;
     draft.omitted.extend(mapped.add_to_id_token(&mut told));
@@ -344,6 +350,7 @@ pub(super) fn still_granted(
     let is_foreign = are_foreign(view, account, &resources)?;
     let is_program = matches!(session.principal, Principal::Service(_));
     let open = resource::open_scopes(view, account, &resources)?;
+    let optional = keycloak::list_optional_scopes(view, account, &client.row.id, &resources, is_for_api)?;
     let is_free =
         |scope: &str| is_foreign || SCOPES.contains(&scope) || open.iter().any(|open| open.as_str() == scope);
     let mut granted = Vec::with_capacity(scopes.len());
@@ -351,6 +358,7 @@ pub(super) fn still_granted(
         let scope = scope.as_str();
         let is_of_client = is_program || client.row.scopes.iter().any(|allowed| allowed.as_str() == scope);
         if is_free(scope)
+            || optional.iter().any(|one| one.as_str() == scope)
             || (is_for_api && scope == api_access::SCOPE)
             || (is_of_client && authority::holds(view, account, &session.principal, scope)?)
         {

@@ -6,7 +6,8 @@ use crate::openid::api_access::ApiAccess;
 use crate::openid::client::{Client, ClientKeys, GroupsClaim};
 use crate::openid::federated::{IssuerKeys, Trust};
 use crate::openid::key::Algorithm;
-use crate::openid::keycloak::KeycloakFormat;
+use crate::openid::keycloak::mapper::{JsonType, MappedClaim, Mapper, MapperEffect, MapperSource};
+use crate::openid::keycloak::{KeycloakExtras, KeycloakFormat};
 use crate::openid::launcher::Launcher;
 use crate::openid::mapping::{Destination, Mapping, Source};
 use crate::openid::options::{Integration, Options, SharedGroups};
@@ -152,6 +153,7 @@ fn of_options(options: &Options) -> Facts {
         prefixes: Prefixes { redirect, logout },
         has_legacy_subject,
         keycloak,
+        keycloak_extras,
     } = options;
     let no_rule = Access { everyone: true, ..Access::default() };
     let shared_groups = match shared_groups {
@@ -185,6 +187,10 @@ fn of_options(options: &Options) -> Facts {
         .with("subject", if *has_legacy_subject { "legacy_id" } else { "id" })
         .with("token_format", if keycloak.is_some() { "keycloak" } else { "standard" })
         .with_section("keycloak", keycloak.as_ref().map(of_keycloak))
+        .with_section(
+            "keycloak",
+            (*keycloak_extras != KeycloakExtras::default()).then(|| of_extras(keycloak_extras)),
+        )
 }
 
 fn of_access(access: &Access) -> Facts {
@@ -234,6 +240,55 @@ fn of_keycloak(format: &KeycloakFormat) -> Facts {
         .with_optional("groups_claim", groups_claim.as_ref())
         .with_flag("group_paths", *has_group_paths)
         .with_list("groups_in", groups_in.iter().copied().map(name_destination))
+}
+
+fn of_extras(extras: &KeycloakExtras) -> Facts {
+    let KeycloakExtras {
+        web_origins,
+        has_jwt_refresh_tokens,
+        allows_any_loopback_port,
+        has_complete_claims,
+        optional_scopes,
+        hidden_scopes,
+        scope_roles,
+        role_clients,
+        subject,
+        mappers,
+    } = extras;
+    let scope_roles =
+        scope_roles.iter().map(|(scope, roles)| (scope, Facts::default().with_list("roles", roles)));
+
+    let facts = with_named(Facts::default(), "scope_roles", scope_roles);
+    with_named(facts, "mappers", mappers.iter().map(of_mapper))
+        .with_list("web_origins", web_origins)
+        .with_flag("jwt_refresh_tokens", *has_jwt_refresh_tokens)
+        .with_flag("any_loopback_port", *allows_any_loopback_port)
+        .with_flag("complete_claims", *has_complete_claims)
+        .with_list("optional_scopes", optional_scopes)
+        .with_list("hidden_scopes", hidden_scopes)
+        .with_list("role_clients", role_clients)
+        .with_section("subject", subject.as_ref().map(of_source))
+}
+
+fn of_mapper(mapper: &Mapper) -> (&Label, Facts) {
+    let (name, facts) = match &mapper.effect {
+        MapperEffect::Audience(audience) => (audience, Facts::default().with("audience", audience)),
+        MapperEffect::Role(role) => (role, Facts::default().with("role", role)),
+        MapperEffect::Claim(MappedClaim { name, source, prefix, json_type, is_list, places }) => {
+            let facts = if let MapperSource::Common(common) = source {
+                of_source(common)
+            } else {
+                Facts::default().with_optional("from", source.name())
+            };
+            let facts = facts
+                .with_optional("prefix", prefix.as_ref())
+                .with_optional("type", json_type.map(JsonType::name))
+                .with_flag("list", *is_list)
+                .with_list("in", places.iter().map(|place| place.name()));
+            (name, facts)
+        }
+    };
+    (name, facts.with_optional("scope", mapper.scope.as_ref()))
 }
 
 fn of_saml(saml: &Saml) -> Facts {

@@ -12,6 +12,7 @@ use super::{
 };
 use crate::Rejection;
 use crate::mail::text::TextKind;
+use crate::openid::keycloak::mapper::{ClaimPlace, JsonType};
 use crate::operator::Rights;
 use crate::restore::ApiKeys;
 
@@ -127,6 +128,11 @@ fn access_lines(text: &mut String) {
     variants_of("ConfigurationCommand", &[configuration::command(), configuration::count_guesses()], text);
     variants_of("Object", &configuration::objects(), text);
     variants_of("KeycloakSetting", &migration::keycloak_settings(), text);
+    variants_of("ExtraSetting", &migration::extra_settings(), text);
+    variants_of("MapperEffect", &migration::mapper_effects(), text);
+    variants_of("MapperSource", &migration::mapper_sources(), text);
+    variants_of("JsonType", &JsonType::ALL, text);
+    variants_of("ClaimPlace", &ClaimPlace::ALL, text);
     one("ImportedClient", &migration::imported_client(), text);
     variants_of("Assurance", &crate::openid::assurance::Assurance::ALL, text);
     variants_of("SamlCommand", &saml::commands(), text);

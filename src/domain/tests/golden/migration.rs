@@ -3,8 +3,11 @@
 use super::samples::{label, name};
 use crate::openid::client::{ClientId, ClientType, NewClient};
 use crate::openid::imported::{ImportMark, ImportedClient, ImportedService};
-use crate::openid::keycloak::{KeycloakFormat, KeycloakSetting};
-use crate::openid::mapping::Destination;
+use crate::openid::keycloak::mapper::{
+    ClaimPlace, JsonType, MappedClaim, Mapper, MapperEffect, MapperSource,
+};
+use crate::openid::keycloak::{ExtraSetting, KeycloakExtras, KeycloakFormat, KeycloakSetting};
+use crate::openid::mapping::{Destination, Source};
 use crate::openid::options::ClientOption;
 use crate::openid::prefix::Prefixes;
 use crate::openid::redirect::RedirectUri;
@@ -38,6 +41,60 @@ pub(super) fn keycloak() -> KeycloakFormat {
     }
 }
 
+pub(super) fn mapper_sources() -> Vec<MapperSource> {
+    vec![
+        MapperSource::Common(Source::Login),
+        MapperSource::Locale,
+        MapperSource::RealmRoles,
+        MapperSource::ClientRoles(Some(label())),
+        MapperSource::GroupNames,
+        MapperSource::GroupPaths,
+    ]
+}
+
+pub(super) fn mapper_effects() -> Vec<MapperEffect> {
+    let claim = MappedClaim {
+        name: label(),
+        source: MapperSource::RealmRoles,
+        prefix: Some(label()),
+        json_type: Some(JsonType::String),
+        is_list: true,
+        places: vec![ClaimPlace::Introspection],
+    };
+    vec![MapperEffect::Claim(claim), MapperEffect::Audience(label()), MapperEffect::Role(label())]
+}
+
+pub(super) fn keycloak_extras() -> KeycloakExtras {
+    KeycloakExtras {
+        web_origins: vec![label()],
+        has_jwt_refresh_tokens: true,
+        allows_any_loopback_port: false,
+        has_complete_claims: true,
+        optional_scopes: vec![label()],
+        hidden_scopes: Vec::new(),
+        scope_roles: [(label(), vec![label()])].into(),
+        role_clients: vec![label()],
+        subject: Some(Source::Login),
+        mappers: mapper_effects().into_iter().map(|effect| Mapper { scope: Some(label()), effect }).collect(),
+    }
+}
+
+pub(super) fn extra_settings() -> Vec<ExtraSetting> {
+    let extras = keycloak_extras();
+    vec![
+        ExtraSetting::WebOrigins(extras.web_origins),
+        ExtraSetting::HasJwtRefreshTokens(true),
+        ExtraSetting::AllowsAnyLoopbackPort(true),
+        ExtraSetting::HasCompleteClaims(true),
+        ExtraSetting::OptionalScopes(extras.optional_scopes),
+        ExtraSetting::HiddenScopes(vec![label()]),
+        ExtraSetting::ScopeRoles(extras.scope_roles),
+        ExtraSetting::RoleClients(extras.role_clients),
+        ExtraSetting::Subject(extras.subject),
+        ExtraSetting::Mappers(extras.mappers),
+    ]
+}
+
 pub(super) fn options() -> Vec<ClientOption> {
     vec![
         ClientOption::RedirectPrefixes(prefixes().redirect),
@@ -46,6 +103,7 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::KeycloakFormat(true),
         ClientOption::Keycloak(KeycloakSetting::ResolvesAudiences(true)),
         ClientOption::AllowsPreflights(true),
+        ClientOption::KeycloakExtra(ExtraSetting::HasCompleteClaims(true)),
     ]
 }
 

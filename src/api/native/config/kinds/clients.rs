@@ -225,11 +225,18 @@ fn update(scope: Scope<'_>, stored: &Client, new: &NewClient) -> Result<Vec<Open
         return Err(Rejection::invalid("type", &rule).into());
     }
     let mut changed = patch(&old, &view(&client, &options));
-    // A view omits this default, and a patch keeps what it omits.
+    // A view omits these defaults, and a patch keeps what it omits.
     if let Some(proxy) =
         changed.get_mut("proxy").filter(|proxy| proxy.is_object() && old_options.allows_preflights)
     {
         set(proxy, "allow_preflight", options.allows_preflights);
+    }
+    if let (Some(Value::Object(after)), Some(Value::Object(before))) =
+        (changed.get_mut("keycloak"), old.get("keycloak"))
+    {
+        for name in before.keys() {
+            after.entry(name.clone()).or_insert(Value::Null);
+        }
     }
     let settings = parse_settings(parse(&changed)?, options.integration.allows_http, scope.names())?;
     Ok(vec![OpenIdCommand::UpdateClient { client: client.id, settings }])
