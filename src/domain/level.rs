@@ -183,6 +183,8 @@ pub const RESTORED_API_KEYS: u32 = 8;
 pub const REALM_ISSUERS: u32 = 8;
 /// Mappers, optional scopes and web origins in Keycloak's token format.
 pub const KEYCLOAK_MAPPERS: u32 = 8;
+/// Imported users keep Keycloak's persistent `NameID`s.
+pub const IMPORTED_NAME_IDS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -12,6 +12,7 @@ mod groups;
 mod mappers;
 mod redirects;
 mod roles;
+mod saml;
 mod scopes;
 #[cfg(test)]
 mod tests;

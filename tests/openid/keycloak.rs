@@ -2,6 +2,7 @@
 
 mod clients;
 mod mappers;
+mod saml;
 mod subjects;
 mod tokens;
 mod users;
@@ -128,7 +129,7 @@ fn assert_has(object: &Value, members: &Value) {
 async fn an_application_signs_mara_in_with_its_old_secret_and_a_wildcard_uri() {
     let company = Company::new("").await;
     let (counts, _) = company.import(&realm()).await;
-    assert_has(&counts, &json!({"created": 4, "clients_created": 3}));
+    assert_has(&counts, &json!({"created": 4, "clients_created": 4}));
     let shop = company.application("shop", SHOP_SECRET);
     let (mut browser, tokens) = company.sign_in().await;
     let access = tokens.text("access_token");

@@ -117,7 +117,7 @@ pub(super) const SUBJECT_FROM: Field = Field::new(
     "keycloak.subject_from",
     "Subject from",
     Code("The ID"),
-    "What sub is instead of the ID: login, email or attributes.KEY.",
+    "What sub is instead of the ID: login, email or attributes.KEY. For SAML: the attribute of the imported NameID.",
 )
 .only(KEYCLOAK);
 pub(super) const WEB_ORIGINS: Field = Field::new(

@@ -177,6 +177,7 @@ fn list_tabs(
         Tab::Claims => has_tokens && kind != Kind::Proxy && level >= level::CLIENT_OPTIONS,
         Tab::Provisioning => can_provision,
         Tab::Consents => !client.grants.is_empty(),
+        Tab::Compatibility if kind == Kind::Saml => options.keycloak.is_some(),
         Tab::Tokens | Tab::Scopes | Tab::ApiAccess | Tab::Keys | Tab::Compatibility => {
             has_tokens && !fields::of_tab(*tab, kind, client, level).is_empty()
         }

@@ -138,6 +138,8 @@ impl Step<'_> {
                 mark.digests.attributes = new.digests.attributes;
             }
         }
+        // Also if nothing has changed: an earlier release has kept none.
+        self.keep_name_ids(user.id, new)?;
         self.update_memberships(mark, new, unstated)?;
         self.require_mfa(user.id, new)
     }

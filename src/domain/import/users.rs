@@ -9,6 +9,7 @@ use super::{Digests, EmailState, ImportedUser, Unstated, baseline, chosen_ids, i
 use crate::authority::permission;
 use crate::federation::identity::AddedBy;
 use crate::openid::{self, legacy_id};
+use crate::saml::imported as name_ids;
 use crate::user::{self, User, UserStatus};
 use crate::{
     Noun, Principal, Rejection, UserId, audit, factor, federation, group, language, mail, membership,
@@ -180,7 +181,22 @@ impl Step<'_> {
             return Ok(false);
         }
         user::attributes::replace(&mut self.context, user, attributes)?;
+        self.keep_name_ids(user, new)?;
         Ok(true)
+    }
+
+    /// Requires the right to set the user's attributes.
+    pub(super) fn keep_name_ids(&mut self, id: UserId, new: &ImportedUser) -> Result<(), Rejection> {
+        let Some(attributes) = new.attributes.as_ref().filter(|all| name_ids::may_be_in(all)) else {
+            return Ok(());
+        };
+        let is_allowed = recoverable(user::attributes::may_set(&self.me()?, id))?.is_ok();
+        if is_allowed && !name_ids::keep(&mut self.context, id, attributes)? {
+            let rule = "a persistent NameID is not valid or identifies somebody else";
+            let left_out: Result<(), Rejection> = Err(Rejection::invalid("attributes", rule));
+            self.or_report(new.login(), (Part::Attributes, "NameID"), left_out);
+        }
+        Ok(())
     }
 
     /// Whoever adds an identity can sign in as its user.

@@ -43,7 +43,7 @@ use crate::level::{
     HOSTED_FLOWS, IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING,
     OPENID, RESOURCE_GUARDS, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
-use crate::level::{DIRECTORY_IMPORTS, LATIN_NAMES};
+use crate::level::{DIRECTORY_IMPORTS, IMPORTED_NAME_IDS, LATIN_NAMES};
 use crate::level::{END_DATES, GUARDS, IMPORT_REVOCATIONS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
 use crate::level::{EVIDENCE, LASTING_USES, OFFBOARDING};
 use crate::level::{INVITATION_END_DATES, KEPT_END_DATES, OPERATOR_GRANTORS, REVOKED_MIGRATIONS, TOMBSTONES};
@@ -297,6 +297,8 @@ tables! {
     LEGACY_ID: String = 0x4c, since IMPORTS, restore FromBackup, times none;
     /// By legacy ID.
     LEGACY_ID_USER: UserId = 0x4d, since IMPORTS, restore FromBackup, times none;
+    /// By `u`, user id, entity ID: a persistent `NameID`. By `v`, that value in lowercase: the id of its user.
+    IMPORTED_NAME_ID: String = 0x7f, since IMPORTED_NAME_IDS, restore FromBackup, times none;
     /// By role: its name at the source of an import.
     SOURCE_ROLE: String = 0x4e, since IMPORTS, restore FromBackup, times none;
     /// By key id: a pepper or a signer key of imported password hashes.

@@ -52,7 +52,7 @@ pub enum Binding {
 /// What identifies the user. New variants go at the end.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NameIdFormat {
-    /// The same as the claim `sub`.
+    /// The imported value, else the legacy ID or the ID.
     #[default]
     Persistent,
     Email,

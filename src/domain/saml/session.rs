@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::application::{self, NameIdFormat};
+use super::imported;
 use crate::openid::client::{self, ClientId};
 use crate::openid::redirect::RedirectUri;
 use crate::openid::session::{self as client_session, Redemption};
@@ -84,7 +85,10 @@ impl NameId {
         let is_claimed = email::is_claimed(rows, account, &user)?;
         let email = user.email.filter(|_| !is_claimed).map(String::from);
         let value = match format {
-            NameIdFormat::Persistent => Some(legacy_id::subject(rows, account, client, principal)?),
+            NameIdFormat::Persistent => {
+                let subject = legacy_id::subject(rows, account, client, principal)?;
+                Some(imported::find(rows, account, client, *id)?.unwrap_or(subject))
+            }
             NameIdFormat::Email => email,
             NameIdFormat::Unspecified => {
                 user.name.map(String::from).or(email).or_else(|| Some(principal.id()))

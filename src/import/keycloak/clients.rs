@@ -17,8 +17,8 @@ use crate::{Client, Error, Item, Secret, text};
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Record {
-    client_id: Option<String>,
+pub(super) struct Record {
+    pub(super) client_id: Option<String>,
     name: Option<String>,
     protocol: Option<String>,
     #[serde(deserialize_with = "lenient_flag")]
@@ -49,13 +49,13 @@ struct Record {
     #[serde(deserialize_with = "or_default")]
     optional_client_scopes: Vec<String>,
     #[serde(deserialize_with = "or_default")]
-    redirect_uris: Vec<String>,
+    pub(super) redirect_uris: Vec<String>,
     #[serde(deserialize_with = "or_default")]
     web_origins: Vec<String>,
     #[serde(deserialize_with = "or_default")]
     protocol_mappers: Vec<Mapper>,
     #[serde(deserialize_with = "or_default")]
-    attributes: Settings,
+    pub(super) attributes: Settings,
 }
 
 /// One client while it is converted.
@@ -90,14 +90,6 @@ pub(super) fn read(
             continue;
         }
         super::unread::check_client(json, id, out)?;
-        if record.protocol.as_deref().is_some_and(|protocol| protocol != "openid-connect") {
-            let detail = "Only OpenID Connect clients are imported. Create a SAML application for this one, from its metadata.";
-            out.skip(position, "protocol_not_supported", id, detail)?;
-            continue;
-        }
-        if std::mem::take(&mut is_first) {
-            report_common_differences(realm, out)?;
-        }
         let wanted = Wanted {
             id,
             default_scopes: record.default_client_scopes.as_deref(),
@@ -105,6 +97,25 @@ pub(super) fn read(
             mappers: &record.protocol_mappers,
             has_full_scope: record.full_scope_allowed != Some(false),
         };
+        if record.protocol.as_deref() == Some("saml") && !out.options.is_upgrading {
+            super::saml::read(
+                json,
+                &record,
+                scopes.of_saml(json, &wanted, roles)?,
+                flows.of_client(json),
+                out,
+            )?;
+            continue;
+        }
+        if record.protocol.as_deref().is_some_and(|protocol| protocol != "openid-connect") {
+            let detail =
+                "Only OpenID Connect clients are imported, and SAML clients once all nodes are upgraded.";
+            out.skip(position, "protocol_not_supported", id, detail)?;
+            continue;
+        }
+        if std::mem::take(&mut is_first) {
+            report_common_differences(realm, out)?;
+        }
         let mut format = scopes.format(json, &wanted, roles)?;
         format.add_origins(&record.web_origins);
         if let Some(extras) = &mut format.extras {
@@ -143,6 +154,16 @@ fn is_uuid(text: &str) -> bool {
 }
 
 impl Record {
+    /// The members that do not depend on the protocol.
+    pub(super) fn build_saml_body(&self, entity: &str) -> Map<String, Value> {
+        let mut draft = Draft::new(self, entity);
+        draft.set("type", "confidential");
+        if self.is_api() || self.standard_flow_enabled == Some(false) {
+            draft.set("enabled", false);
+        }
+        draft.body
+    }
+
     fn is_public(&self) -> bool {
         self.public_client == Some(true) && !self.is_api()
     }
@@ -152,7 +173,7 @@ impl Record {
         self.bearer_only == Some(true)
     }
 
-    fn root(&self) -> &str {
+    pub(super) fn root(&self) -> &str {
         self.root_url.as_deref().unwrap_or_default().trim()
     }
 }

@@ -14,7 +14,7 @@ pub(super) struct Format {
     audiences: Vec<String>,
     pub(super) resolve_audiences: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
-    roles: Option<Vec<String>>,
+    pub(super) roles: Option<Vec<String>>,
     #[serde(flatten)]
     pub(super) groups: Option<GroupsClaim>,
     /// `None` while the cluster is upgraded.

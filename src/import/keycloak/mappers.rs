@@ -14,7 +14,7 @@ pub(super) struct Mapper {
     #[serde(rename = "protocolMapper")]
     kind: Option<String>,
     #[serde(deserialize_with = "or_default")]
-    config: Settings,
+    pub(super) config: Settings,
 }
 
 /// The client scope that has a mapper. The default stands for the client itself.
@@ -80,7 +80,7 @@ impl Mapper {
             && (claim.contains("_access") || self.list_places().starts_with(&["id_token", "userinfo"]))
     }
 
-    fn kind(&self) -> &str {
+    pub(super) fn kind(&self) -> &str {
         self.kind.as_deref().unwrap_or_default()
     }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
+use serde_json::{Map, Value, json};
 
 use super::format::{Extras, Format, MAX_ROLES, UPGRADING, is_label, push};
 use super::mappers::{BUILT_IN_CLAIMS, Mapper, Within};
@@ -52,6 +53,14 @@ pub(super) struct Wanted<'c> {
     pub(super) optional_scopes: &'c [String],
     pub(super) mappers: &'c [Mapper],
     pub(super) has_full_scope: bool,
+}
+
+/// What a SAML client has of its own and through its default scopes.
+pub(super) struct SamlScopes<'s> {
+    pub(super) mappers: Vec<&'s Mapper>,
+    /// The member `keycloak` of the client.
+    pub(super) settings: Map<String, Value>,
+    pub(super) warnings: Vec<(&'static str, String)>,
 }
 
 /// The scopes that can be neither hidden nor limited to roles here.
@@ -125,13 +134,7 @@ impl Scopes {
         }
 
         if !client.has_full_scope {
-            let own = BTreeMap::from([(client.id.to_owned(), roles.of_client(client.id))]);
-            let own = Assigned { realm: Vec::new(), client: own };
-            let of_scopes = default_scopes.iter().filter_map(|name| self.scope_roles.get(name));
-            let mut listed = Vec::new();
-            for assigned in of_scopes.chain(self.client_roles.get(client.id)).chain([&own]) {
-                listed.extend(roles.resolve(at, assigned)?.roles);
-            }
+            let listed = self.list_roles_in_scope(at, client, default_scopes, roles)?;
             format.limit_roles(listed, client.id);
         } else if format.resolve_audiences && roles.has_client("account") {
             // Every user has roles of Keycloak's client `account`, and many APIs expect that audience.
@@ -140,6 +143,65 @@ impl Scopes {
             }
         }
         Ok(format)
+    }
+
+    pub(super) fn of_saml<'s>(
+        &'s self,
+        at: Json<'_>,
+        client: &Wanted<'s>,
+        roles: &mut Roles,
+    ) -> Result<SamlScopes<'s>, Error> {
+        roles.spend(at, self.role_clients.iter().map(String::len).sum())?;
+        let usual = ["role_list".to_owned()];
+        let default_scopes = client.default_scopes.unwrap_or(&usual);
+        let mut format = Format::new(None);
+
+        let mut mappers: Vec<&Mapper> = client.mappers.iter().collect();
+        for name in default_scopes {
+            let Some(scope) = self.by_name.get(name).filter(|_| !self.scope_roles.contains_key(name)) else {
+                let name = text::shorten(name);
+                let detail = format!(
+                    "The client scope `{name}` is left out: it requires a role, or is not in the file."
+                );
+                format.warnings.push(("scope_left_out", detail));
+                continue;
+            };
+            roles.spend(at, scope.protocol_mappers.len() * 100)?;
+            mappers.extend(&scope.protocol_mappers);
+        }
+        for mapper in &mappers {
+            if let Some(key) = mapper.attribute().filter(|key| self.group_attributes.contains(*key)) {
+                let name = mapper.config.text("attribute.name").unwrap_or(key);
+                format.report_difference(name, "lacks the values that users inherit from groups");
+            }
+        }
+
+        if !client.has_full_scope {
+            // The client has another ID here, so its own roles need entries too.
+            format.limit_roles(self.list_roles_in_scope(at, client, default_scopes, roles)?, "");
+        }
+        let mut settings = Map::new();
+        settings.insert("roles".to_owned(), json!(format.roles));
+        settings.insert("role_clients".to_owned(), json!(self.role_clients));
+        settings.insert("complete_claims".to_owned(), Value::Bool(true));
+        Ok(SamlScopes { mappers, settings, warnings: format.warnings })
+    }
+
+    fn list_roles_in_scope(
+        &self,
+        at: Json<'_>,
+        client: &Wanted<'_>,
+        default_scopes: &[String],
+        roles: &mut Roles,
+    ) -> Result<Vec<String>, Error> {
+        let own = BTreeMap::from([(client.id.to_owned(), roles.of_client(client.id))]);
+        let own = Assigned { realm: Vec::new(), client: own };
+        let of_scopes = default_scopes.iter().filter_map(|name| self.scope_roles.get(name));
+        let mut listed = Vec::new();
+        for assigned in of_scopes.chain(self.client_roles.get(client.id)).chain([&own]) {
+            listed.extend(roles.resolve(at, assigned)?.roles);
+        }
+        Ok(listed)
     }
 
     /// A user needs one of the `required` roles for the scope.

@@ -194,12 +194,62 @@ fn credentials_come_along_only_if_they_work_here() {
     );
 }
 
+fn read_saml(attributes: &Value, mapper: &str) -> (Value, Vec<String>) {
+    let client = json!({
+        "clientId": "urn:wiki", "protocol": "saml", "rootUrl": "https://wiki.example.com", "adminUrl": "/saml",
+        "redirectUris": ["/*", "/acs"], "attributes": attributes, "fullScopeAllowed": false,
+        "protocolMappers": [{"protocolMapper": mapper, "config": {"attribute.name": "Role"}}],
+    });
+    let roles = json!({"client": {"urn:wiki": [{"name": "author"}]}});
+    let read =
+        read(&json!({"realm": "demo", "users": [{"username": "ann"}], "roles": roles, "clients": [client]}));
+    (body(&read.clients[0]), read.lines)
+}
+
+#[test]
+fn a_saml_client_keeps_its_settings_but_no_private_key() {
+    let attributes = json!({
+        "saml.signing.certificate": "AAAA", "saml.signing.private.key": "PRIVATE", "saml.encrypt": "true",
+        "saml.encryption.certificate": "BBBB", "saml_name_id_format": "persistent",
+    });
+    let (body, lines) = read_saml(&attributes, "saml-role-list-mapper");
+
+    let expected = json!({
+        "entity_id": "urn:wiki", "acs_urls": ["https://wiki.example.com/saml", "https://wiki.example.com/acs"],
+        "logout_url": "https://wiki.example.com/saml", "logout_binding": "post", "sign": "response",
+        "certificates": ["AAAA"], "require_signed_requests": true, "encryption_certificate": "BBBB", "encrypt": true,
+        "name_id": "persistent", "attributes": [{"name": "Role", "from": "roles"}],
+    });
+    assert_eq!(body["saml"], expected);
+    assert_eq!(body["access"], json!({"everyone": true}));
+    assert_eq!(body["keycloak"]["roles"], json!(["urn:wiki:author"]));
+    assert!(lines.iter().any(|line| line == "redirect_left_out urn:wiki"));
+}
+
+#[test]
+fn a_saml_client_that_would_lose_a_protection_is_closed() {
+    for (name, mapper) in [
+        ("saml.client.signature", ""),
+        ("saml.encrypt", ""),
+        ("saml.onetimeuse.condition", ""),
+        ("saml.authnstatement", "saml-user-attribute-nameid-mapper"),
+        ("saml.authnstatement", "saml-role-name-mapper"),
+    ] {
+        let mut attributes = json!({"saml.client.signature": "false"});
+        attributes[name] = json!("true");
+        let (body, lines) = read_saml(&attributes, mapper);
+
+        assert_eq!(body["access"], json!({"everyone": false}), "{name} {mapper}");
+        assert!(lines.iter().any(|line| line == "protection_changed urn:wiki"));
+    }
+}
+
 #[test]
 fn clients_become_bodies_and_lines_of_the_report() {
     let mut realm = sample_with(&serde_json::from_str(APPLICATIONS).unwrap());
     realm["users"][4]["groups"] = json!(["/staff/engineering"]);
     let Read { clients, lines, .. } = read(&realm);
-    let [shop, billing, dashboard] = &clients[..] else { panic!("{clients:?}") };
+    let [shop, billing, dashboard, wiki] = &clients[..] else { panic!("{clients:?}") };
     let mapper = json!({
         "claim": "cost_center", "from": "attributes.cost_center", "type": "string", "list": false,
         "in": ["id_token", "userinfo"],
@@ -238,7 +288,7 @@ fn clients_become_bodies_and_lines_of_the_report() {
     );
     assert_eq!(codes("billing"), "issuer_changes weak_secret claims_differ");
     assert_eq!(codes("dashboard"), "issuer_changes redirect_prefix needs_pkce");
-    assert_eq!(lines.last().unwrap(), "protocol_not_supported https://wiki.example.com/saml");
+    assert_eq!(wiki.id, "wiki-example-com-saml-b0f0a4ab", "updates find the client by this ID");
 
     let only = read_files(&[("", &realm)], Some(Only::Clients)).unwrap();
     assert!(only.users.is_empty() && only.clients == clients && only.lines[0] == "role shop:orders-read");

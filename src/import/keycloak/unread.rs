@@ -31,10 +31,12 @@ pub(super) fn check_realm(realm: &Document<'_>, out: &mut Output<'_>) -> Result<
 }
 
 pub(super) fn check_client(client: Json<'_>, id: &str, out: &mut Output<'_>) -> Result<(), Error> {
-    out.check_fields(&CLIENT, id, client)?;
+    if member_text(Some(client), "protocol") == "saml" {
+        return out.check_fields(&SAML_CLIENT, id, client);
+    }
 
-    let attributes = client.get("attributes").filter(|_| member_text(Some(client), "protocol") != "saml");
-    attributes.map_or(Ok(()), |json| out.check_fields(&CLIENT_ATTRIBUTES, id, json))
+    out.check_fields(&CLIENT, id, client)?;
+    client.get("attributes").map_or(Ok(()), |json| out.check_fields(&CLIENT_ATTRIBUTES, id, json))
 }
 
 pub(super) fn is_on(value: Option<Json<'_>>) -> bool {
@@ -213,6 +215,14 @@ const CLIENT: Fields = Fields {
             authenticationFlowBindingOverrides notBefore frontchannelLogout nodeReRegistrationTimeout access",
     defaults: "surrogateAuthRequired alwaysDisplayInConsole",
     ..Fields::NONE
+};
+
+const SAML_CLIENT: Fields = Fields {
+    known: "id client* name description protocol* enabled publicClient bearerOnly consentRequired rootUrl baseUrl \
+            adminUrl secret standardFlowEnabled implicitFlowEnabled directAccessGrantsEnabled serviceAccountsEnabled \
+            fullScopeAllowed defaultClientScopes optionalClientScopes redirectUris webOrigins attributes \
+            authenticationFlowBindingOverrides notBefore frontchannelLogout nodeReRegistrationTimeout access",
+    ..CLIENT
 };
 
 const CLIENT_ATTRIBUTES: Fields = Fields {

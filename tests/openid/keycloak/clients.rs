@@ -26,7 +26,7 @@ async fn each_setting_is_kept_or_reported() {
     ]);
     realm["clients"].as_array_mut().unwrap().extend(more.as_array().unwrap().clone());
     let (counts, report) = company.import(&realm).await;
-    assert_eq!(counts["clients_created"], 6, "{report:?}");
+    assert_eq!(counts["clients_created"], 7, "{report:?}");
     for line in [
         "redirect_left_out shop",
         "redirect_prefix shop",
@@ -36,7 +36,7 @@ async fn each_setting_is_kept_or_reported() {
         "needs_pkce dashboard",
         "secret_missing masked",
         "grant_not_supported masked",
-        "protocol_not_supported https://wiki.example.com/saml",
+        "protection_changed https://wiki.example.com/saml",
         "client_id_not_allowed taken",
         "client_id_not_allowed two words",
         &format!("client_id_not_allowed {UUID}"),

@@ -8,7 +8,7 @@ from typing import Any
 
 from applications import Client
 from recording import EXPORT
-from wire import ISSUER, LDAP_URL, ORIGIN, WORK, Json, call, send
+from wire import ISSUER, LDAP_URL, ORIGIN, WORK, Json, call
 
 
 class Account:
@@ -31,9 +31,6 @@ class Account:
         return call("GET", f"{ORIGIN}/oidc/{self.id}/.well-known/openid-configuration")["issuer"]
 
     def find_sso_url(self, client: Client) -> str | None:
-        if send("GET", f"{ISSUER}/protocol/saml/descriptor").status == 200:
-            return f"{ISSUER}/protocol/saml"
-
         for imported in self.call("GET", "/clients?limit=100")["items"]:
             if (imported.get("saml") or {}).get("entity_id") == client.id:
                 return self.call("GET", f"/clients/{imported['id']}/saml")["sso_url"]

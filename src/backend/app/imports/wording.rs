@@ -79,6 +79,7 @@ pub fn reason(reason: &Reason) -> String {
             let what = match part {
                 Part::Role => format!("The role `{name}` is left out"),
                 Part::Group => format!("The group `{name}` is left out"),
+                Part::Attributes if !name.is_empty() => format!("A {name} is left out"),
                 Part::Attributes => "The attributes are left out".to_owned(),
                 Part::Identity => format!("The identity at `{name}` is left out"),
                 Part::Factor => "An authenticator app is left out".to_owned(),

@@ -2,6 +2,7 @@
 
 mod mappers;
 mod roles;
+mod saml;
 mod subject;
 
 use conclave_cluster::state::View;

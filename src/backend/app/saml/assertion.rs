@@ -63,7 +63,7 @@ impl ServiceProvider {
         let mut attributes = Vec::new();
         for entry in &self.settings.attributes {
             if entry.if_group.is_none_or(|id| groups.contains(id)) {
-                let value = subject.value(&self.client.id, &entry.source, Some(&amr))?;
+                let value = subject.saml_value(&self.client.id, &entry.source, Some(&amr))?;
                 attributes.push(Attribute::new(entry.name.as_str(), value.into_iter().flat_map(texts)));
             }
         }

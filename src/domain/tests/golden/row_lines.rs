@@ -192,6 +192,7 @@ pub(super) fn lines(text: &mut String) {
         IMPORTED_CLIENT(b"id") = migration::mark();
         LEGACY_ID(b"id") = "auth0|42".to_owned();
         LEGACY_ID_USER(b"auth0|42") = sample::user();
+        IMPORTED_NAME_ID(b"id") = "G-42".to_owned();
         SOURCE_ROLE(b"name") = "Release Manager".to_owned();
         INVITATION_GROUPS(b"serial") = vec![sample::group()];
         INVITATION_PROFILE(b"serial") = mails::profile();

@@ -1,0 +1,98 @@
+//! The persistent `NameID`s that users had in Keycloak, which keeps them in attributes.
+//!
+//! # Why a sign-in does not read the attribute
+//! Whoever writes attributes could then become anybody in the application. So only an import copies them here, and a value
+//! belongs to its first user for good, like a legacy ID.
+
+use crate::openid::client::ClientId;
+use crate::openid::mapping::Source;
+use crate::openid::{keycloak, legacy_id};
+use crate::rows::tables;
+use crate::user::attributes::Attributes;
+use crate::{AccountId, Context, Principal, Read, Rejection, UserId, level};
+
+/// An entity ID follows, or `*` for all applications.
+const PREFIX: &str = "saml.persistent.name.id.for.";
+
+/// The value of the attribute that the client's `keycloak.subject_from` names, as it was imported.
+pub(super) fn find(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+    user: UserId,
+) -> Result<Option<String>, Rejection> {
+    let Some(Source::Attribute(key)) = keycloak::extras_of(rows, account, client)?.subject else {
+        return Ok(None);
+    };
+    let Some(entity) = key.as_str().strip_prefix(PREFIX) else { return Ok(None) };
+
+    let own = read(rows, account, &value_key(user, entity))?;
+    if own.is_some() { Ok(own) } else { read(rows, account, &value_key(user, "*")) }
+}
+
+pub(crate) fn is_taken(rows: &dyn Read, account: AccountId, text: &str) -> bool {
+    tables::IMPORTED_NAME_ID.has(rows, account, &owner_key(text))
+}
+
+pub(crate) fn may_be_in(attributes: &Attributes) -> bool {
+    attributes.as_str().contains(PREFIX)
+}
+
+/// Returns false if a value is left out, because it is invalid or identifies somebody else.
+pub(crate) fn keep(
+    context: &mut Context<'_>,
+    user: UserId,
+    attributes: &Attributes,
+) -> Result<bool, Rejection> {
+    if context.level < level::IMPORTED_NAME_IDS || !may_be_in(attributes) {
+        return Ok(true);
+    }
+
+    let mut has_all = true;
+    for (key, json) in attributes.members() {
+        if let Some(entity) = key.strip_prefix(PREFIX) {
+            has_all &= keep_value(context, user, entity, json)?;
+        }
+    }
+    Ok(has_all)
+}
+
+fn keep_value(context: &mut Context<'_>, user: UserId, entity: &str, json: &str) -> Result<bool, Rejection> {
+    let text = json.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).unwrap_or_default();
+    if !legacy_id::is_valid(text) || text.contains('\\') || !legacy_id::is_valid(entity) {
+        return Ok(false);
+    }
+
+    let account = context.account;
+    let key = value_key(user, entity);
+    if read(context.rows, account, &key)?.as_deref() == Some(text) {
+        return Ok(true);
+    }
+
+    let id = Principal::User(user).id();
+    let is_own = text == id
+        || legacy_id::user_of(context.rows, account, text)? == Some(user)
+        || read(context.rows, account, &owner_key(text))?.as_ref() == Some(&id);
+    if !is_own && legacy_id::is_taken(context.rows, account, text) {
+        return Ok(false);
+    }
+
+    if !is_own {
+        tables::IMPORTED_NAME_ID.put(context.rows, account, &owner_key(text), &id)?;
+    }
+    tables::IMPORTED_NAME_ID.put(context.rows, account, &key, &text.to_owned())?;
+    Ok(true)
+}
+
+fn read(rows: &dyn Read, account: AccountId, key: &[u8]) -> Result<Option<String>, Rejection> {
+    Ok(tables::IMPORTED_NAME_ID.get(rows, account, key)?.map(|row| row.value))
+}
+
+fn value_key(user: UserId, entity: &str) -> Vec<u8> {
+    [b"u".as_slice(), user.uuid().as_bytes().as_slice(), entity.as_bytes()].concat()
+}
+
+/// Many applications ignore the letter case.
+fn owner_key(text: &str) -> Vec<u8> {
+    format!("v{}", text.to_ascii_lowercase()).into_bytes()
+}

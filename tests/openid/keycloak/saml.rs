@@ -1,0 +1,41 @@
+//! A SAML client moves in with its persistent `NameID`s.
+
+use serde_json::{Value, json};
+
+use super::{Company, MARA_ID, assert_has, realm};
+
+const KEY: &str = "saml.persistent.name.id.for.https://wiki.example.com/saml";
+
+async fn preview(company: &Company, user: &str) -> Value {
+    let path = format!("/clients/wiki-example-com-saml-b0f0a4ab/saml/preview?user={user}");
+    company.get(&path).await.is(200).json
+}
+
+#[tokio::test]
+async fn name_ids_stay_with_their_first_users() {
+    let company = Company::new("").await;
+    let id = |number: u8| format!("7c9e6679-7425-40de-944b-e07fc1f90ae{number}");
+    let user = |number: u8, key: &str, value: &str| json!({"id": id(number), "username": format!("user-{number}"), "enabled": true, "attributes": {key: [value]}});
+    let mut realm = realm();
+    realm["users"].as_array_mut().unwrap().extend([
+        user(1, KEY, "G-one"),
+        user(2, "saml.persistent.name.id.for.*", "G-two"),
+        user(3, KEY, "g-ONE"),
+        user(4, KEY, MARA_ID),
+    ]);
+    realm["clients"] = json!([{"clientId": "shop"}, {
+        "clientId": "https://wiki.example.com/saml", "protocol": "saml", "adminUrl": "https://wiki.example.com/acs",
+        "attributes": {"saml_name_id_format": "persistent", "saml.client.signature": "false"},
+        "protocolMappers": [{"protocolMapper": "saml-role-list-mapper", "config": {"attribute.name": "Role"}}],
+    }]);
+    realm["users"].as_array_mut().unwrap().last_mut().unwrap()["clientRoles"] =
+        json!({"shop": ["orders-read"]});
+    assert_has(&company.import(&realm).await.0, &json!({"clients_created": 2}));
+
+    company.send("PUT", &format!("/users/{}/attributes", id(4)), json!({KEY: "G-one"})).await.is(200);
+    for (number, expected) in [(1, "G-one".to_owned()), (2, "G-two".to_owned()), (3, id(3)), (4, id(4))] {
+        assert_eq!(preview(&company, &id(number)).await["name_id"], expected);
+    }
+    assert!(preview(&company, &id(4)).await["xml"].as_str().unwrap().contains(">orders-read<"));
+    assert_has(&company.import(&realm).await.0, &json!({"clients_created": 0}));
+}
