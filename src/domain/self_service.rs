@@ -9,7 +9,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{self, Caller, Me, permission};
-use crate::openid::{legacy_id, options};
+use crate::openid::{keycloak, legacy_id, options};
 use crate::rows::tables;
 use crate::user::{self, Login, User, UserChanges};
 use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, UserName, address, level, mail};
@@ -119,6 +119,7 @@ fn check_not_subject(context: &Context<'_>, name: &UserName, user: Option<UserId
         let client = tables::OPENID_CLIENT.get(context.rows, context.account, spelling.as_bytes())?;
         if owner.is_some_and(|owner| Some(owner) != user)
             || client.is_some_and(|row| row.value.acts_as.is_some())
+            || keycloak::subject::is_of_other(context.rows, context.account, &spelling, user)?
         {
             return Err(Rejection::NameTaken);
         }

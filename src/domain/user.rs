@@ -429,7 +429,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rej
     directory::users::forget(context, id)?;
     import::forget_user(context, id)?;
     deleted_logins::keep(context, &user)?;
-    release(context, &mut user);
+    release(context, &mut user)?;
     deletion::forget(context, id)?;
     if user.is_root {
         account::close(context)?;

@@ -9,9 +9,9 @@ use crate::app::Failure;
 use crate::auth::mint::Mint;
 use crate::auth::token;
 use crate::domain::openid::client::{ClientId, ClientSetting, ClientType, NewClient, level_of};
-use crate::domain::openid::imported::{ImportedClient, ImportedService};
+use crate::domain::openid::imported::{ImportedClient, ImportedService, is_service_id_taken};
+use crate::domain::openid::pattern;
 use crate::domain::openid::secret::{ClientSecretId, NewClientSecret};
-use crate::domain::openid::{legacy_id, pattern};
 use crate::domain::{AccountId, Read, Rejection, RoleName, ServiceId, UserName, level};
 use crate::http::json::parse;
 use crate::http::problem::Problem;
@@ -55,8 +55,9 @@ fn convert(
     let service_id = service_id
         .as_ref()
         .and_then(Value::as_str)
-        .filter(|text| !legacy_id::is_taken(names.rows, names.account, text))
-        .and_then(|text| uuid::Uuid::try_parse(text).ok());
+        .filter(|_| level::of(names.rows).is_ok_and(|current| current >= level::KEYCLOAK_MAPPERS))
+        .and_then(|text| uuid::Uuid::try_parse(text).ok())
+        .filter(|id| is_service_id_taken(names.rows, names.account, ServiceId::new(*id)) == Ok(false));
     let request: ClientRequest = parse(Value::Object(body).to_string().as_bytes())?;
     if request.federated_credentials.is_some() {
         return Err(Rejection::invalid("federated_credentials", "an import creates none").into());

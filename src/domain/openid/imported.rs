@@ -2,15 +2,18 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::OpenIdCommand;
 use super::client::{self, ClientId, ClientSetting, NewClient};
 use super::options::ClientOption;
 use super::revocation::ListedReview;
 use super::secret::ClientSecretId;
+use super::{OpenIdCommand, keycloak, legacy_id};
 use crate::authority::{Me, permission};
 use crate::rows::tables;
 use crate::rule::Rule;
-use crate::{AccountId, Action, Context, Read, Rejection, Reply, RoleName, ServiceId, UserName, service};
+use crate::{
+    AccountId, Action, Context, Principal, Read, Rejection, Reply, RoleName, ServiceId, UserName, level,
+    operator, service,
+};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportedClient {
@@ -49,6 +52,14 @@ pub fn weak_secret(
     Ok(mark.and_then(|row| row.value.weak_secret))
 }
 
+/// The ID is the `sub` of client credentials. An operator's rights outlive a restore from before its service account existed.
+pub fn is_service_id_taken(rows: &dyn Read, account: AccountId, id: ServiceId) -> Result<bool, Rejection> {
+    let text = id.uuid().to_string();
+    Ok(legacy_id::is_taken(rows, account, &text)
+        || keycloak::subject::is_of_other(rows, account, &text, None)?
+        || operator::rights(rows, account, &Principal::Service(id))?.is_some())
+}
+
 /// Requires what creating the client and its service account by hand requires, except `*` for prefixes.
 pub(crate) fn authorize(me: &Me<'_>, imported: &ImportedClient) -> Result<(), Rejection> {
     let mut new = imported.client.clone();
@@ -72,6 +83,12 @@ pub(crate) fn create(context: &mut Context<'_>, imported: &ImportedClient) -> Re
         return Ok(Reply::Changed(false));
     }
     if let Some(ImportedService { id, name, roles }) = &imported.service {
+        // The node that chose the ID has not seen the users of the same import.
+        if context.level >= level::KEYCLOAK_MAPPERS
+            && is_service_id_taken(context.rows, context.account, *id)?
+        {
+            return Err(Rejection::IdTaken);
+        }
         service::create_without_key(context, *id, name, roles, None)?;
         new.settings.push(ClientSetting::ActsAs(Some(*id)));
     }

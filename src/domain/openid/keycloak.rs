@@ -5,6 +5,7 @@
 
 mod extras;
 pub mod mapper;
+pub mod subject;
 
 use std::collections::BTreeSet;
 

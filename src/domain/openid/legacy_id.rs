@@ -7,6 +7,7 @@
 use uuid::Uuid;
 
 use super::client::ClientId;
+use super::keycloak;
 use super::resource::{self, ResourceOwner};
 use crate::rows::tables;
 use crate::{AccountId, Context, Label, Principal, Read, Rejection, UserId};
@@ -96,10 +97,13 @@ pub(super) fn check_client(context: &Context<'_>, id: &ClientId) -> Result<(), R
     if tables::LEGACY_ID_USER.has(context.rows, context.account, &key(id.as_str())) {
         return Err(Rejection::invalid("id", "a client ID must not be the legacy ID of a user"));
     }
+    if keycloak::subject::is_of_other(context.rows, context.account, id.as_str(), None)? {
+        return Err(Rejection::invalid("id", "a client ID must not be the `sub` of a user"));
+    }
     Ok(())
 }
 
 /// Applications that parse a UUID take all its spellings for the same.
-fn key(text: &str) -> Vec<u8> {
+pub(super) fn key(text: &str) -> Vec<u8> {
     Uuid::try_parse(text).map_or_else(|_| text.to_owned(), |id| id.to_string()).into_bytes()
 }

@@ -325,7 +325,8 @@ pub fn trusts_names(rows: &dyn Read, account: AccountId) -> bool {
         || proxy::is_used(rows, account)
         || ldap::is_used(rows, account)
         || provisioning::is_used(rows, account)
-        || tables::CLIENT_NAME_SUBJECT.count(rows, account, &[], 1) > 0
+        || keycloak::subject::list_sources(rows, account)
+            .is_ok_and(|all| all.contains(&mapping::Source::Login))
 }
 
 pub fn integration(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Integration, Rejection> {
@@ -538,13 +539,12 @@ pub(super) fn store(
         keycloak_extras,
     } = options;
     saml::store(context, client, saml.as_ref())?;
+    keycloak::subject::set_source(context, client, keycloak_extras.subject.as_ref())?;
     let (rows, account, key) = (&mut *context.rows, context.account, client.as_str().as_bytes());
     tables::CLIENT_PREFIXES.set(rows, account, key, unless_default(prefixes))?;
     tables::CLIENT_LEGACY_SUBJECT.set(rows, account, key, has_legacy_subject.then_some(&()))?;
     tables::CLIENT_KEYCLOAK.set(rows, account, key, keycloak.as_ref())?;
     tables::CLIENT_KEYCLOAK_EXTRAS.set(rows, account, key, unless_default(keycloak_extras))?;
-    let has_name_subject = keycloak_extras.subject == Some(mapping::Source::Login);
-    tables::CLIENT_NAME_SUBJECT.set(rows, account, key, has_name_subject.then_some(&()))?;
     tables::CLIENT_ACCESS.set(rows, account, key, access.as_ref())?;
     tables::CLIENT_SHARED_GROUPS.set(rows, account, key, shared_groups.as_ref())?;
     tables::CLIENT_LAUNCHER.set(rows, account, key, unless_default(launcher))?;

@@ -10,6 +10,7 @@ mod optimistic;
 mod revocations;
 mod saml;
 mod session_limits;
+mod subjects;
 mod tokens;
 
 use uuid::Uuid;

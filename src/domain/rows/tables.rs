@@ -289,8 +289,10 @@ tables! {
     CLIENT_KEYCLOAK: KeycloakFormat = 0x4a, since IMPORTS, restore FromBackup, times none;
     /// By client id.
     CLIENT_KEYCLOAK_EXTRAS: KeycloakExtras = 0xaf, since KEYCLOAK_MAPPERS, restore FromBackup, times none;
-    /// By client id: the clients whose `sub` is the username.
-    CLIENT_NAME_SUBJECT: () = 0xd4, since KEYCLOAK_MAPPERS, restore FromBackup, times none;
+    /// By client id: what the client has as `sub` instead of the ID.
+    CLIENT_SUBJECT: crate::openid::mapping::Source = 0xd4, since KEYCLOAK_MAPPERS, restore FromBackup, times none;
+    /// By the hash of a mapped `sub`. `None` if several users had it.
+    SUBJECT_OWNER: Option<UserId> = 0xad, since KEYCLOAK_MAPPERS, restore FromBackup, times none;
     /// By client id.
     IMPORTED_CLIENT: ImportMark = 0x4b, since IMPORTS, restore FromBackup, times none;
     /// By user id.

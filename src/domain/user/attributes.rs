@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
+use crate::openid::keycloak::subject;
 use crate::rows::tables;
 use crate::{AccountId, Context, Read, Rejection, Reply, Stored, UserId, directory};
 
@@ -140,6 +141,7 @@ pub(crate) fn replace(
     if attributes.is_empty() && !tables::USER_ATTRIBUTES.has(context.rows, context.account, key) {
         return Ok(());
     }
+    subject::reserve_attributes(context, user, attributes)?;
     tables::USER_ATTRIBUTES.put(context.rows, context.account, key, attributes)
 }
 

@@ -2,6 +2,7 @@
 //! user in the whole cluster.
 
 use super::User;
+use crate::openid::keycloak::subject;
 use crate::rows::{Table, tables};
 use crate::{Context, Email, Rejection, UserId, UserName, level};
 
@@ -61,6 +62,7 @@ fn move_index(
         index.put(context.rows, context.account, new.as_bytes(), &user)?;
     }
     if let Some(old) = old {
+        subject::reserve_login(context, user, &old)?;
         index.delete(context.rows, context.account, old.as_bytes());
     }
     Ok(())
@@ -68,11 +70,13 @@ fn move_index(
 
 /// Releases the names of a deleted user. The row keeps no personal data, except for a root user, who may return when the
 /// account is reopened.
-pub(super) fn release(context: &mut Context<'_>, user: &mut User) {
+pub(super) fn release(context: &mut Context<'_>, user: &mut User) -> Result<(), Rejection> {
     if let Some(name) = &user.name {
+        subject::reserve_login(context, user.id, name.as_str())?;
         tables::USER_NAME.delete(context.rows, context.account, name.folded().as_bytes());
     }
     if let Some(email) = &user.email {
+        subject::reserve_login(context, user.id, email.as_str())?;
         tables::USER_EMAIL.delete(context.rows, context.account, email.folded().as_bytes());
         if user.is_root {
             tables::ROOT_EMAIL.delete(context.rows, email.folded().as_bytes());
@@ -81,4 +85,5 @@ pub(super) fn release(context: &mut Context<'_>, user: &mut User) {
     if !user.is_root && context.level >= level::CONSOLE {
         (user.name, user.email, user.first_name, user.last_name) = (None, None, None, None);
     }
+    Ok(())
 }

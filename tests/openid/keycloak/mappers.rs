@@ -105,6 +105,19 @@ async fn a_mapped_subject_never_identifies_another_user() {
 }
 
 #[tokio::test]
+async fn a_service_account_never_gets_the_id_of_a_user_of_the_same_file() {
+    let company = Company::new("").await;
+    let mut realm = realm();
+    let users = realm["users"].as_array_mut().unwrap();
+    let service = users.iter_mut().find(|user| user["serviceAccountClientId"].is_string()).unwrap();
+    service["id"] = json!(MARA_ID);
+    company.import(&realm).await;
+
+    company.account.ask(&company.node, 0, "GET", &format!("/users/{MARA_ID}")).await.is(200);
+    company.account.ask(&company.node, 0, "GET", &format!("/service-accounts/{MARA_ID}")).await.is(404);
+}
+
+#[tokio::test]
 async fn mappers_keep_the_reserved_claims_and_the_size_of_tokens() {
     let company = Company::new("").await;
     company.import(&realm()).await;

@@ -188,7 +188,8 @@ pub(super) fn lines(text: &mut String) {
         CLIENT_LEGACY_SUBJECT(b"id") = ();
         CLIENT_KEYCLOAK(b"id") = migration::keycloak();
         CLIENT_KEYCLOAK_EXTRAS(b"id") = migration::keycloak_extras();
-        CLIENT_NAME_SUBJECT(b"id") = ();
+        CLIENT_SUBJECT(b"id") = crate::openid::mapping::Source::Login;
+        SUBJECT_OWNER(b"id") = Some(sample::user());
         IMPORTED_CLIENT(b"id") = migration::mark();
         LEGACY_ID(b"id") = "auth0|42".to_owned();
         LEGACY_ID_USER(b"auth0|42") = sample::user();

@@ -5,9 +5,9 @@ use serde_json::Value;
 
 use crate::app::Failure;
 use crate::app::openid::mapped::Subject;
+use crate::domain::Principal;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::{keycloak, legacy_id};
-use crate::domain::{Principal, user};
 
 /// The limit of `sub` (OpenID Connect Core, section 2).
 const MAX_BYTES: usize = 255;
@@ -18,7 +18,7 @@ impl Subject<'_> {
         let Self { view, account, principal } = *self;
         let id = legacy_id::subject(view, account, client, principal)?;
         let Principal::User(own) = principal else { return Ok(id) };
-        let Some(source) = keycloak::extras_of(view, account, client)?.subject else { return Ok(id) };
+        let Some(source) = keycloak::subject::source_of(view, account, client)? else { return Ok(id) };
         let text = match self.value(client, &source, None)? {
             Some(Value::String(text)) => text,
             Some(Value::Number(number)) => number.to_string(),
@@ -27,8 +27,8 @@ impl Subject<'_> {
 
         let is_usable = (1..=MAX_BYTES).contains(&text.len())
             && !text.contains(char::is_control)
-            && !legacy_id::is_taken(view, account, &text)
-            && user::find_by_login(view, account, &text)?.is_none_or(|owner| owner == *own);
+            && text.trim() == text
+            && keycloak::subject::is_own(view, account, *own, &source, &text)?;
         Ok(if is_usable { text } else { id })
     }
 }
