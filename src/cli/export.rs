@@ -7,8 +7,8 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use conclave_client::native::ExportOptions;
 use conclave_import::export::{
-    END_DATE_NOT_ENFORCED, ExportFormat, GROUPS_LEFT_OUT, PASSWORD_LEFT_OUT, RESTRICTIONS_LEFT_OUT, Received,
-    Totals, USER_LEFT_OUT,
+    ACCESS_RULE_LEFT_OUT, END_DATE_NOT_ENFORCED, ExportFormat, GROUPS_LEFT_OUT, PASSWORD_LEFT_OUT,
+    RESTRICTIONS_LEFT_OUT, Received, Totals, USER_LEFT_OUT, VALUES_LEFT_OUT,
 };
 
 use super::output::{Output, is_standard_stream};
@@ -31,9 +31,13 @@ pub(super) struct ExportArgs {
     /// For LDIF: the domain that the suffix is made of [default: example.com, for `dc=example,dc=com`].
     #[arg(long, value_name = "DOMAIN")]
     ldap_domain: Option<String>,
+    /// For Keycloak: the name of the realm. Also exports mappers, scopes and a user profile, and disables the clients that
+    /// have an access rule.
+    #[arg(long, value_name = "NAME")]
+    realm: Option<String>,
     /// Instead list the leavers and the changed credentials since the last import, to apply at the source before you go back
     /// to it: CSV for a .csv file, otherwise JSON.
-    #[arg(long, conflicts_with_all = ["format", "with_passwords", "ldap_domain"])]
+    #[arg(long, conflicts_with_all = ["format", "with_passwords", "ldap_domain", "realm"])]
     changes_since_import: bool,
     #[command(flatten)]
     remote: RemoteArgs,
@@ -44,7 +48,8 @@ pub(super) async fn run(args: &ExportArgs) -> Result<(), Failure> {
         return download_changes(args).await;
     }
 
-    let format = args.format.as_deref().and_then(ExportFormat::parse).unwrap_or_else(|| format_of(&args.out));
+    let implied = if args.realm.is_some() { ExportFormat::Keycloak } else { format_of(&args.out) };
+    let format = args.format.as_deref().and_then(ExportFormat::parse).unwrap_or(implied);
     let is_shown = is_standard_stream(&args.out) && io::stdout().is_terminal();
     if is_shown && (args.with_passwords || format == ExportFormat::Auth0) {
         return Err(
@@ -96,6 +101,22 @@ pub(super) async fn run(args: &ExportArgs) -> Result<(), Failure> {
             );
         }
     }
+    if totals.values_left_out > 0 {
+        let records = counted(totals.values_left_out as u64, "record");
+        let _ = writeln!(
+            stderr,
+            "! Changed or left out: values of {records}. Search the file for {VALUES_LEFT_OUT}."
+        );
+    }
+    if totals.access_rules_left_out > 0 {
+        let clients = counted(totals.access_rules_left_out as u64, "client");
+        let result =
+            if args.realm.is_some() { "are disabled" } else { "admit everybody, unless you pass --realm" };
+        let _ = writeln!(
+            stderr,
+            "! Left out: the access rule of {clients}. Such clients {result}. Search the file for {ACCESS_RULE_LEFT_OUT}."
+        );
+    }
     if args.with_passwords {
         let _ = writeln!(stderr, "{WITHOUT_POLICIES}");
     }
@@ -134,6 +155,7 @@ async fn download(
     let mut options = ExportOptions::default();
     options.format = Some(format.name().to_owned());
     options.passwords = args.with_passwords;
+    options.realm.clone_from(&args.realm);
     options.ldap_domain.clone_from(&args.ldap_domain);
     let options = &options;
     let mut export = remote.call(|account| async move { account.export(options).await }).await?;

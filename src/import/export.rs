@@ -8,13 +8,16 @@
 
 pub(crate) mod auth0;
 pub(crate) mod csv;
-mod keycloak;
-mod ldif;
+pub(crate) mod keycloak;
+pub(crate) mod ldif;
+mod limits;
 mod received;
 #[cfg(test)]
 mod round_trip;
 pub mod spreadsheet;
 mod tar;
+#[cfg(test)]
+mod target_tests;
 #[cfg(test)]
 mod tests;
 
@@ -24,6 +27,7 @@ use serde::Serialize;
 
 use crate::hash::Hash;
 use crate::{Binding, Client, Group, HashKey, Password, Role, User};
+pub use keycloak::RealmName;
 pub use ldif::Domain;
 pub use received::{Received, Totals};
 
@@ -37,10 +41,16 @@ pub const END_DATE_NOT_ENFORCED: &str = "end_date_not_enforced";
 pub const GROUPS_LEFT_OUT: &str = "temporary_groups_left_out";
 /// Has [`User::lost_restrictions`].
 pub const RESTRICTIONS_LEFT_OUT: &str = "restrictions_left_out";
+/// Names what the other system would reject or misread, and so is shortened, renamed or left out.
+pub const VALUES_LEFT_OUT: &str = "values_left_out";
+/// Precedes the name of a renamed group, in a `description` of LDIF. Our import reads it back.
+pub(crate) const LDIF_GROUP_NAME: &str = "values_left_out: cn ";
+/// The attribute that has it in Keycloak.
+pub(crate) const KEYCLOAK_GROUP_NAME: &str = "conclave.name";
 /// Marks a user who has MFA, in a format without a field for that.
 pub(crate) const MFA_REQUIRED: &str = "mfa_required";
 /// The attribute of a Keycloak client that admits only some users here.
-pub(crate) const ACCESS_RULE_LEFT_OUT: &str = "conclave.access.rule.left.out";
+pub const ACCESS_RULE_LEFT_OUT: &str = "conclave.access.rule.left.out";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ExportFormat {
@@ -99,12 +109,23 @@ impl ExportFormat {
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     pub format: ExportFormat,
-    /// The name of the realm, for Keycloak.
+    /// The slug or ID.
     pub account: String,
+    /// For Keycloak. It also adds mappers, scopes and a user profile, and disables the clients that lose an access rule.
+    pub realm: Option<RealmName>,
+    /// LDIF can name a group as a member before its entry, so it must know all of them first.
+    pub group_names: Vec<String>,
     pub with_passwords: bool,
     /// Whether a user or a membership may have an end date that is still to come.
     pub has_end_dates: bool,
     pub ldap_domain: Domain,
+}
+
+impl Settings {
+    /// The name of the file, and of the realm.
+    pub fn name(&self) -> &str {
+        self.realm.as_ref().map_or(self.account.as_str(), |realm| realm.0.as_str())
+    }
 }
 
 /// One thing to write. Entries come in the order of the variants, except that members follow their group.
@@ -187,7 +208,7 @@ impl Writer {
             ExportFormat::Keycloak => Box::new(keycloak::Realm::new(settings)),
             ExportFormat::Auth0 => Box::new(auth0::Archive::default()),
             ExportFormat::Csv => Box::new(csv::Table::begin(&mut out)),
-            ExportFormat::Ldif => Box::new(ldif::Directory::begin(&settings.ldap_domain, &mut out)),
+            ExportFormat::Ldif => Box::new(ldif::Directory::begin(settings, &mut out)),
         };
         Self { layout, out }
     }

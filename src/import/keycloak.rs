@@ -211,7 +211,7 @@ fn or_default<'de, D: Deserializer<'de>, T: Default + Deserialize<'de>>(input: D
 }
 
 /// Whether Keycloak creates this client itself. `master` has one more for each realm.
-fn is_own_client(realm: &str, id: &str) -> bool {
+pub(crate) fn is_own_client(realm: &str, id: &str) -> bool {
     const OWN: [&str; 7] = [
         "account",
         "account-console",

@@ -1,7 +1,7 @@
 //! Exports the users of an account as a file.
 
 use conclave_cluster::state::View;
-use conclave_import::export::{Domain, ExportFormat, Settings};
+use conclave_import::export::{Domain, ExportFormat, RealmName, Settings};
 use serde::Deserialize;
 use utoipa::IntoParams;
 use warp::http::StatusCode;
@@ -48,6 +48,9 @@ pub struct ExportQuery {
     pub passwords: Option<bool>,
     /// For `ldif`: the domain that the suffix is made of. Default: `example.com`, for `dc=example,dc=com`.
     pub ldap_domain: Option<String>,
+    /// For `keycloak`: the name of the realm. Also exports mappers, scopes and a user profile, and disables the clients that
+    /// have an access rule.
+    pub realm: Option<String>,
     /// Instead lists the leavers and the changed credentials since the last import, to apply at the source before going
     /// back to it. `format` is then `json` (the default) or `csv`.
     pub changes_since_import: Option<bool>,
@@ -88,7 +91,7 @@ pub async fn download(
     let settings =
         query.settings(caller, rows).map_err(|rejection| ExportError::Invalid(rejection.into()))?;
     let format = settings.format;
-    let name = format!("attachment; filename=\"{}\"", format.file_name(&settings.account));
+    let name = format!("attachment; filename=\"{}\"", format.file_name(settings.name()));
     let name = HeaderValue::from_str(&name).map_err(|_| ExportError::Invalid(Problem::internal()))?;
     let reading = begin_long_read(&api.app, caller).map_err(ExportError::Invalid)?;
     let export =
@@ -150,11 +153,24 @@ impl ExportQuery {
         let ldap_domain = self.ldap_domain.as_deref().map_or_else(|| Some(Domain::default()), Domain::parse);
         let ldap_domain = ldap_domain
             .ok_or_else(|| Rejection::invalid("ldap_domain", "must be a domain name, such as example.com"))?;
+
+        let realm = self.realm.as_deref().and_then(RealmName::parse);
+        let is_keycloak = format == ExportFormat::Keycloak;
+        if self.realm.is_some() && !is_keycloak {
+            return Err(Rejection::invalid("realm", "requires the format `keycloak`"));
+        }
+        if self.realm.is_some() && realm.is_none() {
+            let rule = "must be up to 200 letters, digits and `-_.`, begin with a letter or digit, and not be `master`";
+            return Err(Rejection::invalid("realm", rule));
+        }
+
         let slug = slug::of(rows, caller.account())?;
+        let slug = slug.filter(|slug| !is_keycloak || RealmName::parse(slug.as_str()).is_some());
         let account = slug.map_or_else(|| caller.account().to_string(), |slug| slug.as_str().to_owned());
         Ok(Settings {
             format,
             account,
+            realm,
             with_passwords: self.passwords.unwrap_or_default(),
             ldap_domain,
             ..Settings::default()

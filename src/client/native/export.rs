@@ -22,6 +22,9 @@ pub struct ExportOptions {
     pub passwords: bool,
     /// For `ldif`: the domain that the suffix is made of.
     pub ldap_domain: Option<String>,
+    /// For `keycloak`: the name of the realm. Also exports mappers, scopes and a user profile, and disables the clients that
+    /// have an access rule.
+    pub realm: Option<String>,
     /// Instead lists the leavers and the changed credentials since the last import. `format` is then `json` or `csv`.
     pub changes_since_import: bool,
 }
@@ -48,6 +51,7 @@ impl Account {
             .query("format", options.format.as_ref())
             .query("changes_since_import", options.changes_since_import.then_some(true))
             .query("passwords", options.passwords.then_some(true))
+            .query("realm", options.realm.as_ref())
             .query("ldap_domain", options.ldap_domain.as_ref());
         self.start_export(target).await
     }

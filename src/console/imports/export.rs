@@ -27,6 +27,7 @@ struct ExportInput {
     hashes: Option<String>,
     changes: Option<String>,
     ldap_domain: Option<String>,
+    realm: Option<String>,
 }
 
 pub(super) async fn show_form(page: &Page<'_>) -> Answer {
@@ -40,12 +41,15 @@ pub(super) async fn show_form(page: &Page<'_>) -> Answer {
 
 /// A form and not a link, so that no other site can start the download.
 pub(super) async fn download(page: &Page<'_>) -> Answer {
-    let ExportInput { format, hashes, changes, ldap_domain } = page.form()?;
+    let ExportInput { format, hashes, changes, ldap_domain, realm } = page.form()?;
+    // The form also sends the field while it is hidden.
+    let realm = realm.filter(|name| !name.is_empty() && format.as_deref() == Some("keycloak"));
     let query = ExportQuery {
         format,
         passwords: Some(hashes.is_some()),
         changes_since_import: Some(changes.is_some()),
         ldap_domain,
+        realm,
     };
     export::download(page.api, page.call, page.caller, page.view, &query).await.map_err(|error| match error {
         ExportError::Failed(failure) => page.problem(failure),

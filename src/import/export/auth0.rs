@@ -5,7 +5,11 @@ use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use super::{Entry, ExportedUser, Layout, MFA_REQUIRED, PASSWORD_LEFT_OUT, USER_LEFT_OUT, tar, write_json};
+use super::limits::Losses;
+use super::{
+    Entry, ExportedUser, Layout, MFA_REQUIRED, PASSWORD_LEFT_OUT, USER_LEFT_OUT, VALUES_LEFT_OUT, tar,
+    write_json,
+};
 use crate::hash::{BcryptInput, Hash, Scrypt};
 use crate::{EmailState, Secret, User};
 
@@ -14,6 +18,9 @@ const MAX_FILE_BYTES: usize = 490_000;
 /// The member of `app_metadata`, and its value, by which an import knows what the other members mean.
 const EXPORTED_BY: &str = "exported_by";
 const PRODUCT: &str = "conclave";
+/// Has a username that Auth0 rejects.
+const ORIGINAL_USERNAME: &str = "original_username";
+const MAX_NAME_CHARS: usize = 150;
 
 #[derive(Default)]
 pub(super) struct Archive {
@@ -99,7 +106,15 @@ impl<'a> Profile<'a> {
         // Auth0 adds the prefix again, so users who came from there get their old ID back.
         let old_id = user.legacy_id.as_deref().and_then(|id| id.strip_prefix("auth0|"));
         let groups = exported.permanent_groups();
+
+        let mut losses = Losses::default();
+        let username = user.name.as_deref().filter(|name| losses.keep_if(is_username(name), "username"));
+        let given_name = losses.shorten(user.first_name.as_deref(), MAX_NAME_CHARS, "first_name");
+        let family_name = losses.shorten(user.last_name.as_deref(), MAX_NAME_CHARS, "last_name");
+
         let metadata = [
+            (VALUES_LEFT_OUT, losses.summarize().map(Value::String)),
+            (ORIGINAL_USERNAME, user.name.as_deref().filter(|_| username.is_none()).map(Value::from)),
             ("groups", (!groups.is_empty()).then(|| json!(groups))),
             ("roles", (!user.roles.is_empty()).then(|| json!(user.roles))),
             // Nested, because Auth0 reserves names such as `email` at the top.
@@ -112,9 +127,9 @@ impl<'a> Profile<'a> {
             user_id: old_id.or(user.id.as_deref()).unwrap_or_default(),
             email,
             email_verified: user.email_state == EmailState::Verified,
-            username: user.name.as_deref(),
-            given_name: user.first_name.as_deref(),
-            family_name: user.last_name.as_deref(),
+            username,
+            given_name,
+            family_name,
             blocked: user.is_disabled,
             custom_password_hash: hash.ok().flatten(),
             app_metadata: metadata
@@ -131,6 +146,12 @@ impl<'a> Profile<'a> {
     }
 }
 
+/// Auth0 also rejects a username that is an email address.
+fn is_username(name: &str) -> bool {
+    name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_+-.@".contains(&byte))
+        && name.split_once('@').is_none_or(|(_, host)| !host.contains('.'))
+}
+
 /// Reads the `app_metadata` of an export of this product back. Leaves the user as it is for any other.
 pub(crate) fn read_metadata(user: &mut User, metadata: &Value) {
     if metadata.get(EXPORTED_BY).is_none_or(|product| product != PRODUCT) {
@@ -141,6 +162,12 @@ pub(crate) fn read_metadata(user: &mut User, metadata: &Value) {
         let list = metadata.get(key).and_then(Value::as_array).into_iter().flatten();
         list.filter_map(Value::as_str).map(str::to_owned).collect()
     };
+    if user.name.is_none()
+        && let Some(name) = metadata.get(ORIGINAL_USERNAME).and_then(Value::as_str)
+    {
+        user.name = Some(name.to_owned());
+        user.source_login.clone_from(&user.email);
+    }
     user.groups = names("groups");
     user.roles = names("roles");
     (user.unstated.groups, user.unstated.roles) = (false, false);

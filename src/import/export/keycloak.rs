@@ -1,25 +1,55 @@
 //! A realm file for `kc.sh import`, with one user on each line.
 
+mod body;
+mod clients;
 mod credential;
-mod groups;
+pub(crate) mod groups;
+mod mappers;
+mod roles;
+mod scopes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 
-use super::{ACCESS_RULE_LEFT_OUT, Entry, ExportedUser, Layout, PASSWORD_LEFT_OUT, Settings, write_json};
-use crate::{Client, EmailState, Role};
+use super::limits::{Losses, claim_name, cut};
+use super::{Entry, ExportedUser, Layout, PASSWORD_LEFT_OUT, Settings, VALUES_LEFT_OUT};
+use crate::{Client, EmailState};
 use groups::Tree;
+use roles::Roles;
 
 pub(super) const END: &str = "\n]}\n";
+/// The width of most of Keycloak's columns. One longer value fails the whole import.
+const MAX_CHARS: usize = 255;
+/// An attribute with one of these names overwrites the user's field.
+const USER_FIELDS: [&str; 4] = ["username", "email", "firstName", "lastName"];
+const SERVICE_PREFIX: &str = "service-account-";
 
+/// A name that is safe in a URL and a file name. It is not `master`, whose role `admin` administers all realms.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RealmName(pub(super) String);
+
+impl RealmName {
+    pub fn parse(text: &str) -> Option<Self> {
+        let is_valid = text.len() <= 200
+            && text.starts_with(|letter: char| letter.is_ascii_alphanumeric())
+            && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
+            && !text.eq_ignore_ascii_case("master");
+        is_valid.then(|| Self(text.to_owned()))
+    }
+}
+
+#[derive(Default)]
 pub(super) struct Realm {
     name: String,
+    /// Whether the file has what [`Settings::realm`] adds.
+    is_complete: bool,
     /// These three wait for the first user: only then it is known which roles belong to a client.
-    roles: Vec<Role>,
+    roles: Roles,
     groups: Tree,
     clients: Vec<Client>,
-    client_ids: BTreeSet<String>,
+    /// The usernames that a service account could have, in lower case.
+    service_names: BTreeSet<String>,
     has_head: bool,
     has_user: bool,
 }
@@ -27,16 +57,16 @@ pub(super) struct Realm {
 impl Layout for Realm {
     fn write(&mut self, entry: Entry<'_>, out: &mut Vec<u8>) {
         match entry {
-            // The file has no permissions, and those of all roles can take gigabytes.
             Entry::Role(role) => {
-                self.roles.push(Role { permissions: Vec::new(), manages: None, ..role.clone() });
+                self.roles.descriptions.insert(role.name.clone(), role.description.clone());
             }
             Entry::Group(group) => self.groups.add(group),
-            Entry::Client(client) => {
-                self.client_ids.insert(client.id.clone());
-                self.clients.push(client.clone());
-            }
+            Entry::Client(client) => self.clients.push(client.clone()),
             Entry::User(user) => {
+                let login = user.login().to_lowercase();
+                if login.starts_with(SERVICE_PREFIX) {
+                    self.service_names.insert(login);
+                }
                 self.write_head(out);
                 self.write_user(self.user(user), out);
             }
@@ -46,42 +76,66 @@ impl Layout for Realm {
 
     fn finish(&mut self, out: &mut Vec<u8>) {
         self.write_head(out);
+        self.write_services(out);
         out.extend(END.bytes());
     }
 }
 
 impl Realm {
     pub(super) fn new(settings: &Settings) -> Self {
-        Self {
-            name: settings.account.clone(),
-            roles: Vec::new(),
-            groups: Tree::default(),
-            clients: Vec::new(),
-            client_ids: BTreeSet::new(),
-            has_head: false,
-            has_user: false,
-        }
+        Self { name: settings.name().to_owned(), is_complete: settings.realm.is_some(), ..Self::default() }
     }
 
     fn write_head(&mut self, out: &mut Vec<u8>) {
         if std::mem::replace(&mut self.has_head, true) {
             return;
         }
-        let clients = std::mem::take(&mut self.clients);
-        let groups = self.groups.to_json(&|group, roles| self.add_roles(group, roles));
-        let (name, roles) = (json!(self.name), self.roles());
-        let all: Value = clients.iter().map(client).collect();
-        let head = format!(
-            "{{\"realm\":{name},\"enabled\":true,\n\"roles\":{roles},\n\"groups\":{groups},\n\"clients\":{all},\n\"users\":["
-        );
-        out.extend(head.bytes());
-        for client in &clients {
+
+        let mut losses = Losses::default();
+        self.clients
+            .retain(|client| losses.keep_if(is_free_id(&client.id), &format!("client {}", client.id)));
+        self.groups.rename_unreachable(&mut losses);
+        let mut members = clients::convert_all(&self.clients, self.is_complete, &mut self.roles, &mut losses);
+        members.insert("roles".to_owned(), self.roles.to_json(&mut losses));
+        members.insert("groups".to_owned(), self.groups.to_json(&self.roles));
+        members.extend(self.is_complete.then(|| ("components".to_owned(), user_profile())));
+
+        // Otherwise a file with client scopes gets none of the built-in ones.
+        let mut attributes =
+            object(json!({"CreateDefaultClientScopes": members.get("clientScopes").map(|_| "true")}));
+        for (index, what) in losses.0.into_iter().enumerate() {
+            attributes.insert(format!("conclave.{VALUES_LEFT_OUT}.{}", index + 1), what.into());
+        }
+        members.insert("attributes".to_owned(), attributes.into());
+
+        out.extend(format!("{{\"realm\":{},\"enabled\":true,\n", json!(self.name)).bytes());
+        for (name, value) in &members {
+            out.extend(format!("\"{name}\":{},\n", to_json_text(value)).bytes());
+        }
+        out.extend(b"\"users\":[");
+    }
+
+    /// They come last, so that people keep their usernames.
+    fn write_services(&mut self, out: &mut Vec<u8>) {
+        let mut ids = BTreeSet::new();
+        for client in std::mem::take(&mut self.clients) {
             let Some(roles) = &client.service_roles else { continue };
-            let name = format!("service-account-{}", client.id);
-            let is_enabled = !client.is_service_disabled;
-            let mut user =
-                object(json!({"username": name, "enabled": is_enabled, "serviceAccountClientId": client.id}));
-            self.add_roles(&mut user, roles);
+            let usual = format!("{SERVICE_PREFIX}{}", client.id);
+            let name = claim_name(&usual, |name| self.service_names.insert(name.to_lowercase()));
+
+            let mut user = object(json!({
+                "username": name,
+                "enabled": !client.is_service_disabled,
+                "serviceAccountClientId": client.id,
+                "attributes": (name != usual).then(|| json!({VALUES_LEFT_OUT: ["username"]})),
+            }));
+            // APIs know this ID as `sub`. Two clients can share a service account here, but no user there.
+            let settings: Value = serde_json::from_str(&client.body).unwrap_or_default();
+            if let Some(id) = settings.get("service_id").filter(|id| ids.insert(to_text(id))) {
+                user.insert("id".to_owned(), id.clone());
+            }
+
+            self.roles.assign(&mut user, roles);
             self.write_user(user, out);
         }
     }
@@ -91,67 +145,86 @@ impl Realm {
             out.push(b',');
         }
         out.push(b'\n');
-        write_json(&Value::Object(user), out);
-    }
-
-    /// The client and the name, if the role is named `CLIENT:NAME` after a client of the file.
-    fn of_client<'r>(&self, role: &'r str) -> Option<(&'r str, &'r str)> {
-        role.split_once(':').filter(|(client, name)| self.client_ids.contains(*client) && !name.is_empty())
-    }
-
-    fn roles(&self) -> Value {
-        let (mut realm, mut clients) = (Vec::new(), BTreeMap::<&str, Vec<_>>::new());
-        for role in &self.roles {
-            let named = |name: &str| object(json!({"name": name, "description": role.description}));
-            match self.of_client(&role.name) {
-                Some((client, name)) => clients.entry(client).or_default().push(named(name)),
-                None => realm.push(named(&role.name)),
-            }
-        }
-        json!({"realm": realm, "client": clients})
-    }
-
-    fn add_roles(&self, holder: &mut Map<String, Value>, roles: &[String]) {
-        let (mut realm, mut clients) = (Vec::new(), BTreeMap::<&str, Vec<&str>>::new());
-        for role in roles {
-            match self.of_client(role) {
-                Some((client, name)) => clients.entry(client).or_default().push(name),
-                None => realm.push(role),
-            }
-        }
-        holder.extend(object(json!({"realmRoles": realm, "clientRoles": clients})));
+        out.extend(to_json_text(&Value::Object(user)).bytes());
     }
 
     fn user(&self, exported: ExportedUser<'_>) -> Map<String, Value> {
-        let (user, hash) = (exported.user, exported.hash(credential::of));
+        let user = exported.user;
+        let hash = exported.hash(credential::of);
+        let mut losses = Losses::default();
+        let first_name = losses.shorten(user.first_name.as_deref(), MAX_CHARS, "first_name");
+        let last_name = losses.shorten(user.last_name.as_deref(), MAX_CHARS, "last_name");
+
+        // Keycloak links a user to each provider only once.
+        let mut providers = BTreeSet::new();
+        let mut identities = Vec::new();
+        for identity in &user.identities {
+            if losses.keep_if(fits(&identity.subject) && providers.insert(&identity.provider), "identities") {
+                identities.push(json!({"identityProvider": identity.provider, "userId": identity.subject, "userName": exported.login()}));
+            }
+        }
+
         let mut attributes = attributes(user.attributes.as_deref());
+        attributes
+            .retain(|key, _| losses.keep_if(fits(key) && !USER_FIELDS.contains(&key.as_str()), "attributes"));
         attributes.extend(user.language.clone().map(|tag| ("locale".to_owned(), vec![tag])));
         attributes
             .extend(hash.as_ref().err().map(|why| (PASSWORD_LEFT_OUT.to_owned(), vec![(*why).to_owned()])));
         attributes.extend(exported.losses().into_iter().map(|(mark, value)| (mark.to_owned(), vec![value])));
-        let identities = user.identities.iter().map(|identity| {
-            json!({"identityProvider": identity.provider, "userId": identity.subject, "userName": exported.login()})
-        });
+        attributes.extend(losses.summarize().map(|what| (VALUES_LEFT_OUT.to_owned(), vec![what])));
+
         let mut written = object(json!({
             "id": user.id,
             "username": exported.login(),
             "email": user.email,
             "emailVerified": user.email_state == EmailState::Verified,
-            "firstName": user.first_name,
-            "lastName": user.last_name,
+            "firstName": first_name,
+            "lastName": last_name,
             "enabled": !user.is_disabled,
             "createdTimestamp": user.created_at,
             "attributes": attributes,
             "credentials": hash.ok().flatten().as_slice(),
             "requiredActions": user.loses_factor.then_some(["CONFIGURE_TOTP"]),
-            "federatedIdentities": identities.collect::<Value>(),
+            "federatedIdentities": identities,
             "groups": self.groups.paths_of(&exported.permanent_groups()),
         }));
+
         // Keycloak gives its default roles only to users who are created in it. They include the account console.
         let default = format!("default-roles-{}", self.name.to_lowercase());
-        self.add_roles(&mut written, &[&[default], user.roles.as_slice()].concat());
+        let default = (!self.roles.descriptions.contains_key(&default)).then_some(default);
+        self.roles.assign(&mut written, &[default.as_slice(), user.roles.as_slice()].concat());
         written
     }
+}
+
+/// Shows all attributes to administrators. Users edit only their names, because mappers trust the rest.
+fn user_profile() -> Value {
+    let fields = USER_FIELDS.map(|name| {
+        let editors = if name.ends_with("Name") { json!(["admin", "user"]) } else { json!(["admin"]) };
+        json!({"name": name, "displayName": format!("${{{name}}}"), "permissions": {"view": ["admin", "user"], "edit": editors}})
+    });
+    let profile = json!({"attributes": fields, "unmanagedAttributePolicy": "ADMIN_EDIT"}).to_string();
+    let provider =
+        json!({"providerId": "declarative-user-profile", "config": {"kc.user.profile.config": [profile]}});
+    json!({"org.keycloak.userprofile.UserProfileProvider": [provider]})
+}
+
+fn fits(text: &str) -> bool {
+    cut(text, MAX_CHARS) == text
+}
+
+/// The roles of a client such as `realm-management` would administer the realm.
+fn is_free_id(client: &str) -> bool {
+    fits(client) && !crate::keycloak::is_own_client("", client)
+}
+
+/// Keycloak replaces `${NAME}` with its environment variable before it parses the file.
+fn to_json_text(value: &Value) -> String {
+    value.to_string().replace("${", "$\\u007b")
+}
+
+fn to_text(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
 /// The members of an object that are not `null`.
@@ -163,56 +236,9 @@ fn object(value: Value) -> Map<String, Value> {
 
 /// Keycloak's attributes are lists of texts.
 fn attributes(json: Option<&str>) -> BTreeMap<String, Vec<String>> {
-    let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let texts = |value: &Value| {
-        value.as_array().map_or_else(|| vec![text(value)], |all| all.iter().map(text).collect())
+        value.as_array().map_or_else(|| vec![to_text(value)], |all| all.iter().map(to_text).collect())
     };
     let members = json.and_then(|json| serde_json::from_str(json).ok()).map(object).unwrap_or_default();
     members.into_iter().map(|(key, value)| (key, texts(&value))).collect()
-}
-
-/// Whether an access rule keeps a user out, or requires MFA.
-fn is_restrictive(rule: &Value) -> bool {
-    rule.get("everyone") != Some(&Value::Bool(true))
-        || rule.get("assurance").is_some_and(|level| level != "aal1")
-}
-
-/// The settings that Keycloak has too.
-fn client(client: &Client) -> Map<String, Value> {
-    let body: Value = serde_json::from_str(&client.body).unwrap_or_default();
-    let text = |key: &str| body.get(key).and_then(Value::as_str);
-    let list =
-        |key: &str| body.get(key).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
-    let has_grant = |name: &str| list("grant_types").any(|grant| grant.ends_with(name));
-    let uris = |exact: &str, prefixes: &str| -> Vec<String> {
-        list(exact).map(str::to_owned).chain(list(prefixes).map(|prefix| format!("{prefix}*"))).collect()
-    };
-    let logout_uris = uris("logout_uris", "logout_prefixes").join("##");
-    let flag = |key: &str| (body.get(key) == Some(&Value::Bool(true))).then_some("true");
-    let attributes = object(json!({
-        ACCESS_RULE_LEFT_OUT: body.get("access").is_some_and(is_restrictive).then_some("true"),
-        "require.pushed.authorization.requests": flag("require_pushed_authorization_requests"),
-        "dpop.bound.access.tokens": flag("dpop_bound_access_tokens"),
-        "pkce.code.challenge.method": (text("pkce") != Some("optional")).then_some("S256"),
-        "post.logout.redirect.uris": Some(logout_uris).filter(|uris| !uris.is_empty()),
-        "backchannel.logout.url": text("backchannel_logout_uri"),
-        "jwks.url": text("jwks_uri"),
-        "use.jwks.url": text("jwks_uri").map(|_| "true"),
-        "access.token.lifespan": body.get("access_token_seconds").map(ToString::to_string),
-        "oauth2.device.authorization.grant.enabled": has_grant("device_code").then_some("true"),
-    }));
-    object(json!({
-        "clientId": client.id,
-        "name": text("name"),
-        "protocol": "openid-connect",
-        "enabled": body.get("enabled").and_then(Value::as_bool).unwrap_or(true),
-        "publicClient": text("type") == Some("public"),
-        "consentRequired": text("consent") == Some("ask"),
-        "baseUrl": text("home_page"),
-        "redirectUris": uris("redirect_uris", "redirect_prefixes"),
-        "standardFlowEnabled": has_grant("authorization_code"),
-        "directAccessGrantsEnabled": false,
-        "serviceAccountsEnabled": client.service_roles.is_some(),
-        "attributes": attributes,
-    }))
 }

@@ -1,11 +1,16 @@
 //! LDIF (RFC 2849) that `slapadd` loads with the schemas `core`, `cosine` and `inetorgperson`.
 
+pub(crate) mod names;
+
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 
-use super::{Entry, ExportedUser, Layout, MFA_REQUIRED, Member, PASSWORD_LEFT_OUT};
+use super::{
+    Entry, ExportedUser, LDIF_GROUP_NAME, Layout, MFA_REQUIRED, Member, PASSWORD_LEFT_OUT, Settings,
+};
 use crate::EmailState;
 use crate::hash::{BcryptInput, Hash, Prf};
 
@@ -32,19 +37,22 @@ impl Default for Domain {
 
 pub(super) struct Directory {
     suffix: String,
+    renamed_groups: BTreeMap<String, String>,
     /// Whether the last entry is a group without a member so far.
     needs_member: bool,
 }
 
 impl Directory {
-    pub(super) fn begin(Domain(domain): &Domain, out: &mut Vec<u8>) -> Self {
+    pub(super) fn begin(settings: &Settings, out: &mut Vec<u8>) -> Self {
+        let Domain(domain) = &settings.ldap_domain;
         let suffix = format!("dc={}", domain.replace('.', ",dc="));
         line("dn", &suffix, out);
         line("objectClass", "dcObject", out);
         line("objectClass", "organization", out);
         line("dc", domain.split('.').next().unwrap_or_default(), out);
         line("o", domain, out);
-        let mut directory = Self { suffix, needs_member: false };
+        let mut directory =
+            Self { suffix, renamed_groups: names::rename_groups(&settings.group_names), needs_member: false };
         for unit in ["people", "groups"] {
             directory.open(&format!("ou={unit},{}", directory.suffix), "organizationalUnit", out);
             line("ou", unit, out);
@@ -68,8 +76,16 @@ impl Directory {
 
     fn dn(&self, member: Member<'_>) -> String {
         match member {
-            Member::User(login) => format!("uid={},ou=people,{}", escape(login), self.suffix),
-            Member::Group(name) => format!("cn={},ou=groups,{}", escape(name), self.suffix),
+            Member::User(login) => format!(
+                "uid={},ou=people,{}",
+                escape(names::find_alias(login).as_deref().unwrap_or(login)),
+                self.suffix
+            ),
+            Member::Group(name) => format!(
+                "cn={},ou=groups,{}",
+                escape(self.renamed_groups.get(name).map_or(name, String::as_str)),
+                self.suffix
+            ),
         }
     }
 
@@ -87,8 +103,10 @@ impl Directory {
         } else {
             exported.hash(user_password)
         };
+        let alias = names::find_alias(login);
         let attributes = [
             ("uid", Some(login)),
+            ("uid", alias.as_deref()),
             ("cn", filled(Some(&full)).or(Some(login))),
             ("sn", last.or(Some(login))),
             ("givenName", first),
@@ -118,9 +136,13 @@ impl Layout for Directory {
         match entry {
             Entry::Group(group) => {
                 self.open(&self.dn(Member::Group(&group.name)), "groupOfNames", out);
-                line("cn", &group.name, out);
+                let new_name = self.renamed_groups.get(&group.name);
+                line("cn", new_name.unwrap_or(&group.name), out);
                 if let Some(text) = filled(group.description.as_deref()) {
                     line("description", text, out);
+                }
+                if new_name.is_some() {
+                    line("description", &format!("{LDIF_GROUP_NAME}{}", group.name), out);
                 }
                 self.needs_member = true;
             }

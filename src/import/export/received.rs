@@ -3,8 +3,8 @@
 use memchr::memmem;
 
 use super::{
-    END_DATE_NOT_ENFORCED, ExportFormat, GROUPS_LEFT_OUT, PASSWORD_LEFT_OUT, RESTRICTIONS_LEFT_OUT,
-    USER_LEFT_OUT, keycloak, ldif, tar,
+    ACCESS_RULE_LEFT_OUT, END_DATE_NOT_ENFORCED, ExportFormat, GROUPS_LEFT_OUT, PASSWORD_LEFT_OUT,
+    RESTRICTIONS_LEFT_OUT, USER_LEFT_OUT, VALUES_LEFT_OUT, keycloak, ldif, tar,
 };
 
 /// The part of an export that has arrived.
@@ -28,6 +28,10 @@ pub struct Totals {
     pub groups_left_out: usize,
     /// How often the file has [`RESTRICTIONS_LEFT_OUT`].
     pub restrictions_left_out: usize,
+    /// How often the file has [`VALUES_LEFT_OUT`].
+    pub values_left_out: usize,
+    /// How often the file has [`ACCESS_RULE_LEFT_OUT`].
+    pub access_rules_left_out: usize,
 }
 
 impl Received {
@@ -48,6 +52,8 @@ impl Received {
         self.totals.end_dates_not_enforced += count(END_DATE_NOT_ENFORCED);
         self.totals.groups_left_out += count(GROUPS_LEFT_OUT);
         self.totals.restrictions_left_out += count(RESTRICTIONS_LEFT_OUT);
+        self.totals.values_left_out += count(VALUES_LEFT_OUT);
+        self.totals.access_rules_left_out += count(ACCESS_RULE_LEFT_OUT);
         self.totals.bytes += part.len() as u64;
         self.tail.drain(..self.tail.len().saturating_sub(tar::END.len()));
     }

@@ -12,11 +12,11 @@ pub(super) const PBKDF2: &str =
 pub(super) const BCRYPT: &str = "$2b$10$abcdefghijklmnopqrstuupIrJGZZU7uEnlF7rRF8Rdd3DgfvK.zu";
 pub(super) const SHA_CRYPT: &str = "$5$saltsaltsaltsalt$/4/IqDSeHkri8chpXiS1QVbXeI/52RxPvnEnMzZfB/1";
 
-fn texts(all: &[&str]) -> Vec<String> {
+pub(super) fn texts(all: &[&str]) -> Vec<String> {
     all.iter().map(|text| (*text).to_owned()).collect()
 }
 
-fn user(number: usize, name: &str, hash: &str) -> User {
+pub(super) fn user(number: usize, name: &str, hash: &str) -> User {
     User {
         id: Some(format!("5d0c1f2e-6a1b-4c3d-8e4f-{number:012}")),
         name: Some(name.to_owned()),
@@ -89,10 +89,23 @@ fn account() -> Vec<Item> {
     ]
 }
 
-fn write(format: ExportFormat, items: &[Item]) -> Vec<u8> {
-    let settings =
-        Settings { format, account: "demo".to_owned(), with_passwords: true, ..Settings::default() };
-    let (mut writer, mut file) = (Writer::new(&settings), Vec::new());
+pub(super) fn write(format: ExportFormat, items: &[Item]) -> Vec<u8> {
+    let group_names = items
+        .iter()
+        .filter_map(|item| if let Item::Group(group) = item { Some(group.name.clone()) } else { None })
+        .collect();
+    let settings = Settings {
+        format,
+        account: "demo".to_owned(),
+        group_names,
+        with_passwords: true,
+        ..Settings::default()
+    };
+    write_with(&settings, items)
+}
+
+pub(super) fn write_with(settings: &Settings, items: &[Item]) -> Vec<u8> {
+    let (mut writer, mut file) = (Writer::new(settings), Vec::new());
     for item in items {
         writer.write(match item {
             Item::User(user) => {
@@ -203,8 +216,8 @@ fn keycloak_gets_a_tree_of_groups_and_roles_of_clients() {
     let staff = &realm["groups"][2];
     assert_eq!(staff["clientRoles"], json!({"shop": ["read"]}));
     assert_eq!(staff["subGroups"][0]["name"], "engineering");
-    assert_eq!(realm["users"][0]["serviceAccountClientId"], "shop");
-    let mara = &realm["users"][1];
+    assert_eq!(realm["users"][4]["serviceAccountClientId"], "shop");
+    let mara = &realm["users"][0];
     assert_eq!(mara["groups"], json!(["/all", "/staff/engineering"]), "`staff` is no subgroup of `all`");
     assert_eq!(mara["attributes"], json!({"floor": ["3"], "teams": ["a", "b"], "locale": ["sv"]}));
     let data: Value =

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Document;
 use super::roles::{Assigned, Roles, cost};
+use crate::export::KEYCLOAK_GROUP_NAME;
+use crate::export::keycloak::groups::is_renamed;
 use crate::json::Json;
 use crate::output::Output;
 use crate::{Error, Group, Item, text};
@@ -13,17 +15,23 @@ const MAX_DEPTH: usize = 32;
 
 /// The parent and the roles of each group. A service account gets these roles directly.
 #[derive(Default)]
-pub(super) struct Groups(BTreeMap<String, (Option<String>, Vec<String>)>);
+pub(super) struct Groups {
+    by_name: BTreeMap<String, (Option<String>, Vec<String>)>,
+    /// The original names of the top-level groups that our export has renamed.
+    originals: BTreeMap<String, String>,
+}
 
 impl Groups {
     /// The roles of a group and of the groups above it.
     pub(super) fn roles_of<'g>(&'g self, name: &str) -> impl Iterator<Item = &'g String> + use<'g> {
-        let line = std::iter::successors(self.0.get(name), |(parent, _)| self.0.get(parent.as_ref()?));
+        let line =
+            std::iter::successors(self.by_name.get(name), |(parent, _)| self.by_name.get(parent.as_ref()?));
         line.take(MAX_DEPTH).flat_map(|(_, roles)| roles)
     }
 
     pub(super) fn gives_role(&self, group: &str, role: &str) -> bool {
-        let line = std::iter::successors(self.0.get(group), |(parent, _)| self.0.get(parent.as_ref()?));
+        let line =
+            std::iter::successors(self.by_name.get(group), |(parent, _)| self.by_name.get(parent.as_ref()?));
         line.take(MAX_DEPTH)
             .any(|(_, roles)| roles.binary_search_by(|other| other.as_str().cmp(role)).is_ok())
     }
@@ -31,7 +39,11 @@ impl Groups {
     /// Keycloak may write a slash within a name as `~/`, but a name may also contain these two characters.
     pub(super) fn name_of(&self, path: &str) -> String {
         let name = path.strip_prefix('/').unwrap_or(path);
-        if self.0.contains_key(name) { name.to_owned() } else { name.replace("~/", "/") }
+        let (top, rest) = name.split_at(name.find('/').unwrap_or(name.len()));
+        if let Some(original) = self.originals.get(top) {
+            return format!("{original}{rest}");
+        }
+        if self.by_name.contains_key(name) { name.to_owned() } else { name.replace("~/", "/") }
     }
 }
 
@@ -55,9 +67,13 @@ pub(super) fn read(
         }
         let record = Record::read(json)?;
         // Keycloak ignores `path` too.
-        let name = match &parent {
-            Some(parent) => format!("{parent}/{}", record.name),
-            None => record.name,
+        let name = match (&parent, record.original) {
+            (Some(parent), _) => format!("{parent}/{}", record.name),
+            (None, Some(original)) if is_renamed(&original, &record.name) => {
+                groups.originals.insert(record.name, original.clone());
+                original
+            }
+            (None, _) => record.name,
         };
         // Here they would be one group, whose members have the roles of both.
         if is_wanted && !folded.insert(name.trim().to_lowercase()) {
@@ -80,7 +96,7 @@ pub(super) fn read(
                 ..Group::default()
             }))?;
         }
-        groups.0.insert(name.clone(), (parent, held.roles));
+        groups.by_name.insert(name.clone(), (parent, held.roles));
         levels.push((Some(name), Box::new(record.children.into_iter().flat_map(Json::elements))));
     }
     Ok(groups)
@@ -90,6 +106,7 @@ pub(super) fn read(
 #[derive(Default)]
 struct Record<'a> {
     name: String,
+    original: Option<String>,
     description: Option<String>,
     roles: Assigned,
     children: Option<Json<'a>>,
@@ -104,6 +121,11 @@ impl<'a> Record<'a> {
                 "description" => record.description = value.string().and_then(|one| text::some(&one)),
                 "realmRoles" => record.roles.realm = value.parse::<Option<_>>()?.unwrap_or_default(),
                 "clientRoles" => record.roles.client = value.parse::<Option<_>>()?.unwrap_or_default(),
+                "attributes" => {
+                    let first = value.get(KEYCLOAK_GROUP_NAME).and_then(|list| list.elements().next());
+                    record.original =
+                        first.and_then(Json::string).map(String::from).filter(|name| !name.is_empty());
+                }
                 "subGroups" => record.children = Some(value),
                 _ => {}
             }

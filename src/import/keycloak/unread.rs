@@ -192,7 +192,7 @@ const REALM: Fields = Fields {
 
 const REALM_ATTRIBUTES: Fields = Fields {
     prefix: "attributes.",
-    known: "oauth2Device* clientSession* clientOfflineSession* realmReusableOtpCode",
+    known: "oauth2Device* clientSession* clientOfflineSession* realmReusableOtpCode CreateDefaultClientScopes",
     defaults: "cibaBackchannelTokenDeliveryMode=poll cibaExpiresIn=120 cibaAuthRequestedUserHint=login_hint \
                parRequestUriLifespan=60 cibaInterval=5 darkMode=true userProfileEnabled organizationsEnabled",
     ..Fields::NONE

@@ -11,7 +11,9 @@ use super::groups::Groups;
 use super::roles::{Assigned, Roles, cost};
 use super::{lenient_flag, lenient_integer, or_default};
 use crate::end_date::End;
-use crate::export::{END_DATE_NOT_ENFORCED, GROUPS_LEFT_OUT, PASSWORD_LEFT_OUT, RESTRICTIONS_LEFT_OUT};
+use crate::export::{
+    END_DATE_NOT_ENFORCED, GROUPS_LEFT_OUT, PASSWORD_LEFT_OUT, RESTRICTIONS_LEFT_OUT, VALUES_LEFT_OUT,
+};
 use crate::json::Json;
 use crate::output::Output;
 use crate::{Carried, EmailState, Error, Identity, Position, Unstated, User, text};
@@ -141,6 +143,7 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
     let end = record.attributes.remove(END_DATE_NOT_ENFORCED).map(single);
     record.attributes.remove(GROUPS_LEFT_OUT);
     record.attributes.remove(RESTRICTIONS_LEFT_OUT);
+    record.attributes.remove(VALUES_LEFT_OUT);
     let identities = record
         .federated_identities
         .into_iter()

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::dn::{components, domain, normalize};
 use super::entry::Entry;
 use super::state::is_lock_role;
+use crate::export::LDIF_GROUP_NAME;
+use crate::export::ldif::names::is_renamed;
 use crate::limits::{MAX_GROUPS, MAX_MEMBERSHIPS};
 use crate::output::Output;
 use crate::{Error, Group, Item, text};
@@ -43,7 +45,9 @@ impl Groups {
         if index >= MAX_GROUPS || self.by_member.len() + self.memberships > MAX_MEMBERSHIPS {
             return Err(Error::too_many_groups());
         }
-        let description = text::some(entry.first(&["description"]));
+        let description = text::some(
+            entry.all("description").find(|text| !text.starts_with(LDIF_GROUP_NAME)).unwrap_or_default(),
+        );
         self.by_dn.insert(normalize(dn), index);
         self.all.push((
             Group { position: entry.position, name, description, ..Group::default() },
@@ -108,6 +112,11 @@ impl Groups {
         let mut parts = components(entry.first(&["dn"])).map(|(_, value)| value);
         let own = parts.next().unwrap_or_default();
         let name = Some(entry.first(&["cn"])).filter(|name| !name.is_empty()).unwrap_or(own);
+        let name = entry
+            .all("description")
+            .filter_map(|text| text.strip_prefix(LDIF_GROUP_NAME))
+            .find(|original| is_renamed(original, name))
+            .unwrap_or(name);
         if self.names.insert(name.to_lowercase()) {
             return Ok(Some(name.to_owned()));
         }

@@ -29,6 +29,9 @@ async fn passwords_require_the_root_user_and_a_recent_sign_in() {
         (&admin.token, "passwords=true", 403),
         (&robot.token, "passwords=true", 403),
         (&account.token, "format=xml", 400),
+        (&account.token, "format=keycloak&realm=master", 400),
+        (&account.token, "format=keycloak&realm=a/b", 400),
+        (&account.token, "format=csv&realm=acme", 400),
         (&account.token, "format=ldif&ldap_domain=a,b", 400),
     ] {
         let reply = node.get(0, account.at(&format!("/export?{query}"))).by(token).await.is(status);

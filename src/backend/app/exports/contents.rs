@@ -71,9 +71,13 @@ impl Contents<'_> {
     pub(super) fn write(app: &App, export: &Export, to: mpsc::Sender<Bytes>) -> io::Result<()> {
         let (rows, account, format) = (&export.rows, export.caller.account(), export.settings.format);
         let all = group::list(rows, account, None, usize::MAX).map_err(io::Error::other)?;
+        let group_names = all.iter().map(|row| row.value.name.to_string()).collect();
         let groups = all.into_iter().map(|row| (row.value.id, row.value)).collect();
-        let settings =
-            Settings { has_end_dates: end_date::is_any_pending(rows, account), ..export.settings.clone() };
+        let settings = Settings {
+            group_names,
+            has_end_dates: end_date::is_any_pending(rows, account),
+            ..export.settings.clone()
+        };
         let out = Output { writer: Writer::new(&settings), to };
         Contents { app, export, rows, account, format, groups }.write_all(out).map_err(io::Error::other)
     }

@@ -25,6 +25,7 @@ impl Account {
             account: "demo".to_owned(),
             with_passwords: true,
             has_end_dates: true,
+            group_names: self.groups.iter().map(|group| group.name.clone()).collect(),
             ..Settings::default()
         };
         let mut writer = Writer::new(&settings);
