@@ -52,7 +52,7 @@ pub(crate) use baseline::{
 };
 pub use changes::{ChangeSinceImport, visit_changes};
 pub(crate) use chosen_ids::find_early_importers;
-pub use credentials::{Carried, NoPassword};
+pub use credentials::{Carried, NoPassword, find_hash_to_compare};
 pub use definitions::{is_role_deleted, is_role_imported};
 pub use directory_users::EntryProtection;
 pub use end_dates::ImportedEndDates;

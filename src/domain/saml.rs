@@ -3,7 +3,7 @@
 //! This module does not know XML or X.509. Certificates are checked when a request is parsed, and are only bytes here.
 
 pub mod application;
-pub(crate) mod imported;
+pub mod imported;
 pub mod key;
 pub mod session;
 

@@ -199,6 +199,9 @@ pub(super) fn delete(context: &mut Context<'_>, id: ServiceId) -> Result<Reply, 
     membership::remove_all(context, &Principal::Service(id))?;
     release_name(context, &service)?;
     tables::SERVICE.delete(context.rows, context.account, id.uuid().as_bytes());
+    if context.level >= crate::level::KEYCLOAK_MAPPERS {
+        tables::DELETED_SERVICE.put(context.rows, context.account, id.uuid().as_bytes(), &())?;
+    }
     configuration::forget(context, &Object::ServiceAccount(id))?;
     directory::forget(context, id)?;
     purge::begin(context, Purge::ApiKeys(id))?;

@@ -47,6 +47,23 @@ impl App {
         Ok(PasswordHash::new(format!("{prefix}{outer}")))
     }
 
+    /// Whether [`Self::hash_imported`] has made `stored` from this password. `None` if the hash has another form by now.
+    pub(super) async fn compare_imported(
+        &self,
+        password: Imported,
+        stored: &PasswordHash,
+    ) -> Result<Option<bool>, Failure> {
+        let (prefix, input) = match password {
+            Imported::Hash(_) => return Ok(None),
+            Imported::Digest { prefix, digest } => (prefix, digest.0),
+            Imported::Plain(text) => {
+                (String::new(), Password::parse(text.text().to_owned())?.expose().into())
+            }
+        };
+        let Some(outer) = stored.phc().strip_prefix(prefix.as_str()) else { return Ok(None) };
+        Ok(self.hasher.compare_in_background(Secret::new(input), outer).await?)
+    }
+
     /// Compares a password with a stored hash of a user of this account.
     pub(super) async fn verify_password(
         &self,

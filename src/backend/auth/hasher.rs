@@ -152,6 +152,23 @@ impl Hasher {
         self.hash_as(Class::Background, input).await
     }
 
+    /// Whether `stored` is a hash of `input`, for an import. `None` if it is not in our own form.
+    pub async fn compare_in_background(
+        &self,
+        input: Secret<Vec<u8>>,
+        stored: &str,
+    ) -> Result<Option<bool>, HashError> {
+        let Ok(own) = StoredHash::parse(stored) else { return Ok(None) };
+        let salt = own.salt;
+        let params = own.params;
+
+        let computed = self
+            .usual
+            .run(Class::Background, move |memory| memory.hash(input.expose(), salt, params))
+            .await?;
+        Ok(Some(verify_slices_are_equal(&computed.output, &own.output).is_ok()))
+    }
+
     /// [`Hasher::verify_stored`] for a hash that belongs to no account and needs no key.
     pub async fn verify(&self, password: Password, stored: &str) -> Result<Checked, HashError> {
         self.verify_stored(AccountId::CLUSTER, password, stored, None).await

@@ -8,13 +8,13 @@ use super::baseline::{self, ImportedApps, fingerprint};
 use super::marks::{self, UserMark};
 use super::report::{Part, Reason};
 use super::step::{Step, attempt, recoverable};
-use super::{DetailedRecord, ImportedEndDates, ImportedUser, Lost};
+use super::{DetailedRecord, ImportedEndDates, ImportedUser, Lost, Plan, recognition};
 use crate::credential::{self, Cause};
 use crate::factor::{self, Factor, FactorKind};
 use crate::federation::{FederationCommand, identity};
 use crate::rows::tables;
 use crate::user::{self, User};
-use crate::{Action, Principal, Rejection, UserId, level, operator};
+use crate::{AccountId, Action, PasswordHash, Principal, Read, Rejection, UserId, level, operator};
 
 /// What the file of an update says about the credentials that a record lacks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,7 +28,7 @@ pub struct Carried {
     pub prunes: bool,
 }
 
-/// Why a record has no password. New variants go at the end.
+/// Why a record has no password, or what its digest cannot show. New variants go at the end.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NoPassword {
     #[default]
@@ -37,6 +37,27 @@ pub enum NoPassword {
     Unreadable,
     /// It is locked or temporary.
     Revoked,
+    /// The record has one without a salt, and the node has found that it is not the stored one.
+    Replaced,
+    /// The same, but a sign-in has replaced the hash with which the node could compare it.
+    Incomparable,
+}
+
+/// The stored hash, if it is that of the source and the digests show no change. Without a salt they never do.
+pub fn find_hash_to_compare(
+    rows: &dyn Read,
+    account: AccountId,
+    plan: &Plan,
+    new: &ImportedUser,
+) -> Result<Option<PasswordHash>, Rejection> {
+    let Some((_, mark)) = recognition::find_mark(rows, account, plan, new)? else { return Ok(None) };
+    if mark.is_matched
+        || mark.digests.password != new.digests.password
+        || !baseline::has_source_password(rows, account, &mark)?
+    {
+        return Ok(None);
+    }
+    Ok(user::find_password(rows, account, mark.user)?.map(|row| row.value.hash))
 }
 
 impl Step<'_> {
@@ -105,6 +126,15 @@ impl Step<'_> {
         let Some(user) = self.find_user(mark.user)? else { return Ok(false) };
         let is_untouched = user.epoch == mark.epoch;
 
+        // Whoever could not reset the password must not learn whether a guess is right.
+        if matches!(carried.password, NoPassword::Replaced) && self.may_change_credentials(user.id)? {
+            mark.digests.password = 0;
+            marks::save_user(&mut self.context, &key, &mark)?;
+        }
+        if matches!(carried.password, NoPassword::Incomparable) {
+            self.report(new.login(), Reason::Unfollowed(Lost::UnsaltedPassword));
+        }
+
         let mut is_changed = self.follow_password(&user, &mut mark, new, carried.password, is_skipped)?;
         // Without the epoch, the next update would take the password for one that was cleared here.
         let owns_epoch = is_untouched || (is_changed && user.is_active());
@@ -137,7 +167,7 @@ impl Step<'_> {
         let has_new = new.digests.password != 0;
         let is_outdated = match why_none {
             _ if has_new => new.digests.password != mark.digests.password,
-            NoPassword::Unstated => false,
+            NoPassword::Unstated | NoPassword::Replaced | NoPassword::Incomparable => false,
             // The file has looked the same for a password that lazy migration has brought.
             NoPassword::Absent | NoPassword::Unreadable => mark.digests.password != 0,
             NoPassword::Revoked => true,

@@ -41,6 +41,8 @@ pub enum Lost {
     Role(String),
     /// In this group.
     Nesting(String),
+    /// Only perhaps: see [`super::NoPassword::Incomparable`].
+    UnsaltedPassword,
 }
 
 /// What the imports from one source have brought.
@@ -53,7 +55,10 @@ pub struct Earlier<'r> {
 impl Lost {
     /// Whether an update follows it without `prune`.
     pub const fn is_credential(&self) -> bool {
-        matches!(self, Self::Password | Self::App | Self::ClientSecret | Self::ClientKeys)
+        matches!(
+            self,
+            Self::Password | Self::UnsaltedPassword | Self::App | Self::ClientSecret | Self::ClientKeys
+        )
     }
 }
 

@@ -31,10 +31,12 @@ pub fn user_of(rows: &dyn Read, account: AccountId, text: &str) -> Result<Option
     Ok(tables::LEGACY_ID_USER.get(rows, account, &key(text))?.map(|row| row.value))
 }
 
-/// Whether the text is or was the ID, legacy ID or imported `NameID` of a user, or is the ID of a service account or a client.
+/// Whether the text is or was the ID, legacy ID or imported `NameID` of a user or service account, or is the ID of a client.
 pub fn is_taken(rows: &dyn Read, account: AccountId, text: &str) -> bool {
     let is_principal = |id: Uuid| {
-        tables::USER.has(rows, account, id.as_bytes()) || tables::SERVICE.has(rows, account, id.as_bytes())
+        tables::USER.has(rows, account, id.as_bytes())
+            || tables::SERVICE.has(rows, account, id.as_bytes())
+            || tables::DELETED_SERVICE.has(rows, account, id.as_bytes())
     };
     tables::LEGACY_ID_USER.has(rows, account, &key(text))
         || Uuid::try_parse(text).is_ok_and(is_principal)

@@ -297,6 +297,8 @@ tables! {
     IMPORTED_CLIENT: ImportMark = 0x4b, since IMPORTS, restore FromBackup, times none;
     /// By user id.
     LEGACY_ID: String = 0x4c, since IMPORTS, restore FromBackup, times none;
+    /// By the id of a deleted service account, which applications may still know as a `sub`.
+    DELETED_SERVICE: () = 0xd5, since KEYCLOAK_MAPPERS, restore KeepCurrent, times none;
     /// By legacy ID.
     LEGACY_ID_USER: UserId = 0x4d, since IMPORTS, restore FromBackup, times none;
     /// By `u`, user id, entity ID: a persistent `NameID`. By `v`, that value in lowercase: the id of its user.

@@ -12,7 +12,7 @@ use crate::user::attributes::Attributes;
 use crate::{AccountId, Context, Principal, Read, Rejection, UserId, level};
 
 /// An entity ID follows, or `*` for all applications.
-const PREFIX: &str = "saml.persistent.name.id.for.";
+pub const PREFIX: &str = "saml.persistent.name.id.for.";
 
 /// The value of the attribute that the client's `keycloak.subject_from` names, as it was imported.
 pub(super) fn find(
@@ -28,6 +28,25 @@ pub(super) fn find(
 
     let own = read(rows, account, &value_key(user, entity))?;
     if own.is_some() { Ok(own) } else { read(rows, account, &value_key(user, "*")) }
+}
+
+/// Otherwise attributes with [`PREFIX`] are ordinary data, such as those that an earlier release has imported.
+pub fn is_in_use(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+    let is_name_id =
+        |source: &Source| matches!(source, Source::Attribute(key) if key.as_str().starts_with(PREFIX));
+    Ok(tables::IMPORTED_NAME_ID.count(rows, account, &[], 1) > 0
+        || keycloak::subject::list_sources(rows, account)?.iter().any(is_name_id))
+}
+
+/// The user's recorded values, each after the name of its attribute.
+pub fn list(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<(String, String)>, Rejection> {
+    let start = value_key(user, "");
+    let mut values = Vec::new();
+    for (key, row) in tables::IMPORTED_NAME_ID.scan(rows, account, &start, None, usize::MAX)? {
+        let entity = String::from_utf8_lossy(key.get(start.len()..).unwrap_or_default());
+        values.push((format!("{PREFIX}{entity}"), row.value));
+    }
+    Ok(values)
 }
 
 pub(crate) fn is_taken(rows: &dyn Read, account: AccountId, text: &str) -> bool {

@@ -109,3 +109,44 @@ async fn the_way_back_lists_what_the_source_would_revive() {
         [["client_deleted", "wiki"], ["password_changed", "id-bob"], ["user_disabled", "id-cy"]]
     );
 }
+
+#[tokio::test]
+async fn an_update_notices_a_changed_password_without_a_salt() {
+    let world = World::new();
+    let account = world.account().await;
+    let file =
+        |plain: &str, digest: &str| format!("username,password\nann,{plain}\nbob,{digest}\ncy,{PASSWORD}\n");
+    let first = file(PASSWORD, "{SHA}IkVYCujsRRt7I5tuI7Af0IcEqAs=");
+    let second = file(NEW_PASSWORD, "{SHA}sjEC0HFB3SAdTajjIaxjEIaCQmI=");
+    let query = "plain_passwords=true&update=true";
+
+    for (text, updated) in [(&first, 0), (&second, 2), (&second, 0)] {
+        let update = account.import(&world, query).file("users.csv", text).run().await;
+        assert_eq!(update["updated"], updated, "{update}");
+    }
+
+    account.sign_in(&world, 1, "ann", PASSWORD).await.is(401);
+    account.sign_in(&world, 1, "ann", NEW_PASSWORD).await.is(200);
+    account.sign_in(&world, 1, "bob", "the second of bob").await.is(200);
+}
+
+#[tokio::test]
+async fn nobody_inherits_the_id_of_a_deleted_service_account() {
+    let world = World::new();
+    let account = world.account().await;
+    let id = account
+        .send(&world, 0, "POST", "/service-accounts", json!({"name": "robot"}))
+        .await
+        .is(201)
+        .text("id");
+    account.ask(&world, 0, "DELETE", &format!("/service-accounts/{id}")).await.is(204);
+
+    let mut realm = realm();
+    realm["clients"][0]["serviceAccountsEnabled"] = json!(true);
+    realm["users"][0] = json!({"id": id, "username": "service-account-shop", "enabled": true, "serviceAccountClientId": "shop"});
+    assert_eq!(import(&world, &account, "", &realm).await["clients_created"], 2);
+    account.ask(&world, 0, "GET", &format!("/service-accounts/{id}")).await.is(404);
+
+    realm["users"][0] = json!({"id": id, "username": "heir", "enabled": true});
+    assert_eq!(import(&world, &account, "", &realm).await["codes"]["legacy_id_taken"], 1);
+}

@@ -38,4 +38,11 @@ async fn name_ids_stay_with_their_first_users() {
     }
     assert!(preview(&company, &id(4)).await["xml"].as_str().unwrap().contains(">orders-read<"));
     assert_has(&company.import(&realm).await.0, &json!({"clients_created": 0}));
+
+    company.send("PUT", &format!("/users/{}/attributes", id(1)), json!({})).await.is(200);
+    let export = company.get("/export?format=keycloak").await.is(200).json;
+    let users = export["users"].as_array().unwrap().iter();
+    let holders: Vec<_> = users.filter(|user| !user["attributes"][KEY].is_null()).collect();
+    assert_eq!(holders.len(), 1, "{export}");
+    assert_eq!(holders[0]["username"], "user-1");
 }

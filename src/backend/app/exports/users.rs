@@ -2,11 +2,13 @@
 
 use conclave_import as item;
 use conclave_import::export::{Entry, ExportFormat, ExportedUser};
+use serde_json::{Map, Value};
 
 use super::contents::{Contents, Output, PAGE, Written, each, text};
 use crate::domain::federation::identity;
 use crate::domain::ldap::posix;
 use crate::domain::openid::{email, legacy_id};
+use crate::domain::saml::imported as name_ids;
 use crate::domain::user::{self, User, UserStatus, attributes, deletion};
 use crate::domain::{
     Principal, Rejection, Stored, UserId, end_date, factor, group, language, lockout, operator,
@@ -61,7 +63,6 @@ impl Contents<'_> {
             .collect();
         identities
             .sort_by(|one, other| (&one.provider, &one.subject).cmp(&(&other.provider, &other.subject)));
-        let attributes = attributes::of(rows, account, id)?;
         let has_expired = end_date::of_user(rows, account, id)?.is_some_and(|end| end <= self.app.now(rows));
 
         Ok(item::User {
@@ -77,7 +78,7 @@ impl Contents<'_> {
             lost_restrictions: self.lost_restrictions(id)?,
             created_at: Some(user.created_at.0),
             language: text(language::of(rows, account, id)?.as_ref()),
-            attributes: (!attributes.is_empty()).then(|| attributes.as_str().to_owned()),
+            attributes: self.read_attributes(id)?,
             groups: self.group_names(group::groups_of(rows, account, &principal)?),
             roles: self.roles_of(&principal)?,
             identities,
@@ -88,6 +89,22 @@ impl Contents<'_> {
                 .map(|awaited| item::AwaitedPassword { login: awaited.login, id: awaited.source_id }),
             ..item::User::default()
         })
+    }
+
+    /// The target takes `NameID`s from attributes. So it gets the recorded ones, whatever somebody has written there since.
+    fn read_attributes(&self, id: UserId) -> Result<Option<String>, Rejection> {
+        let stored = attributes::of(self.rows, self.account, id)?;
+        let recorded = name_ids::list(self.rows, self.account, id)?;
+        let has_name_ids = !recorded.is_empty() || stored.as_str().contains(name_ids::PREFIX);
+        if !has_name_ids || !name_ids::is_in_use(self.rows, self.account)? {
+            return Ok((!stored.is_empty()).then(|| stored.as_str().to_owned()));
+        }
+
+        let mut members: Map<String, Value> =
+            serde_json::from_str(stored.as_str()).map_err(|_| Rejection::Damaged)?;
+        members.retain(|key, _| !key.starts_with(name_ids::PREFIX));
+        members.extend(recorded.into_iter().map(|(key, text)| (key, Value::String(text))));
+        Ok((!members.is_empty()).then(|| Value::Object(members).to_string()))
     }
 
     fn end_dates(&self, id: UserId) -> Result<item::EndDates, Rejection> {

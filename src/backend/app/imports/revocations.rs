@@ -1,6 +1,6 @@
 //! Tells `apply` which credentials the files of an update carry.
 
-use conclave_import::{self as file, Client, Problem, User};
+use conclave_import::{self as file, Client, Password, Problem, User};
 
 use super::screen::{Screen, problem_record, record};
 use crate::domain::import::{Carried, DetailedRecord, Entry, ImportedEndDates, ImportedUser, NoPassword};
@@ -93,5 +93,14 @@ impl Screen<'_> {
             Some(dates) => Entry::DatedUser(Box::new(new), dates),
             None => Entry::User(Box::new(new)),
         }
+    }
+}
+
+/// Whether only the stored hash can show that the password has changed.
+pub(super) fn is_unsalted(password: &Password) -> bool {
+    match password {
+        Password::Hash(_) => false,
+        Password::Digest { prefix, .. } => prefix.ends_with('$'),
+        Password::Plain(_) => true,
     }
 }

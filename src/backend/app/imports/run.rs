@@ -9,12 +9,12 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::batches::Batch;
-use super::revocations::Evidence;
+use super::revocations::{Evidence, is_unsalted};
 use super::screen::{Screened, ScreenedClient, problem_record, record};
 use super::supplements::client_entry;
 use super::{App, Failure, PrepareClient, Request, Slot, TIMEOUT, wording};
 use crate::domain::import::report::{DetailedOutcome, Reason};
-use crate::domain::import::{self, DetailedRecord, Entry, ImportCommand, Plan, Rehearsal, State};
+use crate::domain::import::{self, DetailedRecord, Entry, ImportCommand, NoPassword, Plan, Rehearsal, State};
 use crate::domain::{AccountId, Action, ImportId, Origin, PasswordHash, Rejection};
 
 pub(super) struct Run {
@@ -107,24 +107,62 @@ impl Run {
     async fn with_hashes(&mut self, plan: &Plan, batch: Batch) -> Result<Vec<DetailedRecord>, Halt> {
         let mut records = batch.records()?;
         for (index, password) in batch.unhashed {
-            let Some(Entry::User(user) | Entry::DatedUser(user, _) | Entry::UpdatedUser(user, ..)) =
-                records.get_mut(index).map(|one| &mut one.record.entry)
+            let Some(detailed) = records.get_mut(index) else { continue };
+            // Then it is hashed whatever the result, so that the time does not show whether a guess is right.
+            let is_compared = self.compare_password(plan, &mut detailed.record.entry, &password).await?;
+            if detailed.is_skipped {
+                continue;
+            }
+
+            let (Entry::User(user) | Entry::DatedUser(user, _) | Entry::UpdatedUser(user, ..)) =
+                &mut detailed.record.entry
             else {
                 continue;
             };
             if plan.is_dry_run {
                 user.password = Some(PasswordHash::new(String::new()));
-            } else if import::needs_password(&self.app.cluster.view(), self.account, plan, user)? {
-                user.password = Some(self.hash(password).await?);
+            } else if is_compared
+                || import::needs_password(&self.app.cluster.view(), self.account, plan, user)?
+            {
+                let app = Arc::clone(&self.app);
+                let hashing = app.hash_imported(self.account, password);
+                user.password = Some(self.wait_for_hasher(hashing).await?);
             }
         }
         Ok(records)
     }
 
+    /// Notes in the entry if a password without a salt has changed. Returns whether it was compared.
+    async fn compare_password(
+        &mut self,
+        plan: &Plan,
+        entry: &mut Entry,
+        password: &Password,
+    ) -> Result<bool, Halt> {
+        let Entry::UpdatedUser(user, _, carried) = entry else { return Ok(false) };
+        if !is_unsalted(password) {
+            return Ok(false);
+        }
+
+        let stored = import::find_hash_to_compare(&self.app.cluster.view(), self.account, plan, user)?;
+        let Some(stored) = stored else { return Ok(false) };
+        let app = Arc::clone(&self.app);
+        let is_same = self.wait_for_hasher(app.compare_imported(password.clone(), &stored)).await?;
+
+        carried.password = match is_same {
+            Some(true) => NoPassword::Unstated,
+            Some(false) => NoPassword::Replaced,
+            None => NoPassword::Incomparable,
+        };
+        Ok(is_same.is_some())
+    }
+
     /// Sign-ins come first, which may take long. Empty steps show meanwhile that the import is alive.
-    async fn hash(&mut self, password: Password) -> Result<PasswordHash, Halt> {
-        let (app, account) = (Arc::clone(&self.app), self.account);
-        let mut hashing = pin!(app.hash_imported(account, password));
+    async fn wait_for_hasher<T: Send>(
+        &mut self,
+        hashing: impl Future<Output = Result<T, Failure>> + Send,
+    ) -> Result<T, Halt> {
+        let mut hashing = pin!(hashing);
         loop {
             self.revision_if_running()?;
             if self.checkpoint.0.elapsed() > PATIENCE {

@@ -4,6 +4,7 @@ use conclave_import::{Position, User};
 
 use super::Failure;
 use super::repetitions::Kind;
+use super::revocations::is_unsalted;
 use super::screen::{Screen, record};
 use super::user::{MAX_ID_BYTES, email_state, parse_apps, unstated_parts};
 use crate::auth::mint::Mint;
@@ -117,7 +118,8 @@ impl Screen<'_> {
         }
 
         let entry = self.user_entry(user, skipped.clone())?;
-        if self.users.push(&detail(entry, unstated), None) {
+        let unsalted = user.password.clone().filter(is_unsalted);
+        if self.users.push(&detail(entry, unstated), unsalted.clone()) {
             return Ok(());
         }
 
@@ -125,7 +127,7 @@ impl Screen<'_> {
         (unstated.groups, unstated.roles) = (true, true);
         let without_memberships = ImportedUser { groups: Vec::new(), roles: Vec::new(), ..skipped };
         let entry = self.user_entry(user, without_memberships)?;
-        self.users.push(&detail(entry, unstated), None);
+        self.users.push(&detail(entry, unstated), unsalted);
         Ok(())
     }
 }

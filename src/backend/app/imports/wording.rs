@@ -95,6 +95,9 @@ pub fn reason(reason: &Reason) -> String {
 fn describe_loss(lost: &Lost) -> String {
     let change = match lost {
         Lost::Password => "revoked the imported password",
+        Lost::UnsaltedPassword => {
+            "perhaps changed the password: a hash without a salt cannot be compared after a sign-in"
+        }
         Lost::App => "changed the user's authenticator apps",
         Lost::ClientSecret => "replaced or removed the client's secret",
         Lost::ClientKeys => "replaced or removed the client's keys",

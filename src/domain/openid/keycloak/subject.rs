@@ -55,7 +55,7 @@ pub(crate) fn is_of_other(
     Ok(list_sources(rows, account)?.iter().any(is_login) && is_login_of_other(rows, account, text, user)?)
 }
 
-pub(in crate::openid) fn list_sources(rows: &dyn Read, account: AccountId) -> Result<Vec<Source>, Rejection> {
+pub(crate) fn list_sources(rows: &dyn Read, account: AccountId) -> Result<Vec<Source>, Rejection> {
     let found = tables::CLIENT_SUBJECT.scan(rows, account, &[], None, usize::MAX)?;
     Ok(found.into_iter().map(|(_, row)| row.value).collect())
 }

@@ -61,8 +61,16 @@ fn revocation_lines(text: &mut String) {
         Lost::Identity(word()),
         Lost::Role(word()),
         Lost::Nesting(word()),
+        Lost::UnsaltedPassword,
     ];
-    let passwords = [NoPassword::Unstated, NoPassword::Absent, NoPassword::Unreadable, NoPassword::Revoked];
+    let passwords = [
+        NoPassword::Unstated,
+        NoPassword::Absent,
+        NoPassword::Unreadable,
+        NoPassword::Revoked,
+        NoPassword::Replaced,
+        NoPassword::Incomparable,
+    ];
 
     variants_of("ImportRemoval", &removals, text);
     variants_of("ImportLost", &lost, text);

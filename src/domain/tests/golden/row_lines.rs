@@ -192,6 +192,7 @@ pub(super) fn lines(text: &mut String) {
         SUBJECT_OWNER(b"id") = Some(sample::user());
         IMPORTED_CLIENT(b"id") = migration::mark();
         LEGACY_ID(b"id") = "auth0|42".to_owned();
+        DELETED_SERVICE(b"id") = ();
         LEGACY_ID_USER(b"auth0|42") = sample::user();
         IMPORTED_NAME_ID(b"id") = "G-42".to_owned();
         SOURCE_ROLE(b"name") = "Release Manager".to_owned();
