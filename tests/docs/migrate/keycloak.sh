@@ -1,26 +1,28 @@
 # shellcheck shell=bash
-# Imports the sample realm, then runs an application through nginx with the page's rules, at Keycloak's paths alone.
-needs nginx openssl
-rewrite /etc/nginx/conf.d/ "$PWD/"
-rewrite /etc/ssl/ "$PWD/"
-rewrite 'listen 443' 'listen 127.0.0.1:8086'
+# Imports and updates the sample realm, runs an application at Keycloak's paths alone, and goes back.
 
 prepare() {
   sign_in_cli
   local samples=$PROJECT/tests/data/import
   mkdir export
-  jq -s 'add | del(.users) | .clients[0].attributes["oauth2.device.authorization.grant.enabled"] = "true"' \
+  jq -s 'add | .clients[0].attributes["oauth2.device.authorization.grant.enabled"] = "true"' \
     "$samples"/keycloak-{realm,applications}.json > export/demo-realm.json
-  jq '{realm, users}' "$samples/keycloak-realm.json" > export/demo-users-0.json
 }
 
+delete_priya_in_keycloak() {
+  jq 'del(.users[] | select(.username == "priya.nair"))' export/demo-realm.json > "$SCRATCH/realm.json"
+  mv "$SCRATCH/realm.json" export/demo-realm.json
+}
+before update.csv delete_priya_in_keycloak
+after update.csv grep -E 'priya.*pruned|pruned.*priya' update.csv
+
 REALM=https://sso.example.com/realms/demo
-ENDPOINTS=$REALM/protocol/openid-connect
-PROXY=(--insecure --connect-to sso.example.com:443:127.0.0.1:8086)
 CALLBACK=https://shop.example.com/app/callback
 
+# at_realm PATH CURL_ARGUMENT...: sends what a reverse proxy for the old host name would.
+at_realm() { curl -sS --fail-with-body -H 'Host: sso.example.com' "$URL/realms/demo/$1" "${@:2}"; }
 # call ENDPOINT CURL_ARGUMENT...
-call() { curl -sS --fail-with-body "${PROXY[@]}" "$ENDPOINTS/$1" "${@:2}"; }
+call() { at_realm "protocol/openid-connect/$1" "${@:2}"; }
 as_shop() { call "$@" -u shop:Zk3vQm8rT1xWc6yBn0LpHs5dJa9uEg2f; }
 is_active() { [ "$(as_shop token/introspect -d "token=$(jq -r .access_token <<< "$1")" | jq .active)" = "$2" ]; }
 # redirect_of ENDPOINT CURL_ARGUMENT...
@@ -37,22 +39,10 @@ sign_mara_in() {
   as_shop token -d grant_type=authorization_code -d "redirect_uri=$CALLBACK" -d "code=${next%%&*}"
 }
 
-run_nginx() {
-  local tokens page id issuer
-  id=$(print_account_id)
-  issuer=$(curl -fsS "$URL/oidc/$id/.well-known/openid-configuration" | jq -er .issuer)
-  sed -i "s/482910573316/$id/; s|https://id.example.com|$URL|" keycloak.conf
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=sso.example.com -keyout key.pem -out chain.pem
-  cat chain.pem key.pem > sso.example.com.pem
-  mkdir tmp
-  printf '%s\n' "user $(id -un) $(id -gn);" 'pid nginx.pid;' 'events {}' 'http {' 'access_log off;' \
-    {client_body,proxy,fastcgi,uwsgi,scgi}'_temp_path tmp;' 'upstream conclave { server 127.0.0.1:8080; }' \
-    'include keycloak.conf;' '}' > nginx.conf
-  nginx -p . -e nginx.log -c nginx.conf -g 'daemon off;' &
-  eventually call certs
+run_application() {
+  local tokens page
   call certs | jq -e '.keys[0].kid'
-  curl -fsS "${PROXY[@]}" "$REALM/.well-known/openid-configuration" | jq -e ".issuer == \"$issuer\""
-  [ "$(curl -s "${PROXY[@]}" -o /dev/null -w '%{http_code}' "https://sso.example.com/oidc/$ACCOUNT/sign-in")" = 404 ]
+  at_realm .well-known/openid-configuration | jq -e --arg issuer "$REALM" '.issuer == $issuer'
   as_shop auth/device -d scope=openid | jq -e .user_code
   call token -u billing:billing-2019 -d grant_type=client_credentials | jq -e .access_token
 
@@ -72,11 +62,17 @@ run_nginx() {
   [[ $(browse "$page" --no-location -o /dev/null -w '%{redirect_url}') == "$CALLBACK"* ]]
   is_active "$tokens" false
 }
-after /etc/nginx/ run_nginx
+after 'realm add' run_application
+
+before --changes-since-import conclave user disable tomas.ferreira
+after --changes-since-import jq -e 'any(.change == "user_disabled" and .source_id == "5d0c1f2e-6a1b-4c3d-8e4f-0123456789a2")' changes.json
+
+has_no_realm() { [ "$(call certs -o /dev/null -w '%{http_code}')" = 404 ]; }
+after 'realm remove' has_no_realm
 
 # The export has Mara with her ID and the hash of her sign-in, and the old names of her roles.
 has_mara() {
   jq -e '.users[] | select(.id == "5d0c1f2e-6a1b-4c3d-8e4f-0123456789a1") |
-    (.credentials[0].credentialData | fromjson).algorithm == "argon2" and any(.realmRoles[]; . == "Release Manager")' realm.json
+    (.credentials[0].credentialData | fromjson).algorithm == "argon2" and any(.realmRoles[]; . == "Release Manager")' demo-realm.json
 }
-after 'conclave export' has_mara
+after 'export --realm' has_mara
