@@ -255,6 +255,7 @@ pub(super) fn insert(
         updated_at: context.at,
     };
     store_new(context, &user, password)?;
+    openid::keycloak::subject::exclude_chosen_name(context, &user)?;
     openid::email::written(context, user.id, user.email.as_ref())?;
     for role in &new.roles {
         membership::add(context, &Principal::User(new.id), role)?;

@@ -6,8 +6,8 @@ use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::record::{Record, member};
 use crate::source::Source;
-use crate::unread::{Fields, lists};
-use crate::{EmailState, Error, NoPassword, Unstated, User, count, text};
+use crate::unread::{Fields, LOST, lists};
+use crate::{EmailState, Error, NoPassword, Position, Unstated, User, count, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
     // In lower case, these are the members of many other products.
@@ -20,22 +20,25 @@ pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), E
 
     let mut is_last_page = true;
     let mut has_last_page = false;
+    let mut unknown_mfa = None;
     for source in sources {
         json::records(source, |json| {
-            let Some(users) = json.get("Users") else { return read_user(json, out) };
+            let Some(users) = json.get("Users") else { return read_user(json, &mut unknown_mfa, out) };
             is_last_page = json
                 .get("PaginationToken")
                 .or_else(|| json.get("NextToken"))
                 .and_then(Json::string)
                 .is_none();
             has_last_page |= is_last_page;
-            users.array()?.try_for_each(|user| read_user(user, out))
+            users.array()?.try_for_each(|user| read_user(user, &mut unknown_mfa, out))
         })?;
     }
     if !is_last_page && !has_last_page {
         out.note("The list has a token for a next page, so users are missing. Run list-users without --limit and --max-items.");
     }
-    Ok(())
+
+    let detail = "The output of list-users does not say who has an authenticator app. If the pool uses MFA, require it here.";
+    unknown_mfa.map_or(Ok(()), |position| out.warn(position, LOST, "", detail))
 }
 
 /// Keeps the username only if a person has chosen it. Otherwise it is needed only to ask Cognito for the password.
@@ -46,7 +49,8 @@ pub(crate) fn read_username(user: &mut User, is_external: bool) {
     }
 }
 
-fn read_user(json: Json<'_>, out: &mut Output<'_>) -> Result<(), Error> {
+/// `unknown_mfa` gets the first user whose factors the file does not list.
+fn read_user(json: Json<'_>, unknown_mfa: &mut Option<Position>, out: &mut Output<'_>) -> Result<(), Error> {
     let record = Record::parse(json)?;
     let attributes = record.list(&["Attributes", "UserAttributes"]);
     let name = |attribute: &'_ Value| member(attribute, "Name").unwrap_or_default();
@@ -115,7 +119,7 @@ fn read_user(json: Json<'_>, out: &mut Output<'_>) -> Result<(), Error> {
     {
         out.factor_left_out(&mut user)?;
     } else if record.lacks(&["UserAttributes", "UserMFASettingList"]) {
-        out.note("The output of list-users does not say who has an authenticator app. If the pool uses MFA, require it here.");
+        unknown_mfa.get_or_insert(user.position);
     }
     if !status.is_empty()
         && !lists("CONFIRMED EXTERNAL_PROVIDER RESET_REQUIRED FORCE_CHANGE_PASSWORD", &status)

@@ -10,6 +10,7 @@ use crate::auth::mint::Mint;
 use crate::auth::token;
 use crate::domain::openid::client::{ClientId, ClientSetting, ClientType, NewClient, level_of};
 use crate::domain::openid::imported::{ImportedClient, ImportedService, is_service_id_taken};
+use crate::domain::openid::options::Options;
 use crate::domain::openid::pattern;
 use crate::domain::openid::secret::{ClientSecretId, NewClientSecret};
 use crate::domain::{AccountId, Read, Rejection, RoleName, ServiceId, UserName, level};
@@ -68,6 +69,9 @@ fn convert(
         return Err(Rejection::invalid("settings", "one of them requires that all nodes are upgraded").into());
     }
     pattern::check_settings(&settings, None)?;
+    // That setting requires the rights for claim mappings. No row has the IDs that an earlier release has deleted.
+    let service_id =
+        service_id.filter(|_| Options::default().with(&settings).keycloak_extras.has_complete_claims);
     settings.extend(is_disabled.then_some(ClientSetting::IsEnabled(false)));
 
     let mut mint = Mint::random();

@@ -12,6 +12,7 @@ use crate::federation::{ProviderId, identity};
 use crate::openid::client::ClientId;
 use crate::openid::secret::NewClientSecret;
 use crate::rows::{encode, tables};
+use crate::saml::application::Saml;
 use crate::user::{self, User};
 use crate::{
     AccountId, Context, FactorId, IdentityId, Read, Rejection, RoleName, ServiceId, Timestamp, UserId,
@@ -38,6 +39,10 @@ pub(crate) struct ClientBaseline {
     pub(crate) service: Option<ServiceId>,
     /// Of the service account.
     pub(crate) roles: Vec<RoleName>,
+    /// See [`fingerprint_certificates`].
+    pub(crate) certificates: [Option<u64>; 2],
+    /// Only if it is not the client ID.
+    pub(crate) source_id: Option<String>,
 }
 
 /// Whether the user has the password of the source, by an import or by lazy migration.
@@ -58,6 +63,13 @@ pub(super) fn has_source_password(
     Ok(mark.password_set_at.is_none()
         && user::existing(rows, account, mark.user)?.epoch == mark.epoch
         && directory::of_user(rows, account, mark.user)?.is_none())
+}
+
+/// Of the certificates for signatures, and of that for encryption. Each is `None` if there is none.
+pub(super) fn fingerprint_certificates(saml: Option<&Saml>) -> Result<[Option<u64>; 2], Rejection> {
+    let Some(saml) = saml else { return Ok([None; 2]) };
+    let signing = (!saml.certificates.is_empty()).then_some(fingerprint(&saml.certificates)?);
+    Ok([signing, saml.encryption_certificate.as_ref().map(fingerprint).transpose()?])
 }
 
 /// Call this when lazy migration stores a password.

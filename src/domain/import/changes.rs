@@ -11,7 +11,7 @@ use crate::openid::{legacy_id, secret, source_role};
 use crate::user::{self, User, UserStatus};
 use crate::{
     AccountId, Principal, Read, Rejection, RoleName, Timestamp, directory, end_date, factor, group,
-    membership, service,
+    membership, saml, service,
 };
 
 /// One line of the list. It has no secrets.
@@ -58,9 +58,11 @@ pub fn visit_changes<E: From<Rejection>>(
     })?;
 
     for client in baseline::list_clients(rows, account)? {
+        let other_id = baseline::find_client(rows, account, &client)?.and_then(|known| known.source_id);
         for (kind, name) in compare_client(rows, account, &client)? {
             let id = client.to_string();
-            visit(ChangeSinceImport { kind, source_id: id.clone(), id, login: String::new(), name })?;
+            let source_id = other_id.clone().unwrap_or_else(|| id.clone());
+            visit(ChangeSinceImport { kind, source_id, id, login: String::new(), name })?;
         }
     }
     Ok(())
@@ -143,11 +145,15 @@ fn compare_client(rows: &dyn Read, account: AccountId, id: &ClientId) -> Result<
     let is_revoked =
         known.secret.as_ref().map_or(may_have_had_secret, |old| secrets.iter().all(|one| one.id != old.id));
     let keys = baseline::fingerprint(&here.keys)?;
+    let certificates =
+        baseline::fingerprint_certificates(saml::application::of(rows, account, id)?.as_ref())?;
+    let has_other_certificate =
+        known.certificates.into_iter().zip(certificates).any(|(old, new)| old.is_some() && old != new);
 
     let mut changes = select([
         ("client_disabled", known.is_enabled && !here.is_enabled),
         ("client_secret_revoked", is_revoked),
-        ("client_keys_changed", known.keys.is_some_and(|old| old != keys)),
+        ("client_keys_changed", has_other_certificate || known.keys.is_some_and(|old| old != keys)),
     ]);
     if let Some(id) = known.service {
         let is_active = service::find(rows, account, id)?.is_some_and(|row| row.value.is_active);

@@ -1,7 +1,7 @@
-//! Compares an imported client with the file of an update. Its secret and keys follow the source; other settings are only reported.
+//! Compares an imported client with the file of an update. Its credentials follow the source; other settings are only reported.
 
 use super::Lost;
-use super::baseline::{self, ClientBaseline, fingerprint};
+use super::baseline::{self, ClientBaseline, fingerprint, fingerprint_certificates};
 use super::marks::Key;
 use super::report::Reason;
 use super::step::{Step, recoverable};
@@ -10,9 +10,10 @@ use crate::binding::{self, BindingKey};
 use crate::openid::OpenIdCommand;
 use crate::openid::client::{self, Client, ClientId, ClientKeys, ClientSetting, ClientType};
 use crate::openid::imported::{self, ImportMark, ImportedClient};
-use crate::openid::options::{self, Options};
+use crate::openid::options::{self, ClientOption, Options};
 use crate::openid::secret::{self, NewClientSecret};
 use crate::rows::tables;
+use crate::saml::application::{self as saml, Saml, SamlSetting};
 use crate::{AccountId, Action, Principal, Read, Rejection, level, membership, service};
 
 impl Step<'_> {
@@ -26,6 +27,9 @@ impl Step<'_> {
         let Some(row) = client::find(rows, account, &new.client.id)? else { return Ok(()) };
         let mut known = infer_baseline(rows, account, &row.value, baseline::source_key(&self.plan.source))?;
         known.settings = Some(fingerprint_settings(new)?);
+        if self.plan.source.format.as_str() == "keycloak" {
+            known.source_id = saml::of(rows, account, &new.client.id)?.and_then(|found| found.entity_id);
+        }
         baseline::save_client(&mut self.context, &new.client.id, &known)
     }
 
@@ -68,6 +72,9 @@ impl Step<'_> {
 
         self.follow_secret(&mut known, new, &stated)?;
         self.follow_keys(&mut known, new, &here, &stated)?;
+        if let Some(settings) = &stated_options.saml {
+            self.follow_certificates(&mut known, id, settings)?;
+        }
         if known.is_enabled && !stated.is_enabled {
             let disable = change_setting(id, ClientSetting::IsEnabled(false));
             known.is_enabled =
@@ -147,6 +154,32 @@ impl Step<'_> {
         let replace = change_setting(&here.id, ClientSetting::Keys(stated.keys.clone()));
         if self.follow(here.id.as_str(), Lost::ClientKeys, known.keys.is_some(), &replace)? {
             known.keys = stated_keys;
+        }
+        Ok(())
+    }
+
+    /// [`Self::review_settings`] reports those that were changed here, or that the file lacks.
+    fn follow_certificates(
+        &mut self,
+        known: &mut ClientBaseline,
+        id: &ClientId,
+        stated: &Saml,
+    ) -> Result<(), Rejection> {
+        let here =
+            saml::of(self.context.rows, self.context.account, id)?.filter(|here| here.metadata_url.is_none());
+        let pairs =
+            fingerprint_certificates(here.as_ref())?.into_iter().zip(fingerprint_certificates(Some(stated))?);
+        let settings = [
+            SamlSetting::Certificates(stated.certificates.clone()),
+            SamlSetting::EncryptionCertificate(stated.encryption_certificate.clone()),
+        ];
+
+        for ((last, (own, new)), setting) in known.certificates.iter_mut().zip(pairs).zip(settings) {
+            let is_replaceable = own == *last && own.is_some() && new.is_some();
+            let replace = change_setting(id, ClientSetting::Option(ClientOption::Saml(Some(vec![setting]))));
+            if own == new || (is_replaceable && self.follow(id.as_str(), Lost::ClientKeys, true, &replace)?) {
+                *last = new;
+            }
         }
         Ok(())
     }
@@ -235,6 +268,7 @@ pub(super) fn infer_baseline(
     let is_unchanged = client.updated_at == created_at;
     let first_secret =
         secret::list(rows, account, &client.id)?.into_iter().find(|one| one.created_at == created_at);
+    let first_saml = saml::of(rows, account, &client.id)?.filter(|_| is_unchanged);
     let acts_as = client.acts_as.map(|id| service::find(rows, account, id)).transpose()?.flatten();
     let service = acts_as.filter(|row| row.value.created_at == created_at).map(|row| row.value.id);
 
@@ -257,6 +291,8 @@ pub(super) fn infer_baseline(
         is_enabled: client.is_enabled || !is_unchanged,
         service,
         roles,
+        certificates: fingerprint_certificates(first_saml.as_ref())?,
+        source_id: None,
     })
 }
 

@@ -107,11 +107,14 @@ impl Step<'_> {
         unstated: Unstated,
     ) -> Result<bool, Rejection> {
         if self.is_exempt(user.id)? {
-            // The directory does not learn whom the source has disabled, or which roles it has removed.
-            if directory::imported::is_one(self.context.rows, self.context.account, user.id)
+            // The directory does not learn the source's NameIDs, whom it has disabled, or which roles it has removed.
+            if self.context.level >= crate::level::DIRECTORY_IMPORTS
                 && self.may_change_credentials(user.id)?
             {
-                self.end_access(user, mark, new, unstated)?;
+                self.keep_name_ids(user.id, new)?;
+                if directory::imported::is_one(self.context.rows, self.context.account, user.id) {
+                    self.end_access(user, mark, new, unstated)?;
+                }
             }
             self.report(new.login(), Reason::NotUpdated);
             return Ok(false);

@@ -160,7 +160,7 @@ impl Step<'_> {
             return Ok(true);
         }
         Ok(legacy_id::is_taken(rows, account, text)
-            || openid::keycloak::subject::is_of_other(rows, account, text, None)?)
+            || openid::keycloak::subject::is_of_other(rows, account, text, uuid.map(UserId::new))?)
     }
 
     pub(super) fn set_email_state(&mut self, user: &User, state: EmailState) -> Result<(), Rejection> {

@@ -33,6 +33,11 @@ pub fn user_of(rows: &dyn Read, account: AccountId, text: &str) -> Result<Option
 
 /// Whether the text is or was the ID, legacy ID or imported `NameID` of a user or service account, or is the ID of a client.
 pub fn is_taken(rows: &dyn Read, account: AccountId, text: &str) -> bool {
+    is_id(rows, account, text) || crate::saml::imported::is_taken(rows, account, text)
+}
+
+/// The same without `NameID`s.
+pub(super) fn is_id(rows: &dyn Read, account: AccountId, text: &str) -> bool {
     let is_principal = |id: Uuid| {
         tables::USER.has(rows, account, id.as_bytes())
             || tables::SERVICE.has(rows, account, id.as_bytes())
@@ -40,7 +45,6 @@ pub fn is_taken(rows: &dyn Read, account: AccountId, text: &str) -> bool {
     };
     tables::LEGACY_ID_USER.has(rows, account, &key(text))
         || Uuid::try_parse(text).is_ok_and(is_principal)
-        || crate::saml::imported::is_taken(rows, account, text)
         || tables::OPENID_CLIENT.has(rows, account, text.as_bytes())
 }
 

@@ -27,16 +27,18 @@ use crate::level::{self, GUARDS, HISTORY};
 use crate::offboarding::tokens::DroppedTokens;
 use crate::openid::client::{Client, ClientKeys};
 use crate::openid::federated::FederatedCredential;
+use crate::openid::keycloak;
 use crate::openid::secret::ClientSecret;
 use crate::rows::{Kind, RestoreRule, encode, from_bytes, tables, void};
 use crate::saml::application::Saml;
+use crate::saml::imported as name_ids;
 use crate::service::{ApiKey, ServiceAccount};
 use crate::session::{self, RefreshPointer, Session, TokenProfile};
 use crate::settings::{Registration, Settings};
 use crate::sign_up::{self, SignUp};
 use crate::subject_key::SubjectKey;
 use crate::user::{self, User, UserStatus, deletion};
-use crate::{AccountId, Read, Rejection, Rows, SecretHash, SessionId, Timestamp, mail};
+use crate::{AccountId, Read, Rejection, Rows, SecretHash, SessionId, Timestamp, UserId, mail};
 
 /// The inputs of a merge: the account in the cluster and in the backup.
 pub(super) struct Merge<'m> {
@@ -106,7 +108,8 @@ tags! {
     ACCOUNT, HOLDER, SETTINGS, USER, ATTEMPTS, FACTOR, FAILED_CODES, SUBJECT, SUBJECT_KEY, SUBJECT_KEY_HASH, SERVICE, API_KEY,
     API_KEY_HASH, APP_PASSWORD, SESSION, PRINCIPAL_SESSION, REFRESH, SESSION_EXPIRY, SESSION_REFRESH, SESSION_PROOF, DELETION,
     OPENID_CLIENT, CLIENT_SECRET, CLIENT_SAML, MAIL, PROVIDER_STATE, IDENTITY, IDENTITY_OWNER, MANAGED_GROUP, HASH_KEY,
-    LDAP_PASSWORD_VERSION, GRANTED, EXPIRY, END_DATE, END_DATE_DUE, PRINCIPAL_END_DATE, FEDERATED_CREDENTIAL
+    LDAP_PASSWORD_VERSION, GRANTED, EXPIRY, END_DATE, END_DATE_DUE, PRINCIPAL_END_DATE, FEDERATED_CREDENTIAL, USER_NAME,
+    USER_EMAIL, SUBJECT_OWNER, IMPORTED_NAME_ID
 }
 
 /// The position of a table in the merge. Nodes of two releases must agree on it.
@@ -122,7 +125,7 @@ const fn order(table: u8) -> (u8, u8) {
         SUBJECT | MANAGED_GROUP => 4,
         // Users and memberships need the old expiries, and dates need the restored memberships.
         EXPIRY | END_DATE | END_DATE_DUE | PRINCIPAL_END_DATE => 5,
-        // By tag: an index follows its table, and `DELETION` follows `USER`.
+        // By tag: an index follows its table, `DELETION` follows `USER`, and `CLIENT_SUBJECT` follows the logins.
         _ => 3,
     };
     (phase, table)
@@ -313,6 +316,14 @@ impl Merge<'_> {
                 dropped_tokens.add(&session)?;
             }
 
+            let releases_login = matches!(table.tag, USER_NAME | USER_EMAIL) && value != row.current;
+            if let Some(owner) = decode::<UserId>(row.current.as_deref().filter(|_| releases_login))?
+                && let Some(hash) = keycloak::subject::find_missing_key(self.now, self.account, rest)?
+            {
+                let reservation = [below(self.account, SUBJECT_OWNER), hash].concat();
+                writes.push((reservation, Some(encode(&Some(owner))?)));
+            }
+
             // An unchanged row keeps its revision.
             if value != row.current.or(ignored) {
                 writes.push((key.clone(), value));
@@ -380,8 +391,10 @@ impl Merge<'_> {
                     [self.now, self.backup].iter().all(|rows| tables::USER.has(*rows, self.account, rest));
                 current_if(is_in_both).or_else(|| saved.clone())
             }
-            // Both are the same key, but that of the backup may be sealed with a retired key-encryption key.
-            HASH_KEY => current.clone().or_else(|| saved.clone()),
+            // Both hash keys are the same, but that of the backup may be sealed with a retired key-encryption key.
+            // Applications still know a `sub` or `NameID` that is newer than the backup, so it stays reserved.
+            HASH_KEY | SUBJECT_OWNER => current.clone().or_else(|| saved.clone()),
+            IMPORTED_NAME_ID => saved.clone().or_else(|| current_if(name_ids::is_owner_key(rest))),
             FACTOR | FAILED_CODES => self.factor((table.tag, rest), row, is_known)?,
             IDENTITY if !is_known => self.identities().identity(rest, saved.as_deref(), saved.as_deref())?,
             IDENTITY => self.identities().identity(rest, current.as_deref(), saved.as_deref())?,

@@ -291,8 +291,8 @@ tables! {
     CLIENT_KEYCLOAK_EXTRAS: KeycloakExtras = 0xaf, since KEYCLOAK_MAPPERS, restore FromBackup, times none;
     /// By client id: what the client has as `sub` instead of the ID.
     CLIENT_SUBJECT: crate::openid::mapping::Source = 0xd4, since KEYCLOAK_MAPPERS, restore FromBackup, times none;
-    /// By the hash of a mapped `sub`. `None` if several users had it.
-    SUBJECT_OWNER: Option<UserId> = 0xad, since KEYCLOAK_MAPPERS, restore FromBackup, times none;
+    /// By the hash of a mapped `sub`. `None` if several users had it, or one has chosen it.
+    SUBJECT_OWNER: Option<UserId> = 0xad, since KEYCLOAK_MAPPERS, restore Merge, times none;
     /// By client id.
     IMPORTED_CLIENT: ImportMark = 0x4b, since IMPORTS, restore FromBackup, times none;
     /// By user id.
@@ -302,7 +302,7 @@ tables! {
     /// By legacy ID.
     LEGACY_ID_USER: UserId = 0x4d, since IMPORTS, restore FromBackup, times none;
     /// By `u`, user id, entity ID: a persistent `NameID`. By `v`, that value in lowercase: the id of its user.
-    IMPORTED_NAME_ID: String = 0x7f, since IMPORTED_NAME_IDS, restore FromBackup, times none;
+    IMPORTED_NAME_ID: String = 0x7f, since IMPORTED_NAME_IDS, restore Merge, times none;
     /// By role: its name at the source of an import.
     SOURCE_ROLE: String = 0x4e, since IMPORTS, restore FromBackup, times none;
     /// By key id: a pepper or a signer key of imported password hashes.

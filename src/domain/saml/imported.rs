@@ -53,6 +53,20 @@ pub(crate) fn is_taken(rows: &dyn Read, account: AccountId, text: &str) -> bool 
     tables::IMPORTED_NAME_ID.has(rows, account, &owner_key(text))
 }
 
+pub(crate) fn is_of_other(
+    rows: &dyn Read,
+    account: AccountId,
+    text: &str,
+    user: UserId,
+) -> Result<bool, Rejection> {
+    Ok(read(rows, account, &owner_key(text))?.is_some_and(|owner| owner != Principal::User(user).id()))
+}
+
+/// Whether the row under this key reserves a value.
+pub(crate) fn is_owner_key(key: &[u8]) -> bool {
+    key.starts_with(b"v")
+}
+
 pub(crate) fn may_be_in(attributes: &Attributes) -> bool {
     attributes.as_str().contains(PREFIX)
 }

@@ -48,6 +48,7 @@ fn cognito_and_okta() {
         "mara.lindqvist mara.lindqvist@example.com (Mara/) verified",
         "olu.adeyemi olu.adeyemi@example.com (Olu/) claimed disabled",
         "priya.nair@example.com (Google_100000000000000000001/) verified google:100000000000000000001",
+        "warn protection_lost",
     ];
     let read = check(&["cognito-users.json"], Format::Cognito, &expected);
     assert_eq!(read.users()[0].id.as_deref(), Some("5d0c1f2e-6a1b-4c3d-8e4f-0123456789a1"));

@@ -67,7 +67,10 @@ fn a_table_as_json_gives_the_same_as_csv() {
 
 #[test]
 fn other_shapes_of_json_are_read_or_rejected() {
-    assert_eq!(lines(r#"{"Username":"ann","Attributes":{"email":"a@x.io"}}"#), ["ann a@x.io claimed"]);
+    assert_eq!(
+        lines(r#"{"Username":"ann","Attributes":{"email":"a@x.io"}}"#),
+        ["ann a@x.io claimed", "warn protection_lost"]
+    );
     assert_eq!(lines(r#"[{"user_login":"ann","user_email":"a@x.io","user_status":"0"}]"#), ["ann a@x.io"]);
     assert_error(r#"{"users":[{"primaryEmail":"a@x.io"}]}"#, "no users in a known format");
 }

@@ -18,7 +18,8 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     })
     .await;
     let report = asker.ask(&at("GET ../imports/{import}/report"), names, None, 200).await;
-    assert_eq!(report["items"][0]["code"], "name_not_allowed");
+    assert_eq!(report["items"][0]["code"], "protection_lost");
+    assert_eq!(report["items"][1]["code"], "name_not_allowed");
     asker.ask(&at("POST ../imports/{import}/stop"), names, None, 200).await;
     asker.ask(&at("GET ../imports"), &[], None, 200).await;
 }

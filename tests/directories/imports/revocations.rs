@@ -150,3 +150,22 @@ async fn nobody_inherits_the_id_of_a_deleted_service_account() {
     realm["users"][0] = json!({"id": id, "username": "heir", "enabled": true});
     assert_eq!(import(&world, &account, "", &realm).await["codes"]["legacy_id_taken"], 1);
 }
+
+#[tokio::test]
+async fn only_a_client_with_complete_claims_keeps_the_id_of_its_service_account() {
+    let world = World::new();
+    let first = world.account().await;
+    let id = "7c9e6679-7425-40de-944b-e07fc1f90ae1";
+    let mut realm = realm();
+    realm["clients"][0]["serviceAccountsEnabled"] = json!(true);
+    realm["users"][0] = json!({"id": id, "username": "service-account-shop", "enabled": true, "serviceAccountClientId": "shop"});
+    import(&world, &first, "", &realm).await;
+    let export = first.ask(&world, 0, "GET", "/export?format=conclave").await.is(200);
+
+    for (setting, status) in [("\"complete_claims\":true", 200), ("\"complete_claims\":false", 404)] {
+        let file = String::from_utf8_lossy(&export.body).replace("\"complete_claims\":true", setting);
+        let second = world.account().await;
+        assert_eq!(second.import(&world, "").file("export.ndjson", file).run().await["clients_created"], 2);
+        second.ask(&world, 0, "GET", &format!("/service-accounts/{id}")).await.is(status);
+    }
+}

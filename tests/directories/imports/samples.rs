@@ -101,7 +101,7 @@ async fn users_of_identity_providers_move_in() {
             files: &["cognito-users.json"],
             created: 3,
             without_password: 3,
-            codes: json!({"identity_left_out": 1}),
+            codes: json!({"protection_lost": 1, "identity_left_out": 1}),
             disabled: &["olu.adeyemi@example.com"],
             ..Sample::default()
         },

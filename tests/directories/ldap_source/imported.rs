@@ -137,3 +137,19 @@ async fn an_import_after_the_sync_protects_its_users_and_can_be_repeated() {
     corp.change(json!({"enabled": true})).await;
     assert_eq!(corp.sign_in_with_app("ann").await["id"], ann["id"]);
 }
+
+#[tokio::test]
+async fn an_update_brings_the_name_id_of_a_linked_user() {
+    let key = "saml.persistent.name.id.for.*";
+    let corp = Corp::open_ldap(3).await;
+    let mut ann = corp.add_federated("ann", 1);
+    corp.import("", &[&ann]).await;
+    corp.sync(json!({})).await;
+
+    ann["attributes"][key] = json!(["G-one"]);
+    corp.import("update=true", &[&ann]).await;
+
+    let export = corp.get("/export?format=keycloak").await;
+    let exported = export["users"].as_array().unwrap().iter().find(|user| user["id"] == ann["id"]);
+    assert_eq!(exported.unwrap()["attributes"][key], json!(["G-one"]));
+}

@@ -1,5 +1,6 @@
 //! A SAML client moves in with its persistent `NameID`s.
 
+use conclave_saml::testing;
 use serde_json::{Value, json};
 
 use super::{Company, MARA_ID, assert_has, realm};
@@ -45,4 +46,35 @@ async fn name_ids_stay_with_their_first_users() {
     let holders: Vec<_> = users.filter(|user| !user["attributes"][KEY].is_null()).collect();
     assert_eq!(holders.len(), 1, "{export}");
     assert_eq!(holders[0]["username"], "user-1");
+}
+
+#[tokio::test]
+async fn an_update_replaces_a_certificate_unless_it_was_changed_here() {
+    let company = Company::new("").await;
+    let id = "wiki-example-com-saml-b0f0a4ab";
+    let entity = "https://wiki.example.com/saml";
+    let [old, new] = [0, 1].map(|number| testing::key(number).certificate().pem());
+    let update = async |certificate: &str| {
+        let mut realm = realm();
+        realm["clients"] = json!([{
+            "clientId": entity, "protocol": "saml", "adminUrl": "https://wiki.example.com/acs",
+            "attributes": {"saml.signing.certificate": certificate},
+        }]);
+        company
+            .account
+            .import(&company.node, "update=true")
+            .file("realm.json", realm.to_string())
+            .run()
+            .await;
+        company.get(&format!("/clients/{id}")).await.is(200).json["saml"]["certificates"].clone()
+    };
+
+    assert_eq!(update(&old).await, json!([old]));
+    assert_eq!(update(&new).await, json!([new]));
+    company.change(id, json!({"saml": {"certificates": [old]}})).await;
+    assert_eq!(update(&new).await, json!([old]));
+
+    let changes = company.get("/export?changes_since_import=true").await.is(200).json;
+    let last = changes.as_array().unwrap().last().unwrap();
+    assert_has(last, &json!({"change": "client_keys_changed", "source_id": entity}));
 }

@@ -9,12 +9,15 @@ use std::collections::BTreeMap;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
+use crate::authority::Caller;
 use crate::openid::client::ClientId;
 use crate::openid::mapping::Source;
 use crate::openid::{email, legacy_id};
 use crate::rows::tables;
+use crate::saml::imported as name_ids;
+use crate::user::User;
 use crate::user::attributes::Attributes;
-use crate::{AccountId, Context, Read, Rejection, UserId, user};
+use crate::{AccountId, Context, Read, Rejection, UserId, directory, user};
 
 /// What the client has as `sub` instead of the ID.
 pub fn source_of(
@@ -38,7 +41,8 @@ pub fn is_own(
         None => is_login(source),
     };
     Ok(is_owner
-        && !legacy_id::is_taken(rows, account, text)
+        && !legacy_id::is_id(rows, account, text)
+        && !name_ids::is_of_other(rows, account, text, user)?
         && !is_login_of_other(rows, account, text, Some(user))?)
 }
 
@@ -86,6 +90,31 @@ pub(in crate::openid) fn set_source(
 pub(crate) fn reserve_login(context: &mut Context<'_>, user: UserId, login: &str) -> Result<(), Rejection> {
     if list_sources(context.rows, context.account)?.iter().any(is_login) {
         reserve(context, login, Some(user))?;
+    }
+    Ok(())
+}
+
+/// The key under which a restore must reserve a login that it releases, if any.
+pub(crate) fn find_missing_key(
+    rows: &dyn Read,
+    account: AccountId,
+    login: &[u8],
+) -> Result<Option<Vec<u8>>, Rejection> {
+    let hash = key(&String::from_utf8_lossy(login));
+    let is_missing =
+        list_sources(rows, account)?.iter().any(is_login) && !tables::SUBJECT_OWNER.has(rows, account, &hash);
+    Ok(is_missing.then_some(hash))
+}
+
+/// A username that a new user has chosen is nobody's `sub`. The application may know it from a user whom Conclave never had.
+pub(crate) fn exclude_chosen_name(context: &mut Context<'_>, user: &User) -> Result<(), Rejection> {
+    let account = context.account;
+    let Some(name) = &user.name else { return Ok(()) };
+    if *context.caller == Caller::Anonymous
+        && list_sources(context.rows, account)?.contains(&Source::Login)
+        && directory::of_user(context.rows, account, user.id)?.is_none()
+    {
+        tables::SUBJECT_OWNER.put(context.rows, account, &key(name.as_str()), &None)?;
     }
     Ok(())
 }

@@ -4,6 +4,8 @@ use super::*;
 use crate::openid::keycloak::{ExtraSetting, subject};
 use crate::openid::mapping::Source;
 use crate::openid::options::ClientOption;
+use crate::rows::tables;
+use crate::settings::{Registration, Settings};
 use crate::user::UserCommand;
 use crate::user::attributes::Attributes;
 
@@ -65,4 +67,28 @@ fn an_attribute_is_the_subject_of_its_first_holder() {
     map_subject(&mut world, None);
     map_subject(&mut world, Some(badge.clone()));
     assert_eq!(list_owners(&world, &badge, "B7"), [3]);
+}
+
+#[test]
+fn a_chosen_username_is_no_subject() {
+    let mut world = World::new(Vec::new());
+    let open = Settings { registration: Registration::Open { roles: Vec::new() }, ..Settings::default() };
+    tables::SETTINGS.put(&mut world.rows, account(), &[], &open).unwrap();
+    map_subject(&mut world, Some(Source::Login));
+
+    world.execute(Actor::Anonymous, Action::Register(new_user(3))).unwrap();
+    world.execute(Actor::System, Action::CreateUser(new_user(4))).unwrap();
+
+    assert!(list_owners(&world, &Source::Login, "user-3").is_empty());
+    assert!(subject::is_own(&world.rows, account(), user(4), &Source::Login, "user-4").unwrap());
+}
+
+#[test]
+fn a_name_id_is_a_subject_only_of_its_own_user() {
+    let mut world = World::new(Vec::new());
+    for (owner, expected) in [(2, vec![2]), (1, Vec::new())] {
+        let id = Principal::User(user(owner)).id();
+        tables::IMPORTED_NAME_ID.put(&mut world.rows, account(), b"vuser-2", &id).unwrap();
+        assert_eq!(list_owners(&world, &Source::Login, "user-2"), expected);
+    }
 }

@@ -134,3 +134,33 @@ fn a_restore_ends_the_sessions_of_browsers_and_applications() {
         assert_eq!(goes_on, profile == TokenProfile::Native, "{profile:?}");
     }
 }
+
+#[test]
+fn a_restore_releases_no_subject_and_no_name_id() {
+    use crate::openid::keycloak::subject;
+    use crate::openid::mapping::Source;
+
+    let id = account(1);
+    let [ann, bob] = [1, 2].map(|number| UserId::new(uuid::Uuid::from_u128(number)));
+    let with = |value: &str| {
+        let mut rows = rows_of(id, Owner::KeyHolder);
+        tables::CLIENT_SUBJECT.put(&mut rows, id, b"orders", &Source::Login).unwrap();
+        tables::SUBJECT_OWNER.put(&mut rows, id, value.as_bytes(), &Some(ann)).unwrap();
+        tables::IMPORTED_NAME_ID
+            .put(&mut rows, id, format!("v{value}").as_bytes(), &ann.to_string())
+            .unwrap();
+        rows
+    };
+    let backup = backup_of(with("old"));
+    let mut now = with("new");
+    tables::USER_NAME.put(&mut now, id, b"ann", &ann).unwrap();
+
+    let merged = Merge { now: &now, at: AT, account: id, backup: &backup }.merged().unwrap();
+
+    for value in ["old", "new"] {
+        assert!(tables::SUBJECT_OWNER.has(&merged, id, value.as_bytes()));
+        assert!(crate::saml::imported::is_taken(&merged, id, value));
+    }
+    let is_own = |user| subject::is_own(&merged, id, user, &Source::Login, "ann").unwrap();
+    assert_eq!([ann, bob].map(is_own), [true, false]);
+}

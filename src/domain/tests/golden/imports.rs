@@ -95,6 +95,8 @@ pub(super) fn client_baseline() -> ClientBaseline {
         is_enabled: true,
         service: Some(ServiceId::new(Uuid::from_u128(6))),
         roles: vec![role()],
+        certificates: [Some(3), None],
+        source_id: Some("urn:wiki".to_owned()),
     }
 }
 
