@@ -107,6 +107,7 @@ pub(crate) fn set_crypt(user: &mut User, field: &str, out: &mut Output<'_>) -> R
 pub(crate) fn check_password_age(
     user: &mut User,
     days: [&str; 3],
+    is_enforced: bool,
     out: &mut Output<'_>,
 ) -> Result<(), Error> {
     let [changed, max_age, grace] = days.map(|field| field.parse::<u32>().ok().map(u64::from));
@@ -114,9 +115,10 @@ pub(crate) fn check_password_age(
     let overdue =
         changed.zip(max_age).map_or(0, |(changed, max_age)| today.saturating_sub(changed + max_age));
 
-    if changed == Some(0) || grace.is_some_and(|grace| overdue > grace) {
+    let is_unusable = changed == Some(0) || grace.is_some_and(|grace| overdue > grace);
+    if is_unusable && is_enforced {
         out.revoke_password(user)
-    } else if overdue > 0 && user.password.is_some() {
+    } else if (is_unusable || overdue > 0) && user.password.is_some() {
         out.report_restriction(user, "The password has expired at the source")
     } else {
         Ok(())
@@ -166,7 +168,7 @@ fn read_user(
         field => set_crypt(&mut user, field, out)?,
     }
     if let Some(shadow) = shadow {
-        check_password_age(&mut user, [2, 4, 6].map(|index| shadow.field(index)), out)?;
+        check_password_age(&mut user, [2, 4, 6].map(|index| shadow.field(index)), true, out)?;
     }
     check_shell(&user, account.field(6), out)?;
     out.user(user)

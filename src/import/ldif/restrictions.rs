@@ -26,7 +26,8 @@ pub(super) fn read(user: &mut User, entry: &Entry<'_>, out: &mut Output<'_>) -> 
     }
 
     let days = ["shadowLastChange", "shadowMax", "shadowInactive"].map(|name| entry.first(&[name]));
-    unix::check_password_age(user, days, out)?;
+    // A bind ignores these attributes, so many directories never update them.
+    unix::check_password_age(user, days, false, out)?;
     unix::check_shell(user, entry.first(&["loginShell"]), out)?;
     if !["", "0"].contains(&entry.first(&["lockoutTime"])) || entry.first(&["sambaAcctFlags"]).contains('L') {
         out.report_restriction(user, "The user may still be locked out at the source")?;

@@ -178,7 +178,7 @@ fn resets_locks_and_factors_of_directories_are_kept_or_reported() {
     let reported = ["warn protection_lost a", "a hash"];
     for (line, expected) in [
         ("pwdReset: TRUE", revoked),
-        ("shadowLastChange: 0", revoked),
+        ("shadowLastChange: 0", reported),
         ("krbPasswordExpiration: 20200101000000Z", reported),
         ("lockoutTime: 130000000000000000", reported),
         ("loginShell: /bin/false", reported),
