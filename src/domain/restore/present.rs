@@ -278,7 +278,7 @@ has_times! {
     RemoteAccounts { verified_at } but { latest, has_unlinked, was_linked, has_own_account };
     OffboardingNotes { lost } but { allowed };
     LostGrant { at } but { grant };
-    ClientBaseline { created_at } but { source, secret, keys, settings, is_enabled, service, roles };
+    ClientBaseline { created_at } but { source, secret, keys, settings, is_enabled, service, roles, certificates, source_id };
     UserMark { password_set_at } but { user, is_matched, epoch, is_disabled, is_verified, digests, groups, roles };
 }
 
