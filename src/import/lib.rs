@@ -77,6 +77,10 @@ pub struct Options {
     pub is_source_named: bool,
     /// Whether some nodes run an earlier release, which knows fewer settings of clients.
     pub is_upgrading: bool,
+    /// The ID of the importing account, for paths in the report.
+    pub account: String,
+    /// The issuer of a Keycloak realm that the account has taken over.
+    pub realm_issuer: Option<String>,
     /// In seconds since 1970: decides whether a ban or an expiry has passed.
     pub now: u64,
 }

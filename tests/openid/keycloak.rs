@@ -166,6 +166,13 @@ async fn an_application_signs_mara_in_with_its_old_secret_and_a_wildcard_uri() {
         let reply = browser.send("GET", &request_of_shop(&shop, &uri), &[]).await.is(400);
         assert_eq!(reply.header("location"), None, "{uri}");
     }
+    for (rest, cause) in
+        [("app/x?state=1", "in its query"), ("app/x;a", "semicolon"), ("x;a", "not registered")]
+    {
+        let request = request_of_shop(&shop, &format!("https://shop.example.com/{rest}"));
+        let page = browser.send("GET", &request, &[]).await.is(400);
+        assert!(String::from_utf8_lossy(&page.body).contains(cause), "{rest}");
+    }
     // A code is bound to the whole URI, not to the prefix.
     let back = browser.go("GET", &request_of_shop(&shop, SHOP_CALLBACK), &[]).await.unwrap_err();
     let code = back.split(['?', '&']).find_map(|pair| pair.strip_prefix("code=")).unwrap();

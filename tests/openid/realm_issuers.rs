@@ -129,6 +129,11 @@ async fn the_requests_of_keycloak_js_work() {
         assert_eq!(response.header("access-control-allow-origin"), Some(allowed));
         assert_eq!(response.header("access-control-allow-credentials").is_some(), origin == ORIGIN);
     }
+    for (origin, allowed) in [(ORIGIN, Some(ORIGIN)), ("https://orders.stories", None)] {
+        let response =
+            realm.post("logout", &[("refresh_token", "unknown")]).header("origin", origin).await.is(400);
+        assert_eq!(response.header("access-control-allow-origin"), allowed);
+    }
     let proof = Key::new().proof("POST", &format!("{HOST}{}", realm.at("token")), None);
     assert_eq!(realm.refresh(&refresh).header("dpop", &proof).await.is(200).json["token_type"], "DPoP");
 
@@ -184,4 +189,18 @@ async fn a_logout_token_names_the_issuer_of_its_sign_in() {
         let logout = timeout(TEST_TIMEOUT, receive_logout(&listener)).await.unwrap();
         assert_eq!(logout["iss"], claims(&issued.text("id_token"))["iss"]);
     }
+}
+
+#[tokio::test]
+async fn an_import_reports_a_new_issuer_only_for_saml() {
+    let realm = Realm::create("/realms", json!({})).await;
+    let Realm { cluster, account, .. } = &realm;
+    let (import, _) = crate::keycloak::import(cluster, account, &crate::keycloak::realm()).await;
+
+    let path = format!("/imports/{}/report?limit=200", import["id"].as_str().unwrap());
+    let report = account.ask(cluster, 0, "GET", &path).await.is(200);
+    let details: Vec<String> =
+        report.items().iter().filter(|line| line["code"] == "issuer_changes").map(Value::to_string).collect();
+    assert_eq!(details.len(), 1, "{details:?}");
+    assert!(details[0].contains(&format!("/saml/{}/idp/", account.id)));
 }

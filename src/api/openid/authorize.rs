@@ -150,10 +150,13 @@ fn fault_page(visit: &Visit<'_>, fault: &Fault) -> Answer {
         Fault::NoClient => visit.error_page(None, t.no_client, t.no_client_hint),
         Fault::UnknownClient => visit.error_page(None, t.unknown_client, t.unknown_client_hint),
         Fault::NoRedirectUri => visit.error_page(None, t.no_redirect, t.no_redirect_hint),
-        Fault::UnknownRedirectUri { asked, name, id } => {
-            record_redirect(visit, asked, id)?;
+        Fault::UnknownRedirectUri { asked, name, id, cause } => {
+            record_redirect(visit, asked, id, *cause)?;
             let title = fill(t.unknown_redirect, &[("app", name)]);
             let text = fill(t.unknown_redirect_hint, &[("uri", asked), ("client", id)]);
+            if let Some(cause) = cause {
+                return visit.error_page(None, t.went_wrong, &format!("{cause} {text}"));
+            }
             visit.error_page(None, &title, &text)
         }
         Fault::TooOld(client) => visit.error_page(Some(client), t.page_expired, t.open_again),
@@ -164,7 +167,7 @@ fn fault_page(visit: &Visit<'_>, fault: &Fault) -> Answer {
 const MAX_RECORDED: usize = 500;
 
 /// Records the redirect URI that an application sent, and how it differs from the nearest registered one.
-fn record_redirect(visit: &Visit<'_>, asked: &str, client: &str) -> Result<(), Problem> {
+fn record_redirect(visit: &Visit<'_>, asked: &str, client: &str, cause: Option<&str>) -> Result<(), Problem> {
     let short = |text: &str| text.chars().take(MAX_RECORDED).collect::<String>();
     let known = visit.api.app.find_client(&visit.view, visit.account, client)?;
     let uris =
@@ -173,6 +176,7 @@ fn record_redirect(visit: &Visit<'_>, asked: &str, client: &str) -> Result<(), P
     let detail = compared.min_by_key(|(parts, _)| parts.len()).map(|(parts, nearest)| {
         format!("{} is registered, with another {}", short(nearest), parts.join(" and "))
     });
+    let detail = cause.map(str::to_owned).or(detail);
     let target = format!("client/{client} {}", short(asked));
     let seen = visit.call.seen(Actor::Anonymous, "client.refuse-redirect", target, false);
     visit.api.app.observe(visit.account, Observation { detail: detail.unwrap_or_default(), ..seen });

@@ -8,7 +8,7 @@ use super::pages::Question;
 use super::texts::fill;
 use super::token::FromClient;
 use super::visit::{MessagePage, Visit};
-use super::{redirect, saml, with_query};
+use super::{origins, redirect, saml, with_query};
 use crate::app::openid::access::IdHint;
 use crate::app::openid::jwt_refresh::unwrap_token;
 use crate::app::openid::request::OAuthError;
@@ -92,7 +92,8 @@ pub(super) async fn confirm(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let (logout_request, _) = call.form_with_resources::<LogoutRequest>()?;
     if logout_request.refresh_token.is_some() && logout_request.id_token_hint.is_none() {
-        return by_refresh_token(&visit).await;
+        let response = by_refresh_token(&visit).await?;
+        return origins::allow_registered(api, call, account, response);
     }
     visit.speak(logout_request.ui_locales.as_deref());
     if logout_request.confirmed.is_some() && logout_request.id_token_hint.is_none() && !visit.is_foreign {

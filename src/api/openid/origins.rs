@@ -1,4 +1,4 @@
-//! CORS with credentials at the token endpoint. keycloak-js sends them, although the endpoint reads no cookie.
+//! CORS with credentials for token requests and for logout by refresh token. keycloak-js sends them, although no cookie counts.
 
 use serde::Deserialize;
 use warp::http::header::ORIGIN;
@@ -28,23 +28,45 @@ pub(super) fn allow_registered(api: &Api, call: &Call, account: &str, mut respon
     }
 
     let origin = header.to_str().unwrap_or_default();
-    let listed = keycloak::extras_of(&view, account, &client.row.id)?.web_origins;
-    let is_registered = listed.iter().any(|one| [origin, "*"].contains(&one.as_str()))
+    let extras = keycloak::extras_of(&view, account, &client.row.id)?;
+    let is_registered = extras.web_origins.iter().any(|one| [origin, "*"].contains(&one.as_str()))
         || client
             .row
             .redirect_uris
             .iter()
             .chain(&client.prefixes.redirect)
-            .any(|uri| has_origin(uri, origin));
+            .any(|uri| has_origin(uri, origin, extras.allows_any_loopback_port));
     if is_registered {
         allow_credentials(header, response.headers_mut());
     }
     Ok(response)
 }
 
-/// The port of a loopback origin may differ, like that of a redirect URI.
-fn has_origin(uri: &RedirectUri, origin: &str) -> bool {
+/// Another port is another program. `allows_any_port` applies only to a loopback URI without a port.
+fn has_origin(uri: &RedirectUri, origin: &str, allows_any_port: bool) -> bool {
     let (_, rest) = uri.as_str().split_once("://").unwrap_or_default();
     let path = rest.trim_start_matches(|c: char| !matches!(c, '/' | '?'));
-    uri.matches(&[origin, path].concat())
+    let registered = uri.as_str().strip_suffix(path).unwrap_or_default();
+
+    let adds_port = origin.rsplit_once(':').is_some_and(|(start, _)| start == registered);
+    origin == registered || (allows_any_port && adds_port && uri.matches(&[origin, path].concat()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{RedirectUri, has_origin};
+
+    #[test]
+    fn the_port_is_part_of_an_origin() {
+        for (text, origin, expected) in [
+            ("http://localhost:3000/cb", "http://localhost:3000", [true, true]),
+            ("http://localhost:3000/cb", "http://localhost:3001", [false, false]),
+            ("http://localhost:3000/cb", "http://localhost", [false, false]),
+            ("http://[::1]/", "http://[::1]:3001", [false, true]),
+            ("https://a.example", "https://a.example:444", [false, false]),
+        ] {
+            let uri = RedirectUri::parse(text).unwrap();
+            assert_eq!([false, true].map(|any| has_origin(&uri, origin, any)), expected, "{text} {origin}");
+        }
+    }
 }

@@ -127,6 +127,9 @@ pub struct KeycloakFormat {
     /// A prefix on a loopback host accepts any port.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub any_loopback_port: Option<bool>,
+    /// For SAML: a request for another `NameID` format gets the configured one instead of an error.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub force_name_id_format: Option<bool>,
 }
 
 /// A mapper of Keycloak's token format. It has one of `claim`, `audience` and `role`.

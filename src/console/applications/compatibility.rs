@@ -148,10 +148,17 @@ pub(super) const ANY_LOOPBACK_PORT: Field = Field::new(
     "A prefix on a loopback host accepts any port.",
 )
 .only(KEYCLOAK);
+pub(super) const FORCE_NAME_ID_FORMAT: Field = Field::new(
+    "keycloak.force_name_id_format",
+    "Force NameID format",
+    FLAG,
+    "For SAML: a request for another format gets the configured one instead of an error.",
+)
+.only(KEYCLOAK);
 
 const STANDARD: &str = "standard";
 const KEYCLOAK: &str = "keycloak";
-const OF_KEYCLOAK: [Field; 17] = [
+const OF_KEYCLOAK: [Field; 18] = [
     SCOPES,
     AUDIENCES,
     ROLES,
@@ -169,6 +176,7 @@ const OF_KEYCLOAK: [Field; 17] = [
     COMPLETE_CLAIMS,
     JWT_REFRESH_TOKENS,
     ANY_LOOPBACK_PORT,
+    FORCE_NAME_ID_FORMAT,
 ];
 
 /// Fills in the format from a client's JSON. Another format shows the defaults that a change to Keycloak's would bring.
@@ -191,7 +199,7 @@ pub(super) fn show(values: &mut Values, client: &Value) {
     let roles = format.get("roles").filter(|roles| roles.is_array());
     values.set(ROLES.name, roles.map(Value::to_string).unwrap_or_default());
     for field in [MAPPERS, ROLE_CLIENTS] {
-        values.set(field.name, flat.get(field.name).map(|list| format!("{list:#}")).unwrap_or_default());
+        values.set(field.name, flat.get(field.name).map(format_list).unwrap_or_default());
     }
 }
 
@@ -201,5 +209,22 @@ pub(super) fn nest(patch: &mut Map<String, Value>, typed: &Values) {
     let members: Map<String, Value> = OF_KEYCLOAK.iter().filter_map(take).collect();
     if !members.is_empty() && typed.text(TOKEN_FORMAT.name) == KEYCLOAK {
         patch.insert(KEYCLOAK.to_owned(), Value::Object(members));
+    }
+}
+
+/// A JSON list with one item per line.
+fn format_list(list: &Value) -> String {
+    let items: Vec<String> = list.as_array().into_iter().flatten().map(Value::to_string).collect();
+    format!("[{}]", items.join(",\n "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{format_list, json};
+
+    #[test]
+    fn each_mapper_has_one_line() {
+        let text = format_list(&json!([{"in": ["a", "b"]}, {"role": "c"}]));
+        assert_eq!(Vec::from_iter(text.lines()), [r#"[{"in":["a","b"]},"#, r#" {"role":"c"}]"#]);
     }
 }

@@ -76,7 +76,7 @@ pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result
     Ok(values)
 }
 
-const ALL: [(Tab, Field); 53] = [
+const ALL: [(Tab, Field); 54] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -116,6 +116,7 @@ const ALL: [(Tab, Field); 53] = [
     (Tab::Compatibility, compatibility::COMPLETE_CLAIMS),
     (Tab::Compatibility, compatibility::JWT_REFRESH_TOKENS),
     (Tab::Compatibility, compatibility::ANY_LOOPBACK_PORT),
+    (Tab::Compatibility, compatibility::FORCE_NAME_ID_FORMAT),
     (Tab::Scopes, SCOPES),
     (Tab::Scopes, DEFAULT_SCOPES),
     (Tab::Scopes, ALWAYS_SCOPES),

@@ -82,6 +82,8 @@ pub(super) fn read(
     out: &mut Output<'_>,
 ) -> Result<(), Error> {
     let scopes = Scopes::read(realm, roles, out.options.is_upgrading)?;
+    let path = format!("/realms/{}", realm.name);
+    let keeps_issuer = out.options.realm_issuer.as_ref().is_some_and(|issuer| issuer.ends_with(&path));
     let mut is_first = true;
     for json in realm.list("clients") {
         let (record, position): (Record, _) = (json.parse()?, json.position());
@@ -126,6 +128,13 @@ pub(super) fn read(
                 .any(|uri| redirects::has_any_port(&redirects::absolute(uri, record.root())));
         }
         let mut draft = Draft::new(&record, id);
+        if !keeps_issuer {
+            draft.warn(
+                "issuer_changes",
+                "Nothing to do if this account takes over the realm's issuer (`conclave openid realm add`). \
+                 Otherwise enter the account's issuer in the application.",
+            );
+        }
         draft.set("keycloak", json!(format));
         draft.add_flows();
         draft.add_rule(flows.of_client(json));
@@ -208,11 +217,6 @@ impl<'r> Draft<'r> {
         {
             draft.set("home_page", home);
         }
-        draft.warn(
-            "issuer_changes",
-            "Nothing to do if this account takes over the realm's issuer (`conclave openid realm add`). \
-             Otherwise enter the account's issuer in the application.",
-        );
         draft
     }
 

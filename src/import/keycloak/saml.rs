@@ -83,7 +83,8 @@ pub(super) fn read(
 
     let detail = format!(
         "It is the SAML application `{id}`. The identity provider has a new entity ID, new URLs and a new signing key: \
-         enter the metadata at /saml/ACCOUNT/idp/{id}/metadata in the application."
+         enter the metadata at /saml/{}/idp/{id}/metadata in the application.",
+        out.options.account
     );
     warnings.insert(0, ("issuer_changes", detail));
     warnings.extend(rule.warnings);
@@ -228,7 +229,18 @@ impl Application<'_> {
             .filter(|kind| ["email", "persistent", "transient"].contains(kind));
         let kind = kind.unwrap_or("unspecified");
         self.set("name_id", kind);
-        self.warn(LEFT_OUT, format!("`saml_force_name_id_format`: a request for another format than {kind} is rejected. If the application sends one, change `saml.name_id`."));
+        if record.attributes.is_on("saml_force_name_id_format") {
+            self.keycloak.insert("force_name_id_format".to_owned(), Value::Bool(true));
+        } else {
+            let detail = format!(
+                "`saml_force_name_id_format` is off, but a request for another format than {kind} is rejected here. Only if \
+                 the application has always requested another one, set `saml.name_id` to it: that decides every user's NameID."
+            );
+            self.warn(LEFT_OUT, detail);
+        }
+        if kind == "unspecified" {
+            self.warn("name_id_reusable", REUSABLE);
+        }
         if kind == "email" {
             self.warn(
                 CHANGED,
@@ -247,6 +259,8 @@ impl Application<'_> {
 }
 
 const MAX_STEM_CHARS: usize = 60;
+const REUSABLE: &str = "Its NameID is the username. Whoever gets the name of a deleted or renamed user becomes that user in the \
+                        application. Keep self-registration off, or remove such users from the application.";
 
 const ATTRIBUTES: Fields = Fields {
     prefix: "attributes.",

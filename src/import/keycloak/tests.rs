@@ -227,6 +227,18 @@ fn a_saml_client_keeps_its_settings_but_no_private_key() {
 }
 
 #[test]
+fn a_forced_format_is_kept_and_a_username_as_name_id_is_reported() {
+    for (format, is_forced) in [("username", true), ("persistent", false)] {
+        let attributes =
+            json!({"saml_name_id_format": format, "saml_force_name_id_format": is_forced.to_string()});
+        let (body, lines) = read_saml(&attributes, "saml-role-list-mapper");
+
+        assert_eq!(body["keycloak"].get("force_name_id_format").is_some(), is_forced);
+        assert_eq!(lines.iter().any(|line| line == "name_id_reusable urn:wiki"), format == "username");
+    }
+}
+
+#[test]
 fn a_saml_client_that_would_lose_a_protection_is_closed() {
     for (name, mapper) in [
         ("saml.client.signature", ""),

@@ -205,12 +205,12 @@ fn find_carried(json: Json<'_>, record: &Record, out: &Output<'_>) -> Carried {
 fn find_unstated(user: Json<'_>) -> Unstated {
     let names: Vec<_> = user.members().map(|(name, _)| name).collect();
     let lacks = |key: &str| names.iter().all(|name| name != key);
-    // `kc.sh export` always writes these, but omits empty attributes and roles.
+    // `kc.sh export` always writes these, but omits empty names, attributes and roles.
     let is_partial = lacks("credentials") || lacks("groups") || lacks("notBefore");
 
     Unstated {
-        first_name: lacks("firstName"),
-        last_name: lacks("lastName"),
+        first_name: is_partial && lacks("firstName"),
+        last_name: is_partial && lacks("lastName"),
         status: lacks("enabled"),
         attributes: is_partial && lacks("attributes"),
         groups: lacks("groups"),

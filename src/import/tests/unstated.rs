@@ -42,7 +42,7 @@ fn json_states_what_it_has_a_member_for() {
         (django(r#","first_name":"","last_name":"","is_active":true,"groups":[7]"#), "groups"),
         (keycloak(""), "first last status attributes groups roles"),
         (keycloak(r#","enabled":true,"groups":[],"realmRoles":[]"#), "first last attributes"),
-        (keycloak(r#","enabled":true,"groups":[],"credentials":[],"notBefore":0"#), "first last"),
+        (keycloak(r#","enabled":true,"groups":[],"credentials":[],"notBefore":0"#), ""),
         (r#"{"Users":[{"Username":"ann","Attributes":[]}]}"#.to_owned(), "first last status groups roles"),
     ] {
         assert_eq!(unstated(&[&file]), expected, "{file}");

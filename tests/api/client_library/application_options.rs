@@ -29,7 +29,7 @@ pub(super) async fn call_all(account: &Account) {
         "optional_scopes": ["audit"], "hidden_scopes": ["roles"], "scope_roles": {"audit": ["auditor"]},
         "mappers": [{"claim": "a.b", "from": "attributes.b", "type": "long", "in": ["userinfo"]}, {"role": "guest"}],
         "role_clients": ["urn:wiki"], "subject_from": "email", "web_origins": ["https://www.example.com"],
-        "complete_claims": true, "jwt_refresh_tokens": true, "any_loopback_port": true,
+        "complete_claims": true, "jwt_refresh_tokens": true, "any_loopback_port": true, "force_name_id_format": true,
     });
     all["keycloak"].as_object_mut().unwrap().extend(extras.as_object().unwrap().clone());
     let options: ApplicationOptions = serde_json::from_value(all.clone()).unwrap();

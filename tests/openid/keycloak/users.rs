@@ -3,7 +3,7 @@
 use serde_json::json;
 use support::phone::Phone;
 
-use super::{Company, MARA, MARA_PASSWORD, realm};
+use super::{Company, MARA, MARA_ID, MARA_PASSWORD, realm};
 
 #[tokio::test]
 async fn an_authenticator_app_keeps_working_and_a_lost_factor_must_be_replaced() {
@@ -30,4 +30,29 @@ async fn an_authenticator_app_keeps_working_and_a_lost_factor_must_be_replaced()
         node.post(0, account.at("/sign-in/factor")).json(&body).await.is(status);
     }
     account.sign_in(node, 0, "tomas.ferreira", "Grüße-aus-Köln-7").await.says(401, "second_factor_missing");
+}
+
+#[tokio::test]
+async fn an_update_reports_a_removed_address_and_a_recreated_user() {
+    let company = Company::new("").await;
+    let Company { node, account } = &company;
+    let mut realm = realm();
+    company.import(&realm).await;
+    let update = async |file: String| {
+        let import = account.import(node, "update=true").file("realm.json", file).run().await;
+        assert_eq!(import["read"], import["total"]);
+        account.report(node, &import).await.join("\n")
+    };
+
+    let kept = "protection_lost mara.lindqvist@example.com";
+    assert!(!update(realm.to_string()).await.contains(kept));
+    let email = realm["users"][0]["email"].take();
+    assert!(update(realm.to_string()).await.contains(kept));
+
+    realm["users"][0]["email"] = email;
+    realm["users"][0]["id"] = json!("7c9e6679-7425-40de-944b-e07fc1f90ae7");
+    assert!(update(realm.to_string()).await.contains("email_taken"));
+    account.ask(node, 0, "DELETE", &format!("/users/{MARA_ID}")).await.is(204);
+    update(realm.to_string()).await;
+    account.sign_in(node, 0, MARA, MARA_PASSWORD).await.is(200);
 }

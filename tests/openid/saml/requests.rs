@@ -144,3 +144,16 @@ async fn a_request_may_name_its_acs_url_by_the_index_in_the_metadata() {
     wiki.assertion(&open(&mut browser, &request("AssertionConsumerServiceIndex=\"7\"")).await);
     follow(&mut browser, "GET", &request("AssertionConsumerServiceIndex=\"1\""), &[]).await.is(400);
 }
+
+#[tokio::test]
+async fn a_forced_name_id_format_overrides_the_request() {
+    let company = Company::new().await;
+    let wiki = company.service("wiki", json!({})).await;
+    let forced = json!({"token_format": "keycloak", "keycloak": {"force_name_id_format": true}});
+    company.send("PATCH", "/clients/wiki", forced).await.is(200);
+    let (mut browser, first) = company.signed_in(&wiki).await;
+
+    let policy = format!("<samlp:NameIDPolicy Format=\"{}\"/>", uri::NAME_ID_EMAIL);
+    let page = open(&mut browser, &wiki.request("", &policy)).await;
+    assert_eq!(wiki.assertion(&page).name_id, first.name_id);
+}

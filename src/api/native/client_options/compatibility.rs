@@ -103,6 +103,10 @@ pub(in crate::native) struct KeycloakPatch {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     any_loopback_port: Patch<bool>,
+    /// For SAML: a request for another `NameID` format gets the configured one instead of an error.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    force_name_id_format: Patch<bool>,
 }
 
 impl KeycloakPatch {
@@ -153,6 +157,7 @@ impl KeycloakPatch {
             self.complete_claims.or(false).map(ExtraSetting::HasCompleteClaims),
             self.jwt_refresh_tokens.or(false).map(ExtraSetting::HasJwtRefreshTokens),
             self.any_loopback_port.or(false).map(ExtraSetting::AllowsAnyLoopbackPort),
+            self.force_name_id_format.or(false).map(ExtraSetting::ForcesNameIdFormat),
         ];
 
         let extras = extras.into_iter().flatten().map(ClientOption::KeycloakExtra);
@@ -263,6 +268,10 @@ struct KeycloakView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     any_loopback_port: Option<bool>,
+    /// For SAML: a request for another `NameID` format gets the configured one instead of an error.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    force_name_id_format: Option<bool>,
 }
 
 impl CompatibilityView {
@@ -288,6 +297,7 @@ impl CompatibilityView {
             complete_claims: extras.has_complete_claims.then_some(true),
             jwt_refresh_tokens: extras.has_jwt_refresh_tokens.then_some(true),
             any_loopback_port: extras.allows_any_loopback_port.then_some(true),
+            force_name_id_format: extras.forces_name_id_format.then_some(true),
         });
         Self {
             redirect_prefixes: unless_empty(texts(&options.prefixes.redirect)),

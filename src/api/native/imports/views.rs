@@ -118,7 +118,8 @@ impl ImportView {
             format: plan.source.format.to_string(),
             files: plan.files.iter().map(ToString::to_string).collect(),
             total: plan.total,
-            read: tally.read,
+            // A client counts once in the total, but may need several records.
+            read: tally.read.min(plan.total),
             created: tally.created,
             updated: tally.updated,
             unchanged: tally.unchanged,

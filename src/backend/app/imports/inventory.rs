@@ -11,7 +11,7 @@ use super::revocations::Evidence;
 use super::screen::{Screen, record};
 use super::user::parse_logins;
 use crate::domain::import::{Earlier, Entry, Removal, Source};
-use crate::domain::{Email, Label, UserId, UserName, group};
+use crate::domain::{Email, Label, UserId, UserName, directory, group, user};
 
 #[derive(Default)]
 pub(super) struct Inventory {
@@ -27,13 +27,16 @@ pub(super) struct Inventory {
     apps: usize,
     has_malformed_row: bool,
     states_groups: bool,
+    emails: usize,
 }
 
 struct Person {
+    position: Position,
     id: Option<String>,
     /// Folded.
     logins: Vec<String>,
     lacks_password: bool,
+    lacks_email: bool,
 }
 
 /// The users of earlier imports whom the files name.
@@ -49,7 +52,7 @@ struct Recognized {
 impl Inventory {
     pub(super) fn note(&mut self, item: &Item) {
         if let Item::User(user) | Item::Skipped(user) = item {
-            self.note_user(user);
+            self.note_user(user, matches!(item, Item::Skipped(_)));
         } else if let Item::Client(client) = item {
             self.clients.insert(client.id.clone());
         } else if let Item::Group(group) = item {
@@ -69,23 +72,27 @@ impl Inventory {
         }
     }
 
-    fn note_user(&mut self, user: &User) {
+    fn note_user(&mut self, user: &User, is_skipped: bool) {
         let (name, email) = parse_logins(user);
+        let has_email = matches!(email, Ok(Some(_)));
         let logins = [
             name.ok().flatten().as_ref().map(UserName::folded),
             email.ok().flatten().as_ref().map(Email::folded),
             user.source_login.as_deref().map(str::to_ascii_lowercase),
         ];
         self.people.push(Person {
+            position: user.position,
             id: user.id.clone(),
             logins: logins.into_iter().flatten().collect(),
             lacks_password: user.password.is_none() && user.carried.password == NoPassword::Absent,
+            lacks_email: !has_email && !is_skipped,
         });
 
         *self.people_per_file.entry(user.position.file).or_default() += 1;
         // A list may have initial passwords for its new users only.
         self.hashes +=
             usize::from(matches!(user.password, Some(Password::Hash(_) | Password::Digest { .. })));
+        self.emails += usize::from(has_email);
         self.apps += user.totp_secrets.len();
         self.states_groups |= !user.unstated.groups;
     }
@@ -136,6 +143,7 @@ impl Screen<'_> {
         self.push_removals(missing, "Users", doubt.or(too_many), format, notes);
 
         if !is_foreign && only != Some(Only::Clients) {
+            self.report_kept_emails(&inventory, &earlier, format)?;
             let links = self.list_missing_links(&inventory, &earlier, format)?;
             self.push_removals(links, "Roles and parents of groups", None, format, notes);
         }
@@ -168,6 +176,30 @@ impl Screen<'_> {
             has_service_roles: only.is_none() && doubt.is_none(),
             prunes: self.new.prunes,
         })
+    }
+
+    /// An update removes no login, so whoever has the old mailbox can still reset the password.
+    fn report_kept_emails(
+        &mut self,
+        inventory: &Inventory,
+        earlier: &Earlier<'_>,
+        format: Format,
+    ) -> Result<(), Failure> {
+        let states_emails = format == Format::Keycloak || (inventory.emails > 0 && !is_list(format));
+        if !states_emails {
+            return Ok(());
+        }
+
+        for person in inventory.people.iter().filter(|person| person.lacks_email) {
+            if let Some((id, _)) = earlier.find_user(person.id.as_deref(), &person.logins)?
+                && let Some(row) = user::find(earlier.rows, self.account, id)?
+                && let Some(email) = &row.value.email
+                && directory::of_user(earlier.rows, self.account, id)?.is_none()
+            {
+                self.warn(person.position, "protection_lost", email.as_str(), EMAIL_KEPT.to_owned());
+            }
+        }
+        Ok(())
     }
 
     /// With a `doubt`, they are only counted.
@@ -274,6 +306,8 @@ fn may_lack_batch(people: &BTreeMap<usize, usize>) -> bool {
 const FEW: usize = 5;
 /// The default of `kc.sh export`.
 const USERS_PER_FILE: usize = 50;
+const EMAIL_KEPT: &str = "The source has no valid email address for this user. This one stays, and can reset the password. \
+                          Unless it is still the user's, replace it or disable the user.";
 const TOO_MANY: &str = "so many suggest a partial export, or another system";
 
 #[cfg(test)]

@@ -33,6 +33,7 @@ use crate::domain::import::{self, ImportCommand, Mode};
 use crate::domain::leader_work::{self, Work};
 use crate::domain::level::{IMPORT_REVOCATIONS, IMPORTS, KEYCLOAK_MAPPERS};
 use crate::domain::openid::imported::ImportedClient;
+use crate::domain::openid::realm;
 use crate::domain::{AccountId, Action, ImportId, Label, Origin, Read, RoleName};
 use crate::replica::Consistency;
 pub(super) use admission::Imports;
@@ -81,6 +82,9 @@ impl App {
         self.needs_level(level, Instant::now() + TIMEOUT).await?;
         self.view(Consistency::Linearizable, Instant::now() + TIMEOUT).await?;
         new.options.is_upgrading = self.level()? < KEYCLOAK_MAPPERS;
+        account.as_str().clone_into(&mut new.options.account);
+        let issuer = realm::issuer_of(&self.cluster.view(), account).map_err(Failure::from)?;
+        new.options.realm_issuer = issuer.as_ref().map(ToString::to_string);
 
         let turn = self.imports.parsers.wait(account).await;
         let read = move || -> Result<_, NotStarted> {

@@ -10,9 +10,13 @@ pub fn reason(reason: &Reason) -> String {
     let sentence = match reason {
         Reason::Stated { detail, .. } => detail,
         Reason::EmailTaken => {
-            "A user here has this email address. To give that user the groups and roles, import with `match=email`."
+            "A user here has this email address. If the source has recreated that user with a new ID, delete the old one \
+             here permanently, and import again. Otherwise, to give that user the groups and roles, import with `match=email`."
         }
-        Reason::NameTaken => "A user here has this username. Rename one of the two.",
+        Reason::NameTaken => {
+            "A user here has this username. If the source has recreated that user with a new ID, delete the old one here \
+             permanently, and import again. Otherwise rename one of the two."
+        }
         Reason::NotMatched => {
             "A user here has this email address, but is an administrator or has not verified it. Assign groups and roles by hand."
         }
@@ -62,7 +66,9 @@ pub fn reason(reason: &Reason) -> String {
         }
         Reason::Administrative(name) => {
             return format!(
-                "`{name}` exists here and makes its members administrators, so it is not assigned. Assign it by hand."
+                "`{name}` exists here and makes its members administrators, so it is not assigned. If it means something else \
+                 at the source, rename it there, or import into an account without it. Assign it only to those who should \
+                 administer this account."
             );
         }
         Reason::NotUpdated => {

@@ -79,9 +79,36 @@ impl KnownClient {
             return None;
         }
         let (name, id) = (self.row.name.to_string(), self.row.id.to_string());
-        Some(Fault::UnknownRedirectUri { asked: uri.to_owned(), name, id })
+        Some(Fault::UnknownRedirectUri {
+            asked: uri.to_owned(),
+            name,
+            id,
+            cause: self.find_prefix_fault(uri),
+        })
+    }
+
+    /// Why a rejected URI is not covered, if it begins with a prefix.
+    fn find_prefix_fault(&self, uri: &str) -> Option<&'static str> {
+        let prefixes = &self.prefixes.redirect;
+        let path = uri.splitn(4, '/').nth(3)?;
+        // The ports may differ, so the URI is cut after the path of each prefix.
+        let is_under_prefix = prefixes
+            .iter()
+            .filter_map(|prefix| uri.strip_suffix(path.strip_prefix(prefix.as_str().splitn(4, '/').nth(3)?)?))
+            .any(|start| self.is_covered(prefixes, start));
+        if !is_under_prefix {
+            return None;
+        }
+
+        let location = uri.split(['?', '#']).next()?;
+        Some(if self.is_covered(prefixes, location) { UNSAFE_QUERY } else { UNSAFE_PATH })
     }
 }
+
+const UNSAFE_QUERY: &str = "A registered prefix does not cover a redirect URI with `code`, `state`, `iss` or `error` in its \
+                            query, a malformed or overlong query, or a fragment.";
+const UNSAFE_PATH: &str = "A registered prefix does not cover a redirect URI whose path has a semicolon, a backslash, an empty \
+                           or dot segment, or double or invalid encoding.";
 
 /// The credentials of a client.
 #[derive(Clone, Debug)]

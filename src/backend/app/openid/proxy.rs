@@ -172,7 +172,7 @@ impl AuthorizationRequest {
         if self.to.saml().is_some() {
             let settings = application::of(view, account, &client.row.id)?;
             let (name, id) = (client.row.name.to_string(), client.row.id.to_string());
-            let fault = Fault::UnknownRedirectUri { asked: self.to.uri.clone(), name, id };
+            let fault = Fault::UnknownRedirectUri { asked: self.to.uri.clone(), name, id, cause: None };
             return Ok(Some(fault).filter(|_| !settings.is_some_and(|saml| saml.has_acs_url(&self.to.uri))));
         }
         let is_callback =

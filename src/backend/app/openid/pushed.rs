@@ -88,6 +88,9 @@ impl App {
             Err(Refused::Page(Fault::NoRedirectUri)) => {
                 return Ok(Err(OAuthError("invalid_request", "`redirect_uri` is missing.")));
             }
+            Err(Refused::Page(Fault::UnknownRedirectUri { cause: Some(cause), .. })) => {
+                return Ok(Err(OAuthError("invalid_request", cause)));
+            }
             Err(Refused::Page(_)) => {
                 let description = "`redirect_uri` is not registered for this client.";
                 return Ok(Err(OAuthError("invalid_request", description)));

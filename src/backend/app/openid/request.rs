@@ -128,6 +128,8 @@ pub enum Fault {
         asked: String,
         name: String,
         id: String,
+        /// Why a URI under a registered prefix is rejected.
+        cause: Option<&'static str>,
     },
     /// A pushed request that has expired.
     TooOld(Box<KnownClient>),

@@ -12,6 +12,7 @@ use crate::app::openid::proxy::SCOPES;
 use crate::app::openid::request::{AuthorizationRequest, ResponseMode, Return};
 use crate::domain::Label;
 use crate::domain::openid::client::ClientId;
+use crate::domain::openid::keycloak;
 
 /// What a SAML response needs, beside the ACS URL and the `RelayState` in its [`Return`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,7 +84,9 @@ impl App {
         let saml = SamlReturn::new(application, Some(&request));
         let to = return_to(&request.acs_url, request.relay_state.clone(), saml);
         let format = format_uri(application.settings.name_id);
-        if !request.accepts_name_id(format) {
+        let is_forced = keycloak::extras_of(view, application.account, &application.client.id)
+            .is_ok_and(|extras| extras.forces_name_id_format);
+        if !is_forced && !request.accepts_name_id(format) {
             let error =
                 Error::new(Rule::Unsupported, "The request asks for another NameID format than `name_id`.");
             let error = error.expected(format).received(request.name_id_format.unwrap_or_default());

@@ -248,6 +248,7 @@ fn of_extras(extras: &KeycloakExtras) -> Facts {
         has_jwt_refresh_tokens,
         allows_any_loopback_port,
         has_complete_claims,
+        forces_name_id_format,
         optional_scopes,
         hidden_scopes,
         scope_roles,
@@ -264,6 +265,7 @@ fn of_extras(extras: &KeycloakExtras) -> Facts {
         .with_flag("jwt_refresh_tokens", *has_jwt_refresh_tokens)
         .with_flag("any_loopback_port", *allows_any_loopback_port)
         .with_flag("complete_claims", *has_complete_claims)
+        .with_flag("force_name_id_format", *forces_name_id_format)
         .with_list("optional_scopes", optional_scopes)
         .with_list("hidden_scopes", hidden_scopes)
         .with_list("role_clients", role_clients)

@@ -12,6 +12,7 @@ use crate::rows::tables;
 use crate::{AccountId, Label, Read, Rejection};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct KeycloakExtras {
     /// Origins or `*`, besides those of the redirect URIs.
     pub web_origins: Vec<Label>,
@@ -31,6 +32,8 @@ pub struct KeycloakExtras {
     /// What a user's `sub` is instead of the ID.
     pub subject: Option<Source>,
     pub mappers: Vec<Mapper>,
+    /// For SAML: a request for another `NameID` format gets the configured one instead of an error.
+    pub forces_name_id_format: bool,
 }
 
 /// A change of one setting. New variants go at the end.
@@ -46,6 +49,7 @@ pub enum ExtraSetting {
     RoleClients(Vec<Label>),
     Subject(Option<Source>),
     Mappers(Vec<Mapper>),
+    ForcesNameIdFormat(bool),
 }
 
 const MAX_MAPPERS: usize = 100;
@@ -79,6 +83,7 @@ impl KeycloakExtras {
             ExtraSetting::RoleClients(clients) => self.role_clients = clients,
             ExtraSetting::Subject(source) => self.subject = source,
             ExtraSetting::Mappers(mappers) => self.mappers = mappers,
+            ExtraSetting::ForcesNameIdFormat(does) => self.forces_name_id_format = does,
         }
     }
 

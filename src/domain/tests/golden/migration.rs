@@ -70,6 +70,7 @@ pub(super) fn keycloak_extras() -> KeycloakExtras {
         has_jwt_refresh_tokens: true,
         allows_any_loopback_port: false,
         has_complete_claims: true,
+        forces_name_id_format: true,
         optional_scopes: vec![label()],
         hidden_scopes: Vec::new(),
         scope_roles: [(label(), vec![label()])].into(),
@@ -92,6 +93,7 @@ pub(super) fn extra_settings() -> Vec<ExtraSetting> {
         ExtraSetting::RoleClients(extras.role_clients),
         ExtraSetting::Subject(extras.subject),
         ExtraSetting::Mappers(extras.mappers),
+        ExtraSetting::ForcesNameIdFormat(true),
     ]
 }
 
