@@ -1,5 +1,6 @@
 """A user who fills in the pages of Keycloak or Conclave, and notes what they ask for."""
 
+import base64
 import hmac
 import time
 from dataclasses import dataclass, field
@@ -29,8 +30,12 @@ class Visit:
 class Browser:
     """Keeps one session, because a one-time code works only once. It never changes a credential."""
 
-    def __init__(self, username: str) -> None:
+    def __init__(self, username: str, password: str = PASSWORD, phone: str = "", periods_ahead: int = 0) -> None:
         self.username = username
+        self.password = password
+        # The TOTP secret is derived from this name.
+        self.phone = phone or username
+        self.periods_ahead = periods_ahead
         self.cookies: dict[str, dict[str, str]] = {}
         self.factors: set[str] = set()
 
@@ -48,7 +53,7 @@ class Browser:
                 fields = None
                 continue
 
-            step, form = find_step(response.text)
+            step, form = self.read_page(response.text)
             if step in STOPS:
                 visit.outcome = step
                 return visit
@@ -64,6 +69,9 @@ class Browser:
             fields = self.fill_in(form)
         raise AssertionError(f"{self.username} goes in circles at {url}")
 
+    def read_page(self, html: str) -> tuple[str, Form | None]:
+        return find_step(html)
+
     def arrive(self, visit: Visit, url: str, fields: dict[str, str] | None) -> Visit:
         parts = urlsplit(url)
         visit.parameters = fields or dict(parse_qsl(parts.query or parts.fragment))
@@ -72,8 +80,8 @@ class Browser:
         return visit
 
     def fill_in(self, form: Form) -> dict[str, str]:
-        code = totp_code(self.username)
-        answers = {"username": self.username, "login": self.username, "password": PASSWORD, "otp": code, "code": code}
+        code = totp_code(self.phone, self.periods_ahead)
+        answers = {"username": self.username, "login": self.username, "password": self.password, "otp": code, "code": code}
         fields = {name: value or answers.get(name, "") for name, value in form.fields.items()}
         return fields | dict(filter(is_approval, form.buttons))
 
@@ -90,6 +98,22 @@ class Browser:
             name, _, value = cookie.partition(";")[0].partition("=")
             cookies[name] = value
         return response
+
+
+class EnrollingBrowser(Browser):
+    """Adds an authenticator app where a page demands one, and goes on."""
+
+    def read_page(self, html: str) -> tuple[str, Form | None]:
+        step, form = find_step(html)
+        return ("totp", Page(html).forms[0]) if step == "must add a factor" else (step, form)
+
+    def fill_in(self, form: Form) -> dict[str, str]:
+        fields = super().fill_in(form)
+        if "totpSecret" in fields:
+            fields["totp"] = code_of(fields["totpSecret"].encode())
+        elif "key" in fields:
+            fields["code"] = code_of(base64.b32decode(fields["key"].replace(" ", "")))
+        return fields
 
 
 class Page(HTMLParser):
@@ -135,9 +159,13 @@ def is_approval(button: tuple[str, str]) -> bool:
     return button[0] == "accept" or button[1] == "allow"
 
 
-def totp_code(username: str) -> str:
-    period = int(time.time()) // 30
-    digest = hmac.digest(totp_secret(username).encode(), period.to_bytes(8), "sha1")
+def totp_code(username: str, periods_ahead: int = 0) -> str:
+    return code_of(totp_secret(username).encode(), periods_ahead)
+
+
+def code_of(key: bytes, periods_ahead: int = 0) -> str:
+    period = int(time.time()) // 30 + periods_ahead
+    digest = hmac.digest(key, period.to_bytes(8), "sha1")
     offset = digest[-1] & 15
     return f"{(int.from_bytes(digest[offset : offset + 4]) & 0x7FFFFFFF) % 10**6:06}"
 

@@ -38,6 +38,8 @@ class Account:
 
 
 def move() -> None:
+    # The realm has no SMTP server either. With one, Conclave emails a code before a user's first factor.
+    run("mail", "remove", "--config", WORK / "dev/node-1.toml")
     account = create_account()
     print(account.cli("import", *sorted(EXPORT.iterdir()), "--yes", "--report", REPORT))
     account.call("POST", "/identity-providers", DIRECTORY)

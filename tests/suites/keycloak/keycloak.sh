@@ -60,3 +60,9 @@ stop_keycloak() {
   wait "$(pid_of 4)" || true
   rm "$work/pid-4"
 }
+
+# Puts a signed-in kcadm.sh on the path. It keeps its session in $work.
+use_kcadm() {
+  export PATH=$keycloak_home/bin:$JAVA_HOME/bin:$PATH KC_OPTS="-Duser.home=$work $JAVA_OPTS_APPEND"
+  kcadm.sh config credentials --server "http://127.0.0.1:$PORT" --realm master --user admin --password change-me
+}
