@@ -82,7 +82,7 @@ pub(super) fn link_imported(
 
     // Keycloak has logins in lower case, and applications know them so. With the entry's spelling in the row, the name stays.
     let mut row = first_row(directory.id, &user)?;
-    if row.user_name.folded() == login.folded() {
+    if user.name.as_ref().is_some_and(|name| name.folded() == login.folded()) {
         row.user_name = login.clone();
     }
 
