@@ -1189,6 +1189,28 @@ class Client(BaseClient):
         )
         return cast("types.Changed", self._json(call))
 
+    def add_realm_issuer(
+        self,
+        account: str,
+        body: types.NewRealmIssuer,
+        **options: Unpack[WriteOptions],
+    ) -> types.Changed:
+        """Gives an account the issuer of a Keycloak realm.
+
+        The account keeps its own issuer. It can have one realm issuer, whose path is unique in the cluster.
+
+        `account`: The account ID (12 digits), the account's slug, `main` or `default`.
+        """
+        call = Call(
+            "PUT",
+            "/v1/cluster/openid/realms/{account}",
+            WriteOptions,
+            options,
+            path_values={"account": account},
+            json=body,
+        )
+        return cast("types.Changed", self._json(call))
+
     def create_account_as_operator(
         self,
         body: types.OperatorNewAccount,
@@ -1343,6 +1365,11 @@ class Client(BaseClient):
         call = Call("GET", "/v1/cluster/operators", ReadOptions, options)
         return cast("types.Operators", self._json(call))
 
+    def list_realm_issuers(self, **options: Unpack[CallOptions]) -> types.RealmIssuers:
+        """Lists the issuers that accounts have taken over from Keycloak realms."""
+        call = Call("GET", "/v1/cluster/openid/realms", CallOptions, options)
+        return cast("types.RealmIssuers", self._json(call))
+
     def list_reports(self, **options: Unpack[CallOptions]) -> types.Reports:
         """Shows a diagnostic report of each node.
 
@@ -1420,6 +1447,22 @@ class Client(BaseClient):
         """
         call = Call("DELETE", "/v1/cluster/operators/{user}", WriteOptions, options, path_values={"user": user})
         self._send(call)
+
+    def remove_realm_issuer(self, account: str, **options: Unpack[WriteOptions]) -> types.Changed:
+        """Removes the realm issuer of an account.
+
+        Access tokens and ID tokens that name it are no longer accepted.
+
+        `account`: The account ID (12 digits), the account's slug, `main` or `default`.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/cluster/openid/realms/{account}",
+            WriteOptions,
+            options,
+            path_values={"account": account},
+        )
+        return cast("types.Changed", self._json(call))
 
     def reopen_account(self, account: str, body: types.Reopening, **options: Unpack[WriteOptions]) -> types.Reopened:
         """Reopens a closed account.
@@ -2822,6 +2865,8 @@ class Client(BaseClient):
         format: str | None = None,
         passwords: bool | None = None,
         ldap_domain: str | None = None,
+        realm: str | None = None,
+        changes_since_import: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Exports users, groups, roles and clients as a file.
@@ -2839,13 +2884,25 @@ class Client(BaseClient):
 
         `ldap_domain`: For `ldif`: the domain that the suffix is made of. Default: `example.com`, for
         `dc=example,dc=com`.
+
+        `realm`: For `keycloak`: the name of the realm. Also exports mappers, scopes and a user profile, and
+        disables the clients that have an access rule.
+
+        `changes_since_import`: Instead lists the leavers and the changed credentials since the last import, to
+        apply at the source before going back to it. `format` is then `json` (the default) or `csv`.
         """
         call = Call(
             "GET",
             "/v1/accounts/{account}/export",
             ReadOptions,
             options,
-            query={"format": format, "passwords": passwords, "ldap_domain": ldap_domain},
+            query={
+                "format": format,
+                "passwords": passwords,
+                "ldap_domain": ldap_domain,
+                "realm": realm,
+                "changes_since_import": changes_since_import,
+            },
             is_transfer=True,
         )
         return self._send(call).content
@@ -3560,8 +3617,8 @@ class Client(BaseClient):
     ) -> types.ImportReportLinePage:
         """Lists what an import has left out.
 
-        In the order of the files: the first 10,000 skipped users and clients, and the first 10,000 warnings.
-        Permission: `iam:imports:write`.
+        Lines about protection come first. Then, in the order of the files: the first 10,000 skipped users and
+        clients, and the first 10,000 other warnings. Permission: `iam:imports:write`.
 
         `import`: The import's ID.
 
@@ -3616,6 +3673,7 @@ class Client(BaseClient):
         source: str | None = None,
         match: str | None = None,
         update: bool | None = None,
+        prune: bool | None = None,
         only: str | None = None,
         only_connection: str | None = None,
         plain_passwords: bool | None = None,
@@ -3647,6 +3705,9 @@ class Client(BaseClient):
 
         `update`: Applies what has changed at the source since the last import.
 
+        `prune`: With `update`: disables the users and clients that the source has deleted, and removes the
+        identities, roles and nestings that it has removed. The files must be a whole export.
+
         `only`: `users` or `clients`. By default both.
 
         `only_connection`: For Auth0: only the users of this connection.
@@ -3672,6 +3733,7 @@ class Client(BaseClient):
                 "source": source,
                 "match": match,
                 "update": update,
+                "prune": prune,
                 "only": only,
                 "only_connection": only_connection,
                 "plain_passwords": plain_passwords,

@@ -1837,7 +1837,7 @@ class IdentityProvider(TypedDict):
     """For LDAP: the filter that users match."""
     warnings: NotRequired[list[str]]
     """The certificates in the SAML metadata that were left out, each with the reason. Only the response to that
-    write has them.
+    write has them. Also a subject that may pass to another person, except in lists.
     """
 
 
@@ -1967,7 +1967,8 @@ class IdentityProviderSettings(TypedDict):
     """For SAML: the URL for sign-in requests."""
     subject_attribute: NotRequired[str | None]
     """For SAML: the attribute that identifies a user, or `NameID`. Default: `objectidentifier` of Entra ID, else
-    `subject-id` or `pairwise-id`, else the `NameID`. It cannot change.
+    `subject-id` or `pairwise-id`, else the `NameID`. `urn:oasis:names:tc:SAML:2.0:nameid-format:persistent`
+    requests and requires a persistent `NameID`. It cannot change.
     """
     sync_minutes: NotRequired[int | None]
     """For LDAP: the minutes between scheduled syncs: 5 to 10080, or 0 for none. Default: 15."""
@@ -2022,6 +2023,10 @@ class Import(TypedDict):
     """The names of the first 20 new roles."""
     notes: list[str]
     """What was guessed about the files, and what to consider."""
+    protections_changed: int
+    """The warnings that a protection is stricter here, or works another way. They come next."""
+    protections_lost: int
+    """The warnings that somebody may get in whom the source would stop or challenge. The report begins with them."""
     read: int
     """The records that are done."""
     roles_created: int
@@ -2241,45 +2246,129 @@ class KeyRotation(TypedDict):
 class KeycloakFormat(TypedDict):
     """The settings of `token_format: "keycloak"`."""
 
+    any_loopback_port: NotRequired[bool]
+    """A prefix on a loopback host accepts any port."""
     audiences: list[str]
     """The `aud` of access tokens."""
+    complete_claims: NotRequired[bool]
+    """Tokens from client credentials have the ID and name of the service account, and ID tokens have `jti`."""
+    force_name_id_format: NotRequired[bool]
+    """For SAML: a request for another `NameID` format gets the configured one instead of an error."""
     group_paths: bool
     """Whether that claim has paths such as `/staff/engineering`."""
     groups_claim: NotRequired[str | None]
     """The name of the claim with the user's groups; `null` for none."""
     groups_in: list[str]
     """Where that claim goes."""
+    hidden_scopes: NotRequired[list[str]]
+    """Default scopes that the claim `scope` does not name."""
+    jwt_refresh_tokens: NotRequired[bool]
+    """Refresh tokens have the shape of a JWT, as keycloak-js requires."""
+    mappers: NotRequired[list[KeycloakMapper]]
+    """Further claims, audiences and roles in its tokens: at most 100."""
+    optional_scopes: NotRequired[list[str]]
+    """Scopes that are granted on request, without a permission."""
     resolve_audiences: bool
     """Whether `aud` also names each other client of which the token lists a role."""
+    role_clients: NotRequired[list[str]]
+    """The owners of roles named `OWNER:NAME`, even if the account has no such client."""
     roles: NotRequired[list[str] | None]
     """The roles that tokens may list besides the client's own; `null` for all."""
+    scope_roles: NotRequired[dict[str, list[str]]]
+    """Scopes that require one of these roles, by their names in Keycloak."""
     scopes: list[str]
     """Scopes that are always granted, without a permission."""
+    subject_from: NotRequired[str]
+    """What `sub` is instead of the ID: `login`, `email` or `attributes.KEY`."""
+    web_origins: NotRequired[list[str]]
+    """Origins that may read token responses, besides those of the redirect URIs, or `*`."""
+
+
+KeycloakMapper = TypedDict(
+    "KeycloakMapper",
+    {
+        "audience": NotRequired[str | None],
+        "claim": NotRequired[str | None],
+        "from": NotRequired[str | None],
+        "in": NotRequired[list[str] | None],
+        "list": NotRequired[bool | None],
+        "prefix": NotRequired[str | None],
+        "role": NotRequired[str | None],
+        "scope": NotRequired[str | None],
+        "type": NotRequired[str | None],
+        "value": NotRequired[Any],
+    },
+)
+"""A mapper of Keycloak's token format. It has one of `claim`, `audience` and `role`.
+
+`audience`: A value for the `aud` of access tokens, if the access rule of its client admits the user.
+
+`claim`: The name of a claim. A dot nests it, unless a backslash precedes the dot.
+
+`from`: `id`, `login`, `email`, `name`, `given_name`, `family_name`, `locale`, `attributes.KEY`, `realm_roles`,
+`client_roles`, `client_roles.ID`, `group_names` or `group_paths`.
+
+`in`: Where the claim goes: `id_token`, `userinfo`, `access_token` and `introspection`. Default: all four.
+
+`list`: Whether the claim is an array of all values, and not the first one. Default: `false`.
+
+`prefix`: Precedes each text in the claim.
+
+`role`: A role that tokens list for everybody: a name as in Keycloak, or `CLIENT:NAME`.
+
+`scope`: The mapper applies only while this default or optional scope is granted.
+
+`type`: Converts each value: `string`, `long`, `boolean` or `json`.
+
+`value`: A constant of any JSON type, instead of `from`.
+"""
 
 
 class KeycloakPatch(TypedDict):
     """The settings of `token_format: "keycloak"`. `null` restores the default of a member."""
 
+    any_loopback_port: NotRequired[bool | None]
+    """A prefix on a loopback host accepts any port."""
     audiences: NotRequired[list[str] | None]
     """The `aud` of access tokens: at most 50 client IDs or other texts. The access rules of these clients must admit
     the user.
     """
+    complete_claims: NotRequired[bool | None]
+    """Tokens from client credentials have the ID and name of the service account, and ID tokens have `jti`."""
+    force_name_id_format: NotRequired[bool | None]
+    """For SAML: a request for another `NameID` format gets the configured one instead of an error."""
     group_paths: NotRequired[bool | None]
     """Whether that claim has paths such as `/staff/engineering`, and not `engineering`. Default: `true`."""
     groups_claim: NotRequired[str | None]
     """The name of the claim with the groups of which the user is a direct member. Default: no such claim."""
     groups_in: NotRequired[list[str] | None]
     """Where that claim goes: `id_token`, `userinfo` and `access_token`. Default: all three."""
+    hidden_scopes: NotRequired[list[str] | None]
+    """Default scopes that the claim `scope` does not name."""
+    jwt_refresh_tokens: NotRequired[bool | None]
+    """Refresh tokens have the shape of a JWT, as keycloak-js requires."""
+    mappers: NotRequired[list[KeycloakMapper] | None]
+    """Further claims, audiences and roles in its tokens: at most 100."""
+    optional_scopes: NotRequired[list[str] | None]
+    """Scopes that are granted on request, without a permission."""
     resolve_audiences: NotRequired[bool | None]
     """Whether `aud` also names each other client of which the token lists a role, if it admits the user. Default:
     `true`.
     """
+    role_clients: NotRequired[list[str] | None]
+    """The owners of roles named `OWNER:NAME`, even if the account has no such client."""
     roles: NotRequired[list[str] | None]
     """The roles that tokens may list besides the client's own: at most 500 names as in Keycloak, or `CLIENT:NAME`.
     Default: all.
     """
+    scope_roles: NotRequired[dict[str, list[str]] | None]
+    """Scopes that require one of these roles, by their names in Keycloak."""
     scopes: NotRequired[list[str] | None]
     """Scopes that are always granted, without a permission: at most 50. Default: `profile`, `email` and `roles`."""
+    subject_from: NotRequired[str | None]
+    """What `sub` is instead of the ID: `login`, `email` or `attributes.KEY`."""
+    web_origins: NotRequired[list[str] | None]
+    """Origins that may read token responses, besides those of the redirect URIs, or `*`."""
 
 
 class Keys(TypedDict):
@@ -3224,7 +3313,8 @@ class NewIdentityProvider(TypedDict):
     """For SAML: the URL for sign-in requests."""
     subject_attribute: NotRequired[str | None]
     """For SAML: the attribute that identifies a user, or `NameID`. Default: `objectidentifier` of Entra ID, else
-    `subject-id` or `pairwise-id`, else the `NameID`. It cannot change.
+    `subject-id` or `pairwise-id`, else the `NameID`. `urn:oasis:names:tc:SAML:2.0:nameid-format:persistent`
+    requests and requires a persistent `NameID`. It cannot change.
     """
     sync_minutes: NotRequired[int | None]
     """For LDAP: the minutes between scheduled syncs: 5 to 10080, or 0 for none. Default: 15."""
@@ -3368,6 +3458,13 @@ class NewProvisioning(TypedDict):
     """
     url: str
     """The `https` base URL of the application's SCIM API, without `/Users`. A new URL forgets all links."""
+
+
+class NewRealmIssuer(TypedDict):
+    """The issuer to take over."""
+
+    issuer: str
+    """A URL with the path `/realms/NAME` or `/auth/realms/NAME`."""
 
 
 class NewRole(TypedDict):
@@ -4350,6 +4447,22 @@ class ProvisioningTally(TypedDict):
     """Their number."""
     first: list[PreviewedUser]
     """At most 5 of them."""
+
+
+class RealmIssuer(TypedDict):
+    """An issuer that an account has taken over from a Keycloak realm."""
+
+    account: str
+    """The account ID."""
+    issuer: str
+    """The `iss` of tokens."""
+
+
+class RealmIssuers(TypedDict):
+    """The realm issuers of the cluster."""
+
+    realms: list[RealmIssuer]
+    """In the order of their paths."""
 
 
 class RecoveredUser(TypedDict):

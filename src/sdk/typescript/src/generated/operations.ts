@@ -538,6 +538,15 @@ export abstract class Operations {
   }
 
   /**
+   * Gives an account the issuer of a Keycloak realm
+   *
+   * The account keeps its own issuer. It can have one realm issuer, whose path is unique in the cluster.
+   */
+  addRealmIssuer(account: string, body: t.NewRealmIssuer, options?: c.WriteOptions): c.Call<t.Changed> {
+    return this.call({ method: "PUT", path: () => path`/v1/cluster/openid/realms/${account}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Creates an account with its root user
    *
    * Works while tenant creation is closed, and has no rate limit.
@@ -668,6 +677,11 @@ export abstract class Operations {
     return this.call({ method: "GET", path: () => path`/v1/cluster/operators`, response: "json" }, options);
   }
 
+  /** Lists the issuers that accounts have taken over from Keycloak realms */
+  listRealmIssuers(options?: c.CallOptions): c.Call<t.RealmIssuers> {
+    return this.call({ method: "GET", path: () => path`/v1/cluster/openid/realms`, response: "json" }, options);
+  }
+
   /**
    * Shows a diagnostic report of each node
    *
@@ -729,6 +743,15 @@ export abstract class Operations {
    */
   removeOperator(user: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/cluster/operators/${user}`, keyed: true }, options);
+  }
+
+  /**
+   * Removes the realm issuer of an account
+   *
+   * Access tokens and ID tokens that name it are no longer accepted.
+   */
+  removeRealmIssuer(account: string, options?: c.WriteOptions): c.Call<t.Changed> {
+    return this.call({ method: "DELETE", path: () => path`/v1/cluster/openid/realms/${account}`, response: "json", keyed: true }, options);
   }
 
   /**
@@ -1693,8 +1716,8 @@ export abstract class Operations {
   /**
    * Lists what an import has left out
    *
-   * In the order of the files: the first 10,000 skipped users and clients, and the first 10,000 warnings.
-   * Permission: `iam:imports:write`.
+   * Lines about protection come first. Then, in the order of the files: the first 10,000 skipped users and
+   * clients, and the first 10,000 other warnings. Permission: `iam:imports:write`.
    */
   getImportReport(importId: string, query?: t.GetImportReportQuery, options?: c.ReadOptions): c.Call<t.ImportReportLinePage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/imports/${importId}/report`, query, response: "json" }, options);

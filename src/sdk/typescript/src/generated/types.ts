@@ -1811,7 +1811,7 @@ export interface IdentityProvider {
   users_filter?: string;
   /**
    * The certificates in the SAML metadata that were left out, each with the reason. Only the response to that
-   * write has them.
+   * write has them. Also a subject that may pass to another person, except in lists.
    */
   warnings?: string[];
 }
@@ -1949,7 +1949,8 @@ export interface IdentityProviderSettings {
   sso_url?: string | null;
   /**
    * For SAML: the attribute that identifies a user, or `NameID`. Default: `objectidentifier` of Entra ID, else
-   * `subject-id` or `pairwise-id`, else the `NameID`. It cannot change.
+   * `subject-id` or `pairwise-id`, else the `NameID`. `urn:oasis:names:tc:SAML:2.0:nameid-format:persistent`
+   * requests and requires a persistent `NameID`. It cannot change.
    */
   subject_attribute?: string | null;
   /** For LDAP: the minutes between scheduled syncs: 5 to 10080, or 0 for none. Default: 15. */
@@ -2005,6 +2006,10 @@ export interface Import {
   new_roles: string[];
   /** What was guessed about the files, and what to consider. */
   notes: string[];
+  /** The warnings that a protection is stricter here, or works another way. They come next. */
+  protections_changed: number;
+  /** The warnings that somebody may get in whom the source would stop or challenge. The report begins with them. */
+  protections_lost: number;
   /** The records that are done. */
   read: number;
   /** New roles. */
@@ -2217,47 +2222,118 @@ export interface KeyRotation {
 
 /** The settings of `token_format: "keycloak"`. */
 export interface KeycloakFormat {
+  /** A prefix on a loopback host accepts any port. */
+  any_loopback_port?: boolean;
   /** The `aud` of access tokens. */
   audiences: string[];
+  /** Tokens from client credentials have the ID and name of the service account, and ID tokens have `jti`. */
+  complete_claims?: boolean;
+  /** For SAML: a request for another `NameID` format gets the configured one instead of an error. */
+  force_name_id_format?: boolean;
   /** Whether that claim has paths such as `/staff/engineering`. */
   group_paths: boolean;
   /** The name of the claim with the user's groups; `null` for none. */
   groups_claim?: string | null;
   /** Where that claim goes. */
   groups_in: string[];
+  /** Default scopes that the claim `scope` does not name. */
+  hidden_scopes?: string[];
+  /** Refresh tokens have the shape of a JWT, as keycloak-js requires. */
+  jwt_refresh_tokens?: boolean;
+  /** Further claims, audiences and roles in its tokens: at most 100. */
+  mappers?: KeycloakMapper[];
+  /** Scopes that are granted on request, without a permission. */
+  optional_scopes?: string[];
   /** Whether `aud` also names each other client of which the token lists a role. */
   resolve_audiences: boolean;
+  /** The owners of roles named `OWNER:NAME`, even if the account has no such client. */
+  role_clients?: string[];
   /** The roles that tokens may list besides the client's own; `null` for all. */
   roles?: string[] | null;
+  /** Scopes that require one of these roles, by their names in Keycloak. */
+  scope_roles?: { [key: string]: string[] };
   /** Scopes that are always granted, without a permission. */
   scopes: string[];
+  /** What `sub` is instead of the ID: `login`, `email` or `attributes.KEY`. */
+  subject_from?: string;
+  /** Origins that may read token responses, besides those of the redirect URIs, or `*`. */
+  web_origins?: string[];
+}
+
+/** A mapper of Keycloak's token format. It has one of `claim`, `audience` and `role`. */
+export interface KeycloakMapper {
+  /** A value for the `aud` of access tokens, if the access rule of its client admits the user. */
+  audience?: string | null;
+  /** The name of a claim. A dot nests it, unless a backslash precedes the dot. */
+  claim?: string | null;
+  /**
+   * `id`, `login`, `email`, `name`, `given_name`, `family_name`, `locale`, `attributes.KEY`, `realm_roles`,
+   * `client_roles`, `client_roles.ID`, `group_names` or `group_paths`.
+   */
+  from?: string | null;
+  /** Where the claim goes: `id_token`, `userinfo`, `access_token` and `introspection`. Default: all four. */
+  in?: string[] | null;
+  /** Whether the claim is an array of all values, and not the first one. Default: `false`. */
+  list?: boolean | null;
+  /** Precedes each text in the claim. */
+  prefix?: string | null;
+  /** A role that tokens list for everybody: a name as in Keycloak, or `CLIENT:NAME`. */
+  role?: string | null;
+  /** The mapper applies only while this default or optional scope is granted. */
+  scope?: string | null;
+  /** Converts each value: `string`, `long`, `boolean` or `json`. */
+  type?: string | null;
+  /** A constant of any JSON type, instead of `from`. */
+  value?: unknown;
 }
 
 /** The settings of `token_format: "keycloak"`. `null` restores the default of a member. */
 export interface KeycloakPatch {
+  /** A prefix on a loopback host accepts any port. */
+  any_loopback_port?: boolean | null;
   /**
    * The `aud` of access tokens: at most 50 client IDs or other texts. The access rules of these clients must admit
    * the user.
    */
   audiences?: string[] | null;
+  /** Tokens from client credentials have the ID and name of the service account, and ID tokens have `jti`. */
+  complete_claims?: boolean | null;
+  /** For SAML: a request for another `NameID` format gets the configured one instead of an error. */
+  force_name_id_format?: boolean | null;
   /** Whether that claim has paths such as `/staff/engineering`, and not `engineering`. Default: `true`. */
   group_paths?: boolean | null;
   /** The name of the claim with the groups of which the user is a direct member. Default: no such claim. */
   groups_claim?: string | null;
   /** Where that claim goes: `id_token`, `userinfo` and `access_token`. Default: all three. */
   groups_in?: string[] | null;
+  /** Default scopes that the claim `scope` does not name. */
+  hidden_scopes?: string[] | null;
+  /** Refresh tokens have the shape of a JWT, as keycloak-js requires. */
+  jwt_refresh_tokens?: boolean | null;
+  /** Further claims, audiences and roles in its tokens: at most 100. */
+  mappers?: KeycloakMapper[] | null;
+  /** Scopes that are granted on request, without a permission. */
+  optional_scopes?: string[] | null;
   /**
    * Whether `aud` also names each other client of which the token lists a role, if it admits the user. Default:
    * `true`.
    */
   resolve_audiences?: boolean | null;
+  /** The owners of roles named `OWNER:NAME`, even if the account has no such client. */
+  role_clients?: string[] | null;
   /**
    * The roles that tokens may list besides the client's own: at most 500 names as in Keycloak, or `CLIENT:NAME`.
    * Default: all.
    */
   roles?: string[] | null;
+  /** Scopes that require one of these roles, by their names in Keycloak. */
+  scope_roles?: { [key: string]: string[] } | null;
   /** Scopes that are always granted, without a permission: at most 50. Default: `profile`, `email` and `roles`. */
   scopes?: string[] | null;
+  /** What `sub` is instead of the ID: `login`, `email` or `attributes.KEY`. */
+  subject_from?: string | null;
+  /** Origins that may read token responses, besides those of the redirect URIs, or `*`. */
+  web_origins?: string[] | null;
 }
 
 export interface Keys {
@@ -3189,7 +3265,8 @@ export interface NewIdentityProvider {
   sso_url?: string | null;
   /**
    * For SAML: the attribute that identifies a user, or `NameID`. Default: `objectidentifier` of Entra ID, else
-   * `subject-id` or `pairwise-id`, else the `NameID`. It cannot change.
+   * `subject-id` or `pairwise-id`, else the `NameID`. `urn:oasis:names:tc:SAML:2.0:nameid-format:persistent`
+   * requests and requires a persistent `NameID`. It cannot change.
    */
   subject_attribute?: string | null;
   /** For LDAP: the minutes between scheduled syncs: 5 to 10080, or 0 for none. Default: 15. */
@@ -3336,6 +3413,12 @@ export interface NewProvisioning {
   token?: string | null;
   /** The `https` base URL of the application's SCIM API, without `/Users`. A new URL forgets all links. */
   url: string;
+}
+
+/** The issuer to take over. */
+export interface NewRealmIssuer {
+  /** A URL with the path `/realms/NAME` or `/auth/realms/NAME`. */
+  issuer: string;
 }
 
 export interface NewRole {
@@ -4291,6 +4374,20 @@ export interface ProvisioningTally {
   count: number;
   /** At most 5 of them. */
   first: PreviewedUser[];
+}
+
+/** An issuer that an account has taken over from a Keycloak realm. */
+export interface RealmIssuer {
+  /** The account ID. */
+  account: string;
+  /** The `iss` of tokens. */
+  issuer: string;
+}
+
+/** The realm issuers of the cluster. */
+export interface RealmIssuers {
+  /** In the order of their paths. */
+  realms: RealmIssuer[];
 }
 
 /** What a recovery has done, and what is left to do. */
@@ -6313,6 +6410,16 @@ export interface ExportAccountQuery {
   passwords?: boolean;
   /** For `ldif`: the domain that the suffix is made of. Default: `example.com`, for `dc=example,dc=com`. */
   ldap_domain?: string;
+  /**
+   * For `keycloak`: the name of the realm. Also exports mappers, scopes and a user profile, and disables the
+   * clients that have an access rule.
+   */
+  realm?: string;
+  /**
+   * Instead lists the leavers and the changed credentials since the last import, to apply at the source before
+   * going back to it. `format` is then `json` (the default) or `csv`.
+   */
+  changes_since_import?: boolean;
 }
 
 export interface ListGroupMembersQuery {
@@ -6375,6 +6482,11 @@ export interface StartImportQuery {
   match?: string;
   /** Applies what has changed at the source since the last import. */
   update?: boolean;
+  /**
+   * With `update`: disables the users and clients that the source has deleted, and removes the identities, roles
+   * and nestings that it has removed. The files must be a whole export.
+   */
+  prune?: boolean;
   /** `users` or `clients`. By default both. */
   only?: string;
   /** For Auth0: only the users of this connection. */
