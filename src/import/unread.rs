@@ -130,7 +130,7 @@ impl Output<'_> {
 
     /// Reports that the source would stop an active user. Only the first users with each `cause` get their own line.
     pub(crate) fn report_restriction(&mut self, user: &User, cause: &'static str) -> Result<(), Error> {
-        if user.is_disabled {
+        if user.is_disabled || user.end_dates.has_passed(self.options.now) {
             return Ok(());
         }
 

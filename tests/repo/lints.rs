@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use crate::root;
 
 /// Where a comparison may stand that looks like one of a secret: file, what the line holds, why.
-const COMPARED: [(&str, &str, &str); 19] = [
+const COMPARED: [(&str, &str, &str); 23] = [
     ("auth/cache.rs", "entry.token", "keyed hashes of whole tokens, which nobody can steer"),
     ("domain/audit/", "", "the chain is shown to its readers"),
     ("cli/audit/verify.rs", "", "the chain is shown to its readers"),
@@ -22,6 +22,14 @@ const COMPARED: [(&str, &str, &str); 19] = [
     ("dev/", "", "a machine's own files"),
     ("cli/keys.rs", "data_keys + done.secrets == 0", "numbers"),
     ("domain/import/", "digests.password", "two versions of a file, not a proof"),
+    ("domain/import/clients.rs", "hash", "digests from two versions of a file, not a proof"),
+    (
+        "domain/import/credentials.rs",
+        "totp.secret == *secret",
+        "not a proof, and the caller may replace this factor",
+    ),
+    ("app/imports/", "NoPassword::Absent", "why a record has no password"),
+    ("import/keycloak/flow.rs", "names_password", "a flag"),
     ("import/firebase.rs", "hash == REDACTED", "a placeholder in a file"),
     ("import/export/auth0.rs", "custom_hash(&hash)", "two notations of a hash in a file, not a proof"),
     ("import/export/round_trip.rs", "", "a test"),

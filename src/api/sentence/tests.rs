@@ -125,7 +125,11 @@ fn every_action_has_a_sentence_also_if_it_failed_or_its_names_are_gone_or_hidden
             let text = sentence.text();
             assert!(!text.ends_with(&format!(": {}", events::label(action))), "no alternative fits: {text}");
             // A resource of an application has no other name than its type and ID.
-            let is_clean = !text.replace("://", "").replace("record/42", "").contains(['/', '{', '}', '|'])
+            let is_clean = !text
+                .replace("://", "")
+                .replace("/realms/demo", "")
+                .replace("record/42", "")
+                .contains(['/', '{', '}', '|'])
                 && !text.contains("  ");
             assert!(is_clean && text == text.trim() && !text.contains("nonymous"), "{action}: {text}");
             assert!(success || sentence.is_failure, "{action}");

@@ -34,7 +34,10 @@ fn firebase() {
     let json = check(&["firebase.json"], Format::Firebase, &expected);
     let csv = check(&["firebase.csv"], Format::Firebase, &expected);
     for (json, csv) in json.users().into_iter().zip(csv.users()) {
-        assert_eq!(&User { position: csv.position, unstated: csv.unstated, ..json.clone() }, csv);
+        assert_eq!(
+            &User { position: csv.position, unstated: csv.unstated, carried: csv.carried, ..json.clone() },
+            csv
+        );
         assert_eq!(csv.created_at, Some(1_767_322_800_000));
     }
     let files = [("", &sample("firebase.json")[..]), ("", &sample("firebase-hash.txt")[..])];

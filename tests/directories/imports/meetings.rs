@@ -77,7 +77,10 @@ async fn nobody_imports_what_they_could_not_give_and_nobody_an_administrator() {
         .file("users.csv", file("ann", NEW_HASH))
         .run()
         .await;
-    assert_eq!(account.report(&world, &update).await, ["2 not_updated ann@example.com"]);
+    assert_eq!(
+        account.report(&world, &update).await,
+        ["2 protection_lost ann@example.com", "2 not_updated ann@example.com"]
+    );
     account.sign_in(&world, 2, "ann", PASSWORD).await.is(200);
 }
 

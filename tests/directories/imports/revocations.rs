@@ -114,8 +114,9 @@ async fn the_way_back_lists_what_the_source_would_revive() {
 async fn an_update_notices_a_changed_password_without_a_salt() {
     let world = World::new();
     let account = world.account().await;
-    let file =
-        |plain: &str, digest: &str| format!("username,password\nann,{plain}\nbob,{digest}\ncy,{PASSWORD}\n");
+    let file = |plain: &str, digest: &str| {
+        format!("username,password\nann,\"{plain}\"\nbob,{digest}\ncy,{PASSWORD}\n")
+    };
     let first = file(PASSWORD, "{SHA}IkVYCujsRRt7I5tuI7Af0IcEqAs=");
     let second = file(NEW_PASSWORD, "{SHA}sjEC0HFB3SAdTajjIaxjEIaCQmI=");
     let query = "plain_passwords=true&update=true";

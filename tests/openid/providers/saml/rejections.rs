@@ -165,6 +165,7 @@ async fn keycloak_is_asked_for_a_persistent_name_id_and_must_send_one() {
     stage.id_token(stage.respond(&mut browser, &idp.response(&good)).await).await;
 
     let metadata = TestIdp::new("https://idp.stories.test/realms/demo").metadata().to_xml();
+    let metadata = metadata.replace("/demo/metadata", "/demo");
     stage.saml(json!({"id": "realm", "name": "Realm", "metadata": metadata})).await;
     assert!(stage.get("/identity-providers/realm").await.json["warnings"][0].is_string());
 }
