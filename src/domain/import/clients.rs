@@ -1,8 +1,10 @@
 //! Compares an imported client with the file of an update. Its credentials follow the source; other settings are only reported.
 
+use std::collections::BTreeSet;
+
 use super::Lost;
 use super::baseline::{self, ClientBaseline, fingerprint, fingerprint_certificates};
-use super::marks::Key;
+use super::marks::{self, Key};
 use super::report::Reason;
 use super::step::{Step, recoverable};
 use crate::authority::permission;
@@ -10,6 +12,8 @@ use crate::binding::{self, BindingKey};
 use crate::openid::OpenIdCommand;
 use crate::openid::client::{self, Client, ClientId, ClientKeys, ClientSetting, ClientType};
 use crate::openid::imported::{self, ImportMark, ImportedClient};
+use crate::openid::keycloak::subject;
+use crate::openid::mapping::Source;
 use crate::openid::options::{self, ClientOption, Options};
 use crate::openid::secret::{self, NewClientSecret};
 use crate::rows::tables;
@@ -31,6 +35,26 @@ impl Step<'_> {
             known.source_id = saml::of(rows, account, &new.client.id)?.and_then(|found| found.entity_id);
         }
         baseline::save_client(&mut self.context, &new.client.id, &known)
+    }
+
+    /// For a new client, if it is the first that knows users by name: a name from here may be another person's there.
+    pub(super) fn exclude_local_names(&mut self, id: &ClientId) -> Result<(), Rejection> {
+        let (rows, account) = (&*self.context.rows, self.context.account);
+        let is_first = subject::source_of(rows, account, id)? == Some(Source::Login)
+            && subject::list_sources(rows, account)?.iter().filter(|one| **one == Source::Login).count() == 1;
+        if !is_first {
+            return Ok(());
+        }
+
+        let mut created = BTreeSet::new();
+        marks::visit_users(rows, account, |mark| {
+            // A match proves the address, not the name.
+            if !mark.is_matched {
+                created.insert(mark.user);
+            }
+            Ok::<(), Rejection>(())
+        })?;
+        subject::exclude_local_names(&mut self.context, &created)
     }
 
     pub(super) fn update_client(

@@ -164,6 +164,7 @@ impl Step<'_> {
         {
             self.outcome.tally.clients_created += 1;
             self.record_client(client)?;
+            self.exclude_local_names(&client.client.id)?;
             if let Some(service) = &client.service {
                 let target = Principal::Service(service.id).to_string();
                 let object = NamedObject::ServiceAccount(service.id);

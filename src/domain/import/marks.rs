@@ -78,7 +78,7 @@ pub(super) fn save_user(context: &mut Context<'_>, key: &Key, mark: &UserMark) -
     tables::IMPORTED_USER.put(context.rows, context.account, key, mark)
 }
 
-/// Visits the marks of all sources. Too slow for `apply`.
+/// Visits the marks of all sources. Too slow for `apply`, except once for an account.
 pub(super) fn visit_users<E: From<Rejection>>(
     rows: &dyn Read,
     account: AccountId,

@@ -64,6 +64,7 @@ impl Step<'_> {
             chosen_ids::record_cutoff(&mut self.context)?;
         }
         user::store_new(&mut self.context, &user, new.password.clone())?;
+        openid::keycloak::subject::assign_name(&mut self.context, &user)?;
         if new.is_disabled || user.created_at != at {
             marks::set_arrival(&mut self.context, id, at)?;
         }

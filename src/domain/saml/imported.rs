@@ -4,7 +4,9 @@
 //! Whoever writes attributes could then become anybody in the application. So only an import copies them here, and a value
 //! belongs to its first user for good, like a legacy ID.
 
+use super::application;
 use crate::openid::client::ClientId;
+use crate::openid::imported::was_imported;
 use crate::openid::mapping::Source;
 use crate::openid::{keycloak, legacy_id};
 use crate::rows::tables;
@@ -14,20 +16,38 @@ use crate::{AccountId, Context, Principal, Read, Rejection, UserId, level};
 /// An entity ID follows, or `*` for all applications.
 pub const PREFIX: &str = "saml.persistent.name.id.for.";
 
-/// The value of the attribute that the client's `keycloak.subject_from` names, as it was imported.
+/// The value of the attribute that the client's `keycloak.subject_from` names, as it was imported. With `login`, that for its
+/// entity ID: an administrator may change the format after the import.
 pub(super) fn find(
     rows: &dyn Read,
     account: AccountId,
     client: &ClientId,
     user: UserId,
 ) -> Result<Option<String>, Rejection> {
-    let Some(Source::Attribute(key)) = keycloak::extras_of(rows, account, client)?.subject else {
-        return Ok(None);
+    let entity = match keycloak::extras_of(rows, account, client)?.subject {
+        Some(Source::Attribute(key)) => key.as_str().strip_prefix(PREFIX).map(str::to_owned),
+        Some(Source::Login) if was_imported(rows, account, client) => {
+            application::of(rows, account, client)?.and_then(|saml| saml.entity_id)
+        }
+        Some(_) | None => None,
     };
-    let Some(entity) = key.as_str().strip_prefix(PREFIX) else { return Ok(None) };
+    let Some(entity) = entity else { return Ok(None) };
 
-    let own = read(rows, account, &value_key(user, entity))?;
+    let own = read(rows, account, &value_key(user, &entity))?;
     if own.is_some() { Ok(own) } else { read(rows, account, &value_key(user, "*")) }
+}
+
+/// An imported application with `subject_from: login` gets a login only if it could be the user's `sub`.
+pub(super) fn may_send_login(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+    user: UserId,
+    login: &str,
+) -> Result<bool, Rejection> {
+    let is_mapped = keycloak::subject::source_of(rows, account, client)? == Some(Source::Login)
+        && was_imported(rows, account, client);
+    Ok(!is_mapped || keycloak::subject::is_own(rows, account, user, &Source::Login, login)?)
 }
 
 /// Otherwise attributes with [`PREFIX`] are ordinary data, such as those that an earlier release has imported.

@@ -90,9 +90,10 @@ impl NameId {
                 Some(imported::find(rows, account, client, *id)?.unwrap_or(subject))
             }
             NameIdFormat::Email => email,
-            NameIdFormat::Unspecified => {
-                user.name.map(String::from).or(email).or_else(|| Some(principal.id()))
-            }
+            NameIdFormat::Unspecified => match user.name.map(String::from).or(email) {
+                Some(login) if imported::may_send_login(rows, account, client, *id, &login)? => Some(login),
+                Some(_) | None => Some(principal.id()),
+            },
             NameIdFormat::Transient => Some(format!("_{}", session.uuid().simple())),
         };
         Ok(value.map(|value| Self { format, value }))

@@ -239,7 +239,8 @@ impl Application<'_> {
             self.warn(LEFT_OUT, detail);
         }
         if kind == "unspecified" {
-            self.warn("name_id_reusable", REUSABLE);
+            self.keycloak.insert("subject_from".to_owned(), "login".into());
+            return;
         }
         if kind == "email" {
             self.warn(
@@ -259,8 +260,6 @@ impl Application<'_> {
 }
 
 const MAX_STEM_CHARS: usize = 60;
-const REUSABLE: &str = "Its NameID is the username. Whoever gets the name of a deleted or renamed user becomes that user in the \
-                        application. Keep self-registration off, or remove such users from the application.";
 
 const ATTRIBUTES: Fields = Fields {
     prefix: "attributes.",

@@ -227,14 +227,14 @@ fn a_saml_client_keeps_its_settings_but_no_private_key() {
 }
 
 #[test]
-fn a_forced_format_is_kept_and_a_username_as_name_id_is_reported() {
+fn a_forced_format_is_kept_and_a_username_as_name_id_is_reserved() {
     for (format, is_forced) in [("username", true), ("persistent", false)] {
         let attributes =
             json!({"saml_name_id_format": format, "saml_force_name_id_format": is_forced.to_string()});
-        let (body, lines) = read_saml(&attributes, "saml-role-list-mapper");
+        let (body, _) = read_saml(&attributes, "saml-role-list-mapper");
 
         assert_eq!(body["keycloak"].get("force_name_id_format").is_some(), is_forced);
-        assert_eq!(lines.iter().any(|line| line == "name_id_reusable urn:wiki"), format == "username");
+        assert_eq!(body["keycloak"]["subject_from"] == "login", format == "username");
     }
 }
 

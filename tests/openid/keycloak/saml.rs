@@ -3,7 +3,7 @@
 use conclave_saml::testing;
 use serde_json::{Value, json};
 
-use super::{Company, MARA_ID, assert_has, realm};
+use super::{Company, MARA, MARA_ID, assert_has, realm};
 
 const KEY: &str = "saml.persistent.name.id.for.https://wiki.example.com/saml";
 
@@ -46,6 +46,50 @@ async fn name_ids_stay_with_their_first_users() {
     let holders: Vec<_> = users.filter(|user| !user["attributes"][KEY].is_null()).collect();
     assert_eq!(holders.len(), 1, "{export}");
     assert_eq!(holders[0]["username"], "user-1");
+}
+
+#[tokio::test]
+async fn a_username_is_a_name_id_only_of_the_user_whom_the_application_knows() {
+    let company = Company::new("").await;
+    let create = async |name: &str| {
+        let user = company
+            .send("POST", "/users", json!({"name": name, "password": "seven kettles on a shelf"}))
+            .await
+            .is(201)
+            .json;
+        user["id"].as_str().unwrap().to_owned()
+    };
+    let delete = async |id: &str| {
+        company.account.ask(&company.node, 0, "DELETE", &format!("/users/{id}")).await.is(204);
+    };
+    let mut realm = realm();
+    let known = "7c9e6679-7425-40de-944b-e07fc1f90ae1";
+    realm["users"]
+        .as_array_mut()
+        .unwrap()
+        .push(json!({"id": known, "username": "early", "enabled": true, "attributes": {KEY: ["G-one"]}}));
+    realm["clients"] = json!([{
+        "clientId": "https://wiki.example.com/saml", "protocol": "saml", "adminUrl": "https://wiki.example.com/acs",
+        "attributes": {"saml_name_id_format": "username", "saml.client.signature": "false"},
+    }]);
+
+    let stranger = create("early").await;
+    company.import(&realm).await;
+    assert_eq!(preview(&company, &stranger).await["name_id"], stranger);
+    assert_eq!(preview(&company, MARA_ID).await["name_id"], MARA);
+
+    let late = create("late").await;
+    delete(&stranger).await;
+    company.import(&realm).await;
+    assert_eq!(preview(&company, known).await["name_id"], "early");
+    assert_eq!(preview(&company, &late).await["name_id"], "late");
+
+    delete(&late).await;
+    let successor = create("late").await;
+    assert_eq!(preview(&company, &successor).await["name_id"], successor);
+
+    company.change("wiki-example-com-saml-b0f0a4ab", json!({"saml": {"name_id": "persistent"}})).await;
+    assert_eq!(preview(&company, known).await["name_id"], "G-one");
 }
 
 #[tokio::test]

@@ -4,7 +4,7 @@
 //! Current logins are unique, so a login gets its row only when it is released. The rows outlive the user, and are keyed by a hash.
 //! They are erased once no client maps `sub`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
@@ -110,13 +110,60 @@ pub(crate) fn find_missing_key(
 pub(crate) fn exclude_chosen_name(context: &mut Context<'_>, user: &User) -> Result<(), Rejection> {
     let account = context.account;
     let Some(name) = &user.name else { return Ok(()) };
-    if *context.caller == Caller::Anonymous
-        && list_sources(context.rows, account)?.contains(&Source::Login)
+    if *context.caller != Caller::Anonymous {
+        return assign_name(context, user);
+    }
+
+    if list_sources(context.rows, account)?.contains(&Source::Login)
         && directory::of_user(context.rows, account, user.id)?.is_none()
     {
-        tables::SUBJECT_OWNER.put(context.rows, account, &key(name.as_str()), &None)?;
+        exclude(context, name.as_str())?;
     }
     Ok(())
+}
+
+/// Makes the present usernames nobody's, except those of `imported` users and of those whom a directory manages.
+pub(crate) fn exclude_local_names(
+    context: &mut Context<'_>,
+    imported: &BTreeSet<UserId>,
+) -> Result<(), Rejection> {
+    let account = context.account;
+    for (name, row) in tables::USER_NAME.scan(context.rows, account, &[], None, usize::MAX)? {
+        if imported.contains(&row.value) || directory::of_user(context.rows, account, row.value)?.is_some() {
+            continue;
+        }
+
+        // The user's own address may be their `sub` already.
+        let name = String::from_utf8_lossy(&name);
+        let user = user::existing(context.rows, account, row.value)?;
+        let is_address = user.email.as_ref().is_some_and(|address| address.folded() == name);
+        if !is_address || email::is_claimed(context.rows, account, &user)? {
+            exclude(context, &name)?;
+        }
+    }
+    Ok(())
+}
+
+/// A new user from an import or an administrator gets a name that was nobody's.
+pub(crate) fn assign_name(context: &mut Context<'_>, user: &User) -> Result<(), Rejection> {
+    let account = context.account;
+    let Some(name) = &user.name else { return Ok(()) };
+    let hash = key(name.as_str());
+    if tables::SUBJECT_OWNER.get(context.rows, account, &hash)?.is_some_and(|row| row.value.is_none())
+        && list_sources(context.rows, account)?.contains(&Source::Login)
+    {
+        tables::SUBJECT_OWNER.put(context.rows, account, &hash, &Some(user.id))?;
+    }
+    Ok(())
+}
+
+/// Keeps an earlier holder, or [`assign_name`] would give their name away.
+fn exclude(context: &mut Context<'_>, name: &str) -> Result<(), Rejection> {
+    let hash = key(name);
+    if tables::SUBJECT_OWNER.has(context.rows, context.account, &hash) {
+        return Ok(());
+    }
+    tables::SUBJECT_OWNER.put(context.rows, context.account, &hash, &None)
 }
 
 pub(crate) fn reserve_attributes(
