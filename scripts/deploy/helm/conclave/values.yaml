@@ -112,6 +112,7 @@ ingress:
     /iam: Prefix
     /me: Prefix
     /oidc: Prefix
+    /realms: Prefix
     /saml: Prefix
     /openapi.json: Exact
     /ping: Exact
