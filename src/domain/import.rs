@@ -32,6 +32,7 @@ pub mod report;
 mod step;
 mod supplements;
 mod update;
+mod usernames;
 mod users;
 
 use serde::{Deserialize, Serialize};
@@ -70,6 +71,7 @@ pub use removals::{Earlier, Lost, Removal};
 use report::{DetailedOutcome, Outcome, Tally};
 pub(crate) use step::attempt;
 pub use supplements::Supplement;
+pub use usernames::list_local_subjects;
 
 /// New variants go at the end: the log stores variants by their number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

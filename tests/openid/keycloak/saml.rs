@@ -93,6 +93,26 @@ async fn a_username_is_a_name_id_only_of_the_user_whom_the_application_knows() {
 }
 
 #[tokio::test]
+async fn a_client_that_knows_usernames_is_disabled_if_one_was_chosen_here() {
+    for (name, is_enabled) in [(MARA, true), ("former-boss", false)] {
+        let company = Company::new("").await;
+        let mut realm = realm();
+        realm["clients"] = json!([]);
+        company.import(&realm).await;
+        company.send("PATCH", &format!("/users/{MARA_ID}"), json!({"name": name})).await.is(200);
+
+        realm["clients"] = json!([{
+            "clientId": "https://wiki.example.com/saml", "protocol": "saml", "adminUrl": "https://wiki.example.com/acs",
+            "attributes": {"saml_name_id_format": "username", "saml.client.signature": "false"},
+        }]);
+        company.import(&realm).await;
+        let path = "/clients/wiki-example-com-saml-b0f0a4ab";
+        let client = company.account.ask(&company.node, 0, "GET", path).await.is(200).json;
+        assert_eq!(client["enabled"], is_enabled, "{name}");
+    }
+}
+
+#[tokio::test]
 async fn an_update_replaces_a_certificate_unless_it_was_changed_here() {
     let company = Company::new("").await;
     let id = "wiki-example-com-saml-b0f0a4ab";

@@ -18,6 +18,7 @@ mod screen;
 mod skipped;
 mod supplements;
 mod user;
+mod usernames;
 pub mod wording;
 
 use std::sync::Arc;

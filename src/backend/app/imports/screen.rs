@@ -14,7 +14,7 @@ use super::{App, Failure, NewImport, notes};
 use crate::domain::federation::provider::{self, Provider};
 use crate::domain::import::report::{self, Reason};
 use crate::domain::import::{DetailedRecord, Entry, Plan, Record, Source};
-use crate::domain::{AccountId, Label, RoleName, level};
+use crate::domain::{AccountId, Label, RoleName, UserName, level};
 
 pub(super) struct Screen<'s> {
     pub(super) app: &'s App,
@@ -32,6 +32,8 @@ pub(super) struct Screen<'s> {
     pub(super) is_renumbered: bool,
     /// Only for an update.
     pub(super) inventory: Option<Inventory>,
+    /// Read for the first client that knows users by name.
+    pub(super) local_subjects: Option<Vec<UserName>>,
     keys: Batches,
     clients: Vec<ScreenedClient>,
 }
@@ -92,6 +94,7 @@ impl<'s> Screen<'s> {
             clients: Vec::new(),
             repetitions: Repetitions::default(),
             is_renumbered: false,
+            local_subjects: None,
             inventory: (new.mode.updates && app.level()? >= level::IMPORT_REVOCATIONS)
                 .then(Inventory::default),
         })
@@ -122,6 +125,7 @@ impl<'s> Screen<'s> {
             }
             (Item::Client(mut client), _) => {
                 self.name_access_roles(&mut client);
+                self.review_usernames(&mut client).map_err(failed)?;
                 let roles = client.service_roles.as_ref().map(|roles| self.roles(client.position, roles));
                 self.clients.push((client, roles));
             }

@@ -7,14 +7,14 @@ use super::Failure;
 use super::repetitions::Kind;
 use super::screen::{Screen, label, record};
 use crate::app::mail::languages;
-use crate::auth::mint::Mint;
+use crate::auth::mint::{Mint, MintKey};
 use crate::domain::factor::TotpSecret;
 use crate::domain::federation::oauth::{ANY_TENANT, OAuthKind};
 use crate::domain::federation::provider::{Provider, ProviderId};
 use crate::domain::import::{self, DetailedRecord, Digests, EmailState, ImportedUser, Source, Unstated};
 use crate::domain::user::attributes::Attributes;
 use crate::domain::{
-    Email, FactorId, Label, PasswordHash, Rejection, Timestamp, UserId, UserName, level, user,
+    AccountId, Email, FactorId, Label, PasswordHash, Rejection, Timestamp, UserId, UserName, level, user,
 };
 
 /// A line of the report that skips the user: its code and its sentence.
@@ -310,12 +310,7 @@ impl Screen<'_> {
         password: Option<&Password>,
     ) -> Result<Digests, Failure> {
         let key = self.app.mint_key.get().ok_or(Failure::NotReady)?;
-        let digest = |text: Option<&str>| {
-            text.map_or(0, |text| {
-                let [a, b, c, d, ..] = key.fingerprint(self.account.as_str(), &format!("import\0{text}"));
-                u32::from_le_bytes([a, b, c, d]).max(1)
-            })
-        };
+        let digest = |text: Option<&str>| text.map_or(0, |text| digest_text(key, self.account, text));
         Ok(Digests {
             name: digest(user.name.as_ref().map(UserName::as_str)),
             email: digest(user.email.as_ref().map(Email::as_str)),
@@ -330,6 +325,11 @@ impl Screen<'_> {
             attributes: digest(user.attributes.as_ref().map(Attributes::as_str)),
         })
     }
+}
+
+pub(super) fn digest_text(key: &MintKey, account: AccountId, text: &str) -> u32 {
+    let [a, b, c, d, ..] = key.fingerprint(account.as_str(), &format!("import\0{text}"));
+    u32::from_le_bytes([a, b, c, d]).max(1)
 }
 
 pub(super) fn parse_logins(user: &User) -> (Parsed<UserName>, Parsed<Email>) {
