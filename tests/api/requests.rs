@@ -447,9 +447,7 @@ impl Things {
             // The cluster is shared: it stays open, and gets no main account.
             ("PUT", "sign-up") => json!({"accounts": true, "key_accounts": true}),
             ("PATCH", "{account}") => json!({"slug": name}),
-            ("PUT", "{account}") if route.pattern.contains("/realms/") => {
-                json!({"issuer": format!("https://sso.stories.test/realms/{}", account.id)})
-            }
+            ("PUT", "{account}") => json!({"issuer": format!("https://sso.test/realms/{}", account.id)}),
             ("PUT", "openid") => json!({"base": OPENID_BASE}),
             // The cluster is shared, and sends no mails: this server is refused for its place alone.
             ("PUT", "mail") => json!({"url": "smtp+plain://mail.stories.test", "from": "login@stories.test"}),

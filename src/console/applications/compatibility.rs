@@ -225,6 +225,6 @@ mod tests {
     #[test]
     fn each_mapper_has_one_line() {
         let text = format_list(&json!([{"in": ["a", "b"]}, {"role": "c"}]));
-        assert_eq!(Vec::from_iter(text.lines()), [r#"[{"in":["a","b"]},"#, r#" {"role":"c"}]"#]);
+        assert_eq!(text.lines().collect::<Vec<_>>(), [r#"[{"in":["a","b"]},"#, r#" {"role":"c"}]"#]);
     }
 }
