@@ -7,6 +7,7 @@ import contextlib
 import json
 import threading
 import time
+import urllib.parse
 import urllib.request
 import uuid
 from collections.abc import Callable
@@ -42,7 +43,7 @@ class Applications(ThreadingHTTPServer):
 
     def respond(self, method: str, path: str, body: dict[str, Any]) -> bytes:
         if "?" in path:
-            found = [{"id": "staff", "displayName": "staff"}] if "/Groups?" in path else []
+            found = [{"id": "staff", "displayName": "staff"}] if "/Groups?" in path else self.find_users(path)
             return json.dumps({"totalResults": len(found), "Resources": found}).encode()
         if "/Groups/" in path:
             return self.group
@@ -57,7 +58,15 @@ class Applications(ThreadingHTTPServer):
             self.users[path]["active"] = False
             self.deactivated_at.setdefault(path, time.monotonic())
             self.closed.wait(SLOW_SECONDS if self.is_slow else 0)
+        elif method == "PATCH":
+            self.users[path]["active"] |= any(operation.get("value") is True for operation in body["Operations"])
         return json.dumps(self.users[path]).encode()
+
+    def find_users(self, path: str) -> list[dict[str, Any]]:
+        base, _, query = urllib.parse.unquote_plus(path).partition("?")
+        name = query.partition('userName eq "')[2].partition('"')[0]
+        user = self.users.get(f"{base}/{name}")
+        return [user] if user else []
 
 
 class Handler(BaseHTTPRequestHandler):
