@@ -4,6 +4,7 @@ Their names are those in the examples of the OpenAPI specification, so that each
 """
 
 import os
+import subprocess
 import uuid
 from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
@@ -74,6 +75,7 @@ class LargeAccount(Account):
         self.create_applications()
         self.connect_other_systems(mock)
         self.import_users()
+        self.add_realm_issuer()
         self.call("PATCH", "/settings", {"status_lists": True})
 
         self.member = sign_in(url, self.id, MEMBER, PASSWORD)
@@ -139,6 +141,11 @@ class LargeAccount(Account):
         lines = ["email,first name", *(f"invalid {number},Ada" for number in range(10 * self.shape.colleagues))]
         headers = self.root | {"content-type": "text/csv"}
         self.names["import"] = call(self.url, "POST", f"{self.api}/imports", headers, "\n".join(lines))["id"]
+
+    def add_realm_issuer(self) -> None:
+        self.names["realm"] = self.id
+        arguments = ["openid", "realm", "add", f"{self.url}/realms/{self.id}", "--account", self.id]
+        subprocess.run([os.environ["BIN"], *arguments, "--config", os.environ["CONFIG"]], check=True, stdout=subprocess.DEVNULL)
 
     def create_scim_key(self) -> Headers:
         directory = self.call("POST", "/directories", {"name": "hr"})

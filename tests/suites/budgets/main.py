@@ -66,6 +66,8 @@ def is_page(response: Response) -> bool:
 
 def request_all(account: LargeAccount, pid: int, wanted: str, burst: int) -> None:
     reads = [read for read in list_reads(account) if any(text in read.route for text in wanted.split(","))]
+    # An account has one realm issuer, and both of its possible prefixes have the same handlers.
+    reads = [read for read in reads if not read.path.startswith("/auth/realms/")]
     statuses: dict[str, Counter[int]] = {}
     slow_paths = set()
     for read in reads:

@@ -23,4 +23,4 @@ config=(--config "$work/dev/node-1.toml")
 "$bin" admin create --username olga --password-stdin "${config[@]}" <<< "$PASSWORD" > /dev/null
 "$bin" operator add olga "${config[@]}" > /dev/null
 
-python3 -B "$here/tests/suites/budgets/main.py" "http://localhost:$port" "$(pid_of 1)" "${@:-full}"
+BIN=$bin CONFIG=$work/dev/node-1.toml python3 -B "$here/tests/suites/budgets/main.py" "http://localhost:$port" "$(pid_of 1)" "${@:-full}"
