@@ -128,8 +128,11 @@ impl<H: Host> Worker<H> {
 
         let is_held = draft.evidence.hold.as_ref().is_some_and(|hold| hold.remote_id == found.account.id);
         let is_written = found.ownership == Ownership::Created && draft.link.progress != Progress::Unsent;
+        // The creation was rejected, as after a conflict with this account.
+        let is_untouched = found.ownership == Ownership::Trusted && draft.link.progress == Progress::Unsent;
         let is_proven = !is_held
-            && (self.shows_inactive()
+            && (is_untouched
+                || self.shows_inactive()
                 || (is_written && self.test_visibility(scim, draft, &found.account).await?));
         Ok(Some(if is_proven { found } else { Match { ownership: Ownership::Doubtful, ..found } }))
     }
