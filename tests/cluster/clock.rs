@@ -64,6 +64,11 @@ impl Watches {
     async fn start_node(&self, node: usize) -> (Node, Arc<Metrics>) {
         let (config, metrics) = (self.prepared.config(node), Arc::new(Metrics::new()));
         let clock = Arc::clone(&self.clocks[node]) as Arc<dyn Clock>;
+
+        // A process that another test is starting can briefly hold a copy of a stopped node's socket.
+        for address in [config.http_listen, config.peer_listen] {
+            eventually("a free port", async || tokio::net::TcpStream::connect(address).await.err()).await;
+        }
         (start_node_by(&config, Arc::clone(&metrics), clock).await.unwrap(), metrics)
     }
 
