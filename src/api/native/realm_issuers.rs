@@ -18,6 +18,7 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/cluster/openid/realms" => list)
             .local("listRealmIssuers", "Lists the issuers that accounts have taken over from Keycloak realms")
+            .about("Each item has the issuer's URL and the ID of its account.")
             .refuses(&[503]),
         route!(PUT "/v1/cluster/openid/realms/{account}" => add, account)
             .write("addRealmIssuer", "Gives an account the issuer of a Keycloak realm")
