@@ -1386,7 +1386,10 @@ class AsyncClient(AsyncBaseClient):
         return cast("types.Operators", await self._json(call))
 
     async def list_realm_issuers(self, **options: Unpack[CallOptions]) -> types.RealmIssuers:
-        """Lists the issuers that accounts have taken over from Keycloak realms."""
+        """Lists the issuers that accounts have taken over from Keycloak realms.
+
+        Each item has the issuer's URL and the ID of its account.
+        """
         call = Call("GET", "/v1/cluster/openid/realms", CallOptions, options)
         return cast("types.RealmIssuers", await self._json(call))
 

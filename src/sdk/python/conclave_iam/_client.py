@@ -1366,7 +1366,10 @@ class Client(BaseClient):
         return cast("types.Operators", self._json(call))
 
     def list_realm_issuers(self, **options: Unpack[CallOptions]) -> types.RealmIssuers:
-        """Lists the issuers that accounts have taken over from Keycloak realms."""
+        """Lists the issuers that accounts have taken over from Keycloak realms.
+
+        Each item has the issuer's URL and the ID of its account.
+        """
         call = Call("GET", "/v1/cluster/openid/realms", CallOptions, options)
         return cast("types.RealmIssuers", self._json(call))
 

@@ -677,7 +677,11 @@ export abstract class Operations {
     return this.call({ method: "GET", path: () => path`/v1/cluster/operators`, response: "json" }, options);
   }
 
-  /** Lists the issuers that accounts have taken over from Keycloak realms */
+  /**
+   * Lists the issuers that accounts have taken over from Keycloak realms
+   *
+   * Each item has the issuer's URL and the ID of its account.
+   */
   listRealmIssuers(options?: c.CallOptions): c.Call<t.RealmIssuers> {
     return this.call({ method: "GET", path: () => path`/v1/cluster/openid/realms`, response: "json" }, options);
   }
