@@ -331,6 +331,17 @@ pub(super) fn set_names(context: &mut Context<'_>, wanted: &User) -> Result<(), 
     save(context.rows, context.account, &user)
 }
 
+/// Removes an address that may be another person's, without an email. A user who has no other login gets a generated name.
+pub(super) fn revoke_address(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
+    let user = existing(context.rows, context.account, id)?;
+    // The time keeps others from taking this name first.
+    let name =
+        user.name.clone().map_or_else(|| UserName::parse(&format!("user-{id}-{}", context.at.0)), Ok)?;
+
+    mail::address_assigned(context, id)?;
+    set_names(context, &User { name: Some(name), email: None, ..user })
+}
+
 /// Removes the name or the e-mail address of a user. The user keeps the other one.
 pub(super) fn remove_login(context: &mut Context<'_>, id: UserId, login: Login) -> Result<Reply, Rejection> {
     let before = existing(context.rows, context.account, id)?;

@@ -11,6 +11,8 @@ pub struct Carried {
     pub apps: bool,
     /// The same for identities.
     pub identities: bool,
+    /// Whether the record has no place for an email address. Otherwise the other users show whether the export has any.
+    pub omits_email: bool,
 }
 
 /// Why a user comes without a password.

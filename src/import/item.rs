@@ -3,7 +3,7 @@
 use std::fmt;
 use std::num::NonZeroU32;
 
-use crate::{Carried, EndDates};
+use crate::{Carried, EndDates, NoPassword};
 
 /// One thing that a file holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -112,7 +112,7 @@ pub enum Password {
 }
 
 /// The parts of a user for which the file has no column or member, or a value that cannot be read. An update leaves them as
-/// they are. A login that is `None` is always left as it is. For credentials, see [`Carried`].
+/// they are. A username that is `None` is always left as it is. For addresses and credentials, see [`Carried`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct Unstated {
@@ -200,6 +200,8 @@ pub struct Client {
     /// The JSON body with which the API would create it.
     pub body: String,
     pub secret: Option<Secret>,
+    /// [`NoPassword::Revoked`] if the client authenticates in another way.
+    pub why_no_secret: NoPassword,
     /// If the client acts for itself: the roles of its service account, by their names at the source.
     pub service_roles: Option<Vec<String>>,
     pub is_service_disabled: bool,

@@ -20,6 +20,9 @@ use crate::rows::tables;
 use crate::saml::application::{self as saml, Saml, SamlSetting};
 use crate::{AccountId, Action, Principal, Read, Rejection, level, membership, service};
 
+/// The fingerprint here, and that in the file.
+type CertificatePair = (Option<u64>, Option<u64>);
+
 impl Step<'_> {
     /// Call this when the import has created the client.
     pub(super) fn record_client(&mut self, new: &ImportedClient) -> Result<(), Rejection> {
@@ -57,31 +60,38 @@ impl Step<'_> {
         subject::exclude_local_names(&mut self.context, &created)
     }
 
-    pub(super) fn update_client(
+    /// Returns the new baseline for [`Self::update_client`], if the client is of this source.
+    pub(super) fn follow_client_credentials(
         &mut self,
         new: &ImportedClient,
-        states_roles: bool,
-        prunes: bool,
-    ) -> Result<(), Rejection> {
+        states_secret: bool,
+    ) -> Result<Option<ClientBaseline>, Rejection> {
         let (rows, account) = (&*self.context.rows, self.context.account);
         let id = &new.client.id;
         let is_updated = self.plan.mode.updates
             && imported::was_imported(rows, account, id)
             && recoverable(self.me()?.need(permission::WRITE_CLIENTS))?.is_ok();
         let Some(here) = client::find(rows, account, id)?.filter(|_| is_updated).map(|row| row.value) else {
-            return Ok(());
+            return Ok(None);
         };
         let Ok((stated, stated_options)) = recoverable(new.client.build(here.created_at))? else {
             self.report(id.as_str(), Reason::Unfollowed(Lost::Settings));
-            return Ok(());
+            return Ok(None);
         };
 
         let source = baseline::source_key(&self.plan.source);
         let stored = baseline::find_client(rows, account, id)?;
-        let mut known = stored.clone().map_or_else(|| infer_baseline(rows, account, &here, source), Ok)?;
+        let is_early = stored.is_none();
+        let mut known = stored.map_or_else(|| infer_baseline(rows, account, &here, source), Ok)?;
         if known.source != source || known.created_at != here.created_at {
-            return Ok(());
+            return Ok(None);
         }
+
+        let is_stated = states_secret || states_credentials(new, &stated);
+        let stated_saml = stated_options.saml.unwrap_or_default();
+        let has_other_keys = (is_stated && here.keys != ClientKeys::None && here.keys != stated.keys)
+            || self.pair_certificates(id, &stated_saml)?.iter().any(|(own, new)| own.is_some() && own != new);
+
         // No row names the source of an early import, and two systems may have a client with this ID.
         let is_alike = here.name == stated.name && here.redirect_uris == stated.redirect_uris;
         let has_same_secret = known
@@ -89,30 +99,69 @@ impl Step<'_> {
             .as_ref()
             .zip(new.client.secret.as_ref())
             .is_some_and(|(was, is)| was.hash == is.hash);
-        if stored.is_none() && !is_alike && !has_same_secret {
+        if is_early && !is_alike && !has_same_secret {
+            if has_other_keys || (is_stated && known.secret.is_some()) {
+                self.close_client(&here)?;
+            } else {
+                self.report(id.as_str(), Reason::Unfollowed(Lost::Settings));
+            }
+            return Ok(None);
+        }
+
+        // Nor does a row say whether its keys were changed here. Those of the file may be the revoked ones.
+        let is_doubtful = known.keys.is_none() && has_other_keys;
+        if is_stated {
+            self.follow_secret(&mut known, new, &stated)?;
+        }
+        let keeps_keys = self.follow_keys(&mut known, &here, &stated)?;
+        let keeps_certificate = self.follow_certificates(&mut known, id, &stated_saml)?;
+
+        let is_closed = (is_doubtful || keeps_keys || keeps_certificate) && self.close_client(&here)?;
+        if is_doubtful {
+            // Whoever enables the client again accepts its keys.
+            known.keys = is_closed.then_some(fingerprint(&stated.keys)?);
+        }
+        Ok(Some(known))
+    }
+
+    /// Follows or reports all but the credentials, and stores the baseline. A skipped record has only credentials.
+    pub(super) fn update_client(
+        &mut self,
+        mut known: ClientBaseline,
+        new: &ImportedClient,
+        is_skipped: bool,
+        states_roles: bool,
+        prunes: bool,
+    ) -> Result<(), Rejection> {
+        let id = &new.client.id;
+        let here =
+            client::find(self.context.rows, self.context.account, id)?.ok_or(Rejection::Damaged)?.value;
+        let (stated, stated_options) = new.client.build(here.created_at)?;
+
+        if !is_skipped {
+            if known.is_enabled && !stated.is_enabled {
+                let disable = change_setting(id, ClientSetting::IsEnabled(false));
+                known.is_enabled =
+                    here.is_enabled && !self.follow(id.as_str(), Lost::Client, prunes, &disable)?;
+            }
+            known.is_enabled |= stated.is_enabled && here.is_enabled;
+            self.follow_service(&mut known, new, &here, states_roles, prunes)?;
+            self.review_settings(&mut known, new, &here, &stated, &stated_options)?;
+        } else if here.is_enabled {
             self.report(id.as_str(), Reason::Unfollowed(Lost::Settings));
-            return Ok(());
         }
 
-        self.follow_secret(&mut known, new, &stated)?;
-        self.follow_keys(&mut known, new, &here, &stated)?;
-        if let Some(settings) = &stated_options.saml {
-            self.follow_certificates(&mut known, id, settings)?;
-        }
-        if known.is_enabled && !stated.is_enabled {
-            let disable = change_setting(id, ClientSetting::IsEnabled(false));
-            known.is_enabled =
-                here.is_enabled && !self.follow(id.as_str(), Lost::Client, prunes, &disable)?;
-        }
-        known.is_enabled |= stated.is_enabled && here.is_enabled;
-        self.follow_service(&mut known, new, &here, states_roles, prunes)?;
-        self.review_settings(&mut known, new, &here, &stated, &stated_options)?;
-
-        if stored.as_ref() == Some(&known) {
+        if baseline::find_client(self.context.rows, self.context.account, id)?.as_ref() == Some(&known) {
             Ok(())
         } else {
             baseline::save_client(&mut self.context, id, &known)
         }
+    }
+
+    /// The last resort against a revoked credential. Returns whether this call has disabled the client.
+    fn close_client(&mut self, here: &Client) -> Result<bool, Rejection> {
+        let disable = change_setting(&here.id, ClientSetting::IsEnabled(false));
+        Ok(here.is_enabled && self.follow(here.id.as_str(), Lost::ClientCredential, true, &disable)?)
     }
 
     fn follow_secret(
@@ -123,8 +172,7 @@ impl Step<'_> {
     ) -> Result<(), Rejection> {
         let id = &stated.id;
         let stated_hash = new.client.secret.as_ref().map(|secret| secret.hash);
-        if !states_credentials(new, stated) || known.secret.as_ref().map(|secret| secret.hash) == stated_hash
-        {
+        if known.secret.as_ref().map(|secret| secret.hash) == stated_hash {
             return Ok(());
         }
 
@@ -157,55 +205,70 @@ impl Step<'_> {
         tables::IMPORTED_CLIENT.put(self.context.rows, self.context.account, id.as_str().as_bytes(), &mark)
     }
 
+    /// Returns whether revoked keys remain. A confidential client without keys stays confidential.
     fn follow_keys(
         &mut self,
         known: &mut ClientBaseline,
-        new: &ImportedClient,
         here: &Client,
         stated: &Client,
-    ) -> Result<(), Rejection> {
-        let stated_keys = Some(fingerprint(&stated.keys)?);
-        if here.keys == stated.keys {
-            known.keys = stated_keys;
-            return Ok(());
+    ) -> Result<bool, Rejection> {
+        let is_imported = known.keys == Some(fingerprint(&here.keys)?);
+        let setting = ClientSetting::Keys(stated.keys.clone());
+        if here.keys == stated.keys || (is_imported && self.replace_keys(&here.id, setting)?) {
+            known.keys = Some(fingerprint(&stated.keys)?);
+            return Ok(false);
         }
 
-        let own_keys = fingerprint(&here.keys)?;
-        if known.keys.is_some_and(|keys| keys != own_keys) || !states_credentials(new, stated) {
-            return Ok(());
+        if here.keys == ClientKeys::None {
+            self.report(here.id.as_str(), Reason::ClientChanged);
+            return Ok(false);
         }
-
-        let replace = change_setting(&here.id, ClientSetting::Keys(stated.keys.clone()));
-        if self.follow(here.id.as_str(), Lost::ClientKeys, known.keys.is_some(), &replace)? {
-            known.keys = stated_keys;
-        }
-        Ok(())
+        Ok(is_imported)
     }
 
-    /// [`Self::review_settings`] reports those that were changed here, or that the file lacks.
+    /// Returns whether a revoked one remains. None is removed: requests would be unsigned, or assertions unencrypted.
+    /// [`Self::review_settings`] reports those that were changed here.
     fn follow_certificates(
         &mut self,
         known: &mut ClientBaseline,
         id: &ClientId,
         stated: &Saml,
-    ) -> Result<(), Rejection> {
-        let here =
-            saml::of(self.context.rows, self.context.account, id)?.filter(|here| here.metadata_url.is_none());
-        let pairs =
-            fingerprint_certificates(here.as_ref())?.into_iter().zip(fingerprint_certificates(Some(stated))?);
+    ) -> Result<bool, Rejection> {
+        let pairs = self.pair_certificates(id, stated)?;
         let settings = [
             SamlSetting::Certificates(stated.certificates.clone()),
             SamlSetting::EncryptionCertificate(stated.encryption_certificate.clone()),
         ];
 
+        let mut keeps_revoked = false;
         for ((last, (own, new)), setting) in known.certificates.iter_mut().zip(pairs).zip(settings) {
-            let is_replaceable = own == *last && own.is_some() && new.is_some();
-            let replace = change_setting(id, ClientSetting::Option(ClientOption::Saml(Some(vec![setting]))));
-            if own == new || (is_replaceable && self.follow(id.as_str(), Lost::ClientKeys, true, &replace)?) {
+            let is_imported = own == *last && own.is_some();
+            let setting = ClientSetting::Option(ClientOption::Saml(Some(vec![setting])));
+            if own == new || (is_imported && new.is_some() && self.replace_keys(id, setting)?) {
                 *last = new;
+            } else {
+                keeps_revoked |= is_imported;
             }
         }
-        Ok(())
+        Ok(keeps_revoked)
+    }
+
+    /// For signatures, then for encryption. Those from a metadata URL do not count.
+    fn pair_certificates(&self, id: &ClientId, stated: &Saml) -> Result<Vec<CertificatePair>, Rejection> {
+        let here =
+            saml::of(self.context.rows, self.context.account, id)?.filter(|here| here.metadata_url.is_none());
+        Ok(fingerprint_certificates(here.as_ref())?
+            .into_iter()
+            .zip(fingerprint_certificates(Some(stated))?)
+            .collect())
+    }
+
+    fn replace_keys(&mut self, id: &ClientId, setting: ClientSetting) -> Result<bool, Rejection> {
+        let is_replaced = self.perform(&change_setting(id, setting))?.is_ok();
+        if is_replaced {
+            self.report(id.as_str(), Reason::Followed(Lost::ClientKeys));
+        }
+        Ok(is_replaced)
     }
 
     fn follow_service(
@@ -324,7 +387,7 @@ pub(super) fn change_setting(id: &ClientId, setting: ClientSetting) -> Action {
     Action::OpenId(OpenIdCommand::UpdateClient { client: id.clone(), settings: vec![setting] })
 }
 
-/// Otherwise the file has a mask, or no secrets at all.
+/// Otherwise the file may have a mask, or no secrets at all.
 fn states_credentials(new: &ImportedClient, stated: &Client) -> bool {
     new.client.secret.is_some() || stated.keys != ClientKeys::None || stated.client_type == ClientType::Public
 }

@@ -8,13 +8,15 @@ use super::baseline::{self, ImportedApps, fingerprint};
 use super::marks::{self, UserMark};
 use super::report::{Part, Reason};
 use super::step::{Step, attempt, recoverable};
-use super::{DetailedRecord, ImportedEndDates, ImportedUser, Lost, Plan, recognition};
+use super::{CarriedEmail, DetailedRecord, ImportedEndDates, ImportedUser, Lost, Plan, recognition};
 use crate::credential::{self, Cause};
 use crate::factor::{self, Factor, FactorKind};
 use crate::federation::{FederationCommand, identity};
 use crate::rows::tables;
 use crate::user::{self, User};
-use crate::{AccountId, Action, PasswordHash, Principal, Read, Rejection, UserId, level, operator};
+use crate::{
+    AccountId, Action, PasswordHash, Principal, Read, Rejection, UserId, directory, level, operator,
+};
 
 /// What the file of an update says about the credentials that a record lacks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,8 +26,7 @@ pub struct Carried {
     pub apps: bool,
     /// The same for identities.
     pub identities: bool,
-    /// Whether an identity that the source has unlinked is removed. Otherwise it is reported.
-    pub prunes: bool,
+    pub email: CarriedEmail,
 }
 
 /// Why a record has no password, or what its digest cannot show. New variants go at the end.
@@ -78,8 +79,9 @@ impl Step<'_> {
             None if detailed.is_skipped => self.restrict_user(new, detailed.unstated)?,
             None => self.import_user(new, detailed.unstated)?,
         }
+        let loses_email = self.follow_email(new, carried.email)?;
 
-        if is_changed {
+        if is_changed || loses_email {
             self.outcome.tally.updated = updated_before + 1;
             self.outcome.tally.unchanged = unchanged_before;
         }
@@ -131,18 +133,17 @@ impl Step<'_> {
             mark.digests.password = 0;
             marks::save_user(&mut self.context, &key, &mark)?;
         }
-        if matches!(carried.password, NoPassword::Incomparable) {
-            self.report(new.login(), Reason::Unfollowed(Lost::UnsaltedPassword));
-        }
 
-        let mut is_changed = self.follow_password(&user, &mut mark, new, carried.password, is_skipped)?;
+        let mut is_changed = carried.password == NoPassword::Incomparable
+            && self.retake_password(&mut mark, new, is_untouched)?;
+        is_changed |= self.follow_password(&user, &mut mark, new, carried.password, is_skipped)?;
         // Without the epoch, the next update would take the password for one that was cleared here.
         let owns_epoch = is_untouched || (is_changed && user.is_active());
         if carried.apps {
             is_changed |= self.follow_apps(&user, new, is_untouched)?;
         }
         if carried.identities {
-            is_changed |= self.follow_identities(&user, new, carried.prunes)?;
+            is_changed |= self.follow_identities(&user, new)?;
         }
         if (new.loses_factor || !new.apps.is_empty()) && self.may_change_credentials(user.id)? {
             is_changed |= self.require_mfa(user.id, new)?;
@@ -153,6 +154,29 @@ impl Step<'_> {
             marks::save_user(&mut self.context, &key, &mark)?;
         }
         Ok(is_changed)
+    }
+
+    /// Takes a hash that may or may not be new, even from a skipped record: revoking would lock out an unchanged password.
+    fn retake_password(
+        &mut self,
+        mark: &mut UserMark,
+        new: &ImportedUser,
+        is_untouched: bool,
+    ) -> Result<bool, Rejection> {
+        let (rows, account) = (&*self.context.rows, self.context.account);
+        if !baseline::has_source_password(rows, account, mark)?
+            || recoverable(directory::ldap::check_local_password(rows, account, mark.user))?.is_err()
+        {
+            return Ok(false);
+        }
+        if !self.may_change_credentials(mark.user)? {
+            self.report(new.login(), Reason::Unfollowed(Lost::UnsaltedPassword));
+            return Ok(false);
+        }
+
+        mark.digests.password = 0;
+        self.update_password(mark, new, is_untouched)?;
+        Ok(true)
     }
 
     /// Revokes an outdated password that [`Self::update_password`] will not replace.
@@ -286,12 +310,7 @@ impl Step<'_> {
         Ok(is_added)
     }
 
-    fn follow_identities(
-        &mut self,
-        user: &User,
-        new: &ImportedUser,
-        prunes: bool,
-    ) -> Result<bool, Rejection> {
+    fn follow_identities(&mut self, user: &User, new: &ImportedUser) -> Result<bool, Rejection> {
         let account = self.context.account;
         let mut known = baseline::list_identities(self.context.rows, account, user)?;
         let count_before = known.len();
@@ -309,7 +328,7 @@ impl Step<'_> {
                 provider: provider.id,
                 identity: identity.id,
             };
-            let is_applied = prunes && self.may_change_credentials(user.id)?;
+            let is_applied = self.may_change_credentials(user.id)?;
             if self.follow(new.login(), lost, is_applied, &Action::Federation(remove))? {
                 known.retain(|(_, id)| *id != identity.id);
             }

@@ -29,7 +29,7 @@ pub struct DetailedRecord {
     pub row: Option<u32>,
     /// Of a user.
     pub unstated: Unstated,
-    /// Whether the node has skipped this user. The record then only ends access, and may have no login.
+    /// Whether the node has skipped this user or client. The record then only ends access, and may have no login.
     pub is_skipped: bool,
 }
 
@@ -95,6 +95,8 @@ pub enum Entry {
         client: Box<ImportedClient>,
         /// Whether the file has all roles of its service account.
         states_roles: bool,
+        /// Whether the file would have its secret, if the source had one.
+        states_secret: bool,
         prunes: bool,
     },
     /// Without `prunes`, it is only reported.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::report::Reason;
 use super::step::Step;
-use super::{Source, baseline, clients, marks, recognition};
+use super::{Digests, Source, baseline, clients, marks, recognition};
 use crate::binding::{self, BindingKey, Filter, Grantee, Target};
 use crate::group::{self, GroupCommand, nested};
 use crate::openid::client::{self, ClientId, ClientSetting};
@@ -43,6 +43,11 @@ pub enum Lost {
     Nesting(String),
     /// Only perhaps: see [`super::NoPassword::Incomparable`].
     UnsaltedPassword,
+    Email,
+    /// The same for a user without a name.
+    OnlyLogin(UserId),
+    /// A credential that ends only if its client is disabled.
+    ClientCredential,
 }
 
 /// What the imports from one source have brought.
@@ -57,23 +62,31 @@ impl Lost {
     pub const fn is_credential(&self) -> bool {
         matches!(
             self,
-            Self::Password | Self::UnsaltedPassword | Self::App | Self::ClientSecret | Self::ClientKeys
+            Self::Password
+                | Self::UnsaltedPassword
+                | Self::App
+                | Self::ClientSecret
+                | Self::ClientKeys
+                | Self::Identity(_)
+                | Self::Email
+                | Self::OnlyLogin(_)
+                | Self::ClientCredential
         )
     }
 }
 
 impl Earlier<'_> {
-    /// The user with this ID at the source, or else with one of the folded logins, and whether it came with a password.
+    /// The user with this ID at the source, or else with one of the folded logins, and what it came with.
     pub fn find_user(
         &self,
         id: Option<&str>,
         logins: &[String],
-    ) -> Result<Option<(UserId, bool)>, Rejection> {
+    ) -> Result<Option<(UserId, Digests)>, Rejection> {
         let by_id = id.map(|id| marks::id_key(self.source, id));
         let by_login = logins.iter().map(|login| marks::login_key(self.source, login));
         for key in by_id.into_iter().chain(by_login) {
             if let Some((_, mark)) = marks::resolve_user(self.rows, self.account, key)? {
-                return Ok(Some((mark.user, mark.digests.password != 0)));
+                return Ok(Some((mark.user, mark.digests)));
             }
         }
         Ok(None)

@@ -91,8 +91,11 @@ impl Step<'_> {
             Entry::UpdatedUser(user, dates, carried) => {
                 return self.import_updated_user(user, dates.as_ref(), *carried, detailed);
             }
-            Entry::UpdatedClient { client, states_roles, prunes } => {
-                self.update_client(client, *states_roles, *prunes)?;
+            Entry::UpdatedClient { client, states_roles, states_secret, prunes } => {
+                let known = self.follow_client_credentials(client, *states_secret)?;
+                if let Some(known) = known {
+                    self.update_client(known, client, detailed.is_skipped, *states_roles, *prunes)?;
+                }
             }
             Entry::Removal { removal, prunes } => self.apply_removal(removal, *prunes)?,
             Entry::HashKey { id, key } => self.add_hash_key(id, key)?,

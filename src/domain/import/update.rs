@@ -183,10 +183,7 @@ impl Step<'_> {
             && new.digests.email != mark.digests.email
             && !address::is_same(self.context.level, user.email.as_ref(), new.email.as_ref());
         let is_chosen_by_user = new.email_state != EmailState::Entered && !self.plan.mode.trusts_emails;
-        Ok(is_moved
-            && is_chosen_by_user
-            && !mark.is_verified
-            && openid::email::is_proven(self.context.rows, self.context.account, user)?)
+        Ok(is_moved && is_chosen_by_user && !mark.is_verified && self.has_proven_owner(user)?)
     }
 
     pub(super) fn leave_out(&mut self, new: &ImportedUser, part: Part, why: &str) {
@@ -194,7 +191,7 @@ impl Step<'_> {
         self.report(new.login(), Reason::Rejected { part, name: String::new(), rejection });
     }
 
-    /// A login that the source no longer has stays.
+    /// Removes no login: see [`Self::follow_email`].
     fn update_profile(
         &mut self,
         before: &User,
@@ -230,6 +227,10 @@ impl Step<'_> {
             return Ok(());
         }
         mark.digests = Digests { password: was.password, attributes: was.attributes, ..is };
+        // A later file must still find that the address was imported.
+        if is.email == 0 && before.email.is_some() && self.context.level >= crate::level::IMPORT_REVOCATIONS {
+            mark.digests.email = was.email;
+        }
         let user = user::existing(self.context.rows, self.context.account, before.id)?;
         let is_same =
             |other: &Option<_>| address::is_same(self.context.level, user.email.as_ref(), other.as_ref());

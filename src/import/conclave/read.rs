@@ -94,9 +94,9 @@ fn read_record(kind: &str, json: Json<'_>, version: u32, out: &mut Output<'_>) -
                 position,
                 id,
                 body,
-                secret: None,
                 service_roles,
                 is_service_disabled: service_disabled,
+                ..Client::default()
             })
         }
         "hash_key" => {
@@ -174,7 +174,7 @@ fn read_user(json: Json<'_>, version: u32, out: &mut Output<'_>) -> Result<(), E
         roles: record.roles,
         identities: record.identities.into_iter().map(identity).collect(),
         loses_factor: record.mfa,
-        carried: Carried { password: why_none, apps: false, identities: true },
+        carried: Carried { password: why_none, apps: false, identities: true, omits_email: false },
         posix_number: record.posix_number,
         awaited_password: record
             .lazy_migration

@@ -13,7 +13,7 @@ use super::users::Services;
 use super::{Document, Settings, integer, is_own_client, lenient_flag, or_default};
 use crate::export::ACCESS_RULE_LEFT_OUT;
 use crate::output::Output;
-use crate::{Client, Error, Item, Secret, text};
+use crate::{Client, Error, Item, NoPassword, Secret, text};
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -149,6 +149,7 @@ pub(super) fn read(
             id: id.to_owned(),
             body,
             secret,
+            why_no_secret: record.explain_missing_secret(),
             service_roles,
             ..Client::default()
         }))?;
@@ -171,6 +172,16 @@ impl Record {
             draft.set("enabled", false);
         }
         draft.body
+    }
+
+    fn explain_missing_secret(&self) -> NoPassword {
+        if self.client_authenticator_type.as_deref().is_some_and(|kind| kind != "client-secret") {
+            NoPassword::Revoked
+        } else if self.secret.as_deref().is_none_or(str::is_empty) {
+            NoPassword::Absent
+        } else {
+            NoPassword::Unstated
+        }
     }
 
     fn is_public(&self) -> bool {

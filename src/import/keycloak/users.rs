@@ -103,7 +103,8 @@ impl<'r> Reader<'r> {
         let Some(client) = client else {
             self.people += 1;
             let groups = record.groups.iter().map(|path| self.groups.name_of(path)).collect();
-            let carried = find_carried(json, &record, out);
+            let omits_email = record.email.is_none() && is_partial(json);
+            let carried = Carried { omits_email, ..find_carried(json, &record, out) };
             let actions = record.required_actions.clone();
             let user = person(record, position, &login, out)?;
             let mut user = User { groups, roles: held.roles, unstated: find_unstated(json), carried, ..user };
@@ -205,8 +206,7 @@ fn find_carried(json: Json<'_>, record: &Record, out: &Output<'_>) -> Carried {
 fn find_unstated(user: Json<'_>) -> Unstated {
     let names: Vec<_> = user.members().map(|(name, _)| name).collect();
     let lacks = |key: &str| names.iter().all(|name| name != key);
-    // `kc.sh export` always writes these, but omits empty names, attributes and roles.
-    let is_partial = lacks("credentials") || lacks("groups") || lacks("notBefore");
+    let is_partial = is_partial(user);
 
     Unstated {
         first_name: is_partial && lacks("firstName"),
@@ -216,6 +216,12 @@ fn find_unstated(user: Json<'_>) -> Unstated {
         groups: lacks("groups"),
         roles: is_partial && lacks("realmRoles") && lacks("clientRoles"),
     }
+}
+
+/// `kc.sh export` always writes these members, but omits empty names, addresses, attributes and roles.
+fn is_partial(user: Json<'_>) -> bool {
+    let names: Vec<_> = user.members().map(|(name, _)| name).collect();
+    ["credentials", "groups", "notBefore"].into_iter().any(|key| names.iter().all(|name| name != key))
 }
 
 /// Keycloak stores each attribute as a list.

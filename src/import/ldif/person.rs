@@ -7,7 +7,7 @@ use super::restrictions;
 use super::state::{self, LockedRoles};
 use crate::export::MFA_REQUIRED;
 use crate::output::Output;
-use crate::{Error, Password, Unstated, User, date, hash, text, unix};
+use crate::{Carried, Error, Password, Unstated, User, date, hash, text, unix};
 
 pub(super) fn read(
     entry: &Entry<'_>,
@@ -54,6 +54,7 @@ pub(super) fn skip_deleted(entry: &Entry<'_>, out: &mut Output<'_>) -> Result<()
         name: text::some(entry.first(&["uid", "sAMAccountName"])),
         is_disabled: true,
         unstated: Unstated { groups: true, roles: true, ..Unstated::default() },
+        carried: Carried { omits_email: true, ..Carried::default() },
         ..User::default()
     };
     out.skip_user(user, "deleted", "The entry is deleted at the source.")

@@ -34,6 +34,9 @@ pub(super) fn identify(cells: Cells<'_>) -> User {
             user.source_login = Some(principal);
         }
     }
+
+    let is_cut_off = header.column(Field::Email).is_some_and(|column| cells.is_missing(column));
+    user.carried.omits_email = user.email.is_none() && (is_cut_off || !cells.has(Field::Email));
     user
 }
 

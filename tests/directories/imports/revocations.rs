@@ -129,6 +129,106 @@ async fn an_update_notices_a_changed_password_without_a_salt() {
     account.sign_in(&world, 1, "ann", PASSWORD).await.is(401);
     account.sign_in(&world, 1, "ann", NEW_PASSWORD).await.is(200);
     account.sign_in(&world, 1, "bob", "the second of bob").await.is(200);
+
+    // Each sign-in replaces the digest with a hash that cannot be compared.
+    for (text, status) in [(&second, 200), (&first, 401)] {
+        let update = account.import(&world, query).file("users.csv", text).run().await;
+        assert_eq!(update["codes"]["protection_lost"], Value::Null, "{update}");
+        account.sign_in(&world, 1, "bob", "the second of bob").await.is(status);
+    }
+}
+
+#[tokio::test]
+async fn an_address_that_the_source_no_longer_has_is_no_login() {
+    let world = World::new();
+    let header = "id,username,email,password_hash";
+    let id = "5d0c1f2e-6a1b-4c3d-8e4f-0123456789a";
+
+    for (name, logins, is_revoked) in [
+        ("ann", "ann,", true),
+        ("ann", "ann,not-an-address", true),
+        ("ann", "ann,bob@example.com", true),
+        ("ann", "ann,ROOT", true),
+        ("", ",", true),
+        ("ann", "ann,****", false),
+        ("ann", "bob,ANN@example.com", false),
+    ] {
+        let account = world.account().await;
+        let file =
+            |logins: &str| format!("{header}\n{id}1,bob,bob@example.com,{HASH}\n{id}2,{logins},{HASH}\n");
+        account.import(&world, "").file("users.csv", file(&format!("{name},ann@example.com"))).run().await;
+
+        let second = file(&logins.replace("ROOT", &account.email));
+        for (query, is_reported) in
+            [("update=true&dry_run=true", is_revoked), ("update=true", is_revoked), ("update=true", false)]
+        {
+            let update = account.import(&world, query).file("users.csv", &second).run().await;
+            assert_eq!(update["codes"]["credential_revoked"] == 1, is_reported, "{logins}: {update}");
+        }
+        account.sign_in(&world, 1, "ann@example.com", PASSWORD).await.is(if is_revoked { 401 } else { 200 });
+    }
+}
+
+#[tokio::test]
+async fn an_address_stays_if_the_file_has_none_or_it_was_changed_here() {
+    let world = World::new();
+    let account = world.account().await;
+    let others = "username,email\ncy,cy@example.com\ndee,dee@example.com\n";
+    let first = format!("{others}ann,ann@example.com\nbob,bob@example.com\n");
+    account.import(&world, "").file("users.csv", first).run().await;
+    account.send(&world, 0, "PATCH", "/users/bob", json!({"email": "bob@example.org"})).await.is(200);
+
+    for (file, status) in [
+        ("username,first_name\nann,Ann\n".to_owned(), 200),
+        ("username,email\nann,\ncy,\ndee,dee@example.com\n".to_owned(), 200),
+        (format!("{others}ann,\nbob,\n"), 404),
+    ] {
+        account.import(&world, "update=true").file("users.csv", file).run().await;
+        account.ask(&world, 1, "GET", "/users/ann@example.com").await.is(status);
+        account.ask(&world, 1, "GET", "/users/bob@example.org").await.is(200);
+    }
+}
+
+#[tokio::test]
+async fn an_unverified_address_does_not_succeed_one_that_was_verified_here() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut realm = realm();
+    realm["users"][0]["email"] = json!("ann@example.com");
+    import(&world, &account, "", &realm).await;
+    account
+        .send(&world, 0, "POST", "/users/ann/email/verify", json!({"email": "ann@example.com"}))
+        .await
+        .is(204);
+
+    realm["users"][0]["email"] = json!("stranger@example.com");
+    for _ in 0..2 {
+        import(&world, &account, "update=true", &realm).await;
+        assert_eq!(account.ask(&world, 1, "GET", "/users/ann").await.is(200).json["email"], Value::Null);
+    }
+}
+
+#[tokio::test]
+async fn a_client_loses_removed_credentials_and_stays_confidential() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut realm = realm();
+    realm["clients"][1]["clientAuthenticatorType"] = json!("client-jwt");
+    realm["clients"][1]["attributes"] =
+        json!({"use.jwks.url": "true", "jwks.url": "https://wiki.example.com/keys"});
+    import(&world, &account, "", &realm).await;
+
+    realm["clients"][0]["secret"] = Value::Null;
+    realm["clients"][1]["attributes"] = json!({});
+    for revoked in [json!(2), Value::Null] {
+        let update = import(&world, &account, "update=true", &realm).await;
+        assert_eq!(update["codes"]["credential_revoked"], revoked, "{update}");
+    }
+
+    for path in ["/clients/shop", "/clients/wiki"] {
+        let client = account.ask(&world, 1, "GET", path).await.is(200).json;
+        assert!(client["type"] == "confidential" && client["jwks_uri"].is_null(), "{client}");
+    }
 }
 
 #[tokio::test]

@@ -113,7 +113,7 @@ async fn a_client_that_knows_usernames_is_disabled_if_one_was_chosen_here() {
 }
 
 #[tokio::test]
-async fn an_update_replaces_a_certificate_unless_it_was_changed_here() {
+async fn an_update_follows_a_certificate_unless_it_was_changed_here() {
     let company = Company::new("").await;
     let id = "wiki-example-com-saml-b0f0a4ab";
     let entity = "https://wiki.example.com/saml";
@@ -141,4 +141,12 @@ async fn an_update_replaces_a_certificate_unless_it_was_changed_here() {
     let changes = company.get("/export?changes_since_import=true").await.is(200).json;
     let last = changes.as_array().unwrap().last().unwrap();
     assert_has(last, &json!({"change": "client_keys_changed", "source_id": entity}));
+
+    // The source removes the certificate that the client has.
+    update(&old).await;
+    for (certificate, is_enabled) in [(old.as_str(), true), ("", false)] {
+        update(certificate).await;
+        let client = company.get(&format!("/clients/{id}")).await.is(200).json;
+        assert_eq!([&client["enabled"], &client["saml"]["require_signed_requests"]], [is_enabled, true]);
+    }
 }

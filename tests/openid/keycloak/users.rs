@@ -33,7 +33,7 @@ async fn an_authenticator_app_keeps_working_and_a_lost_factor_must_be_replaced()
 }
 
 #[tokio::test]
-async fn an_update_reports_a_removed_address_and_a_recreated_user() {
+async fn an_update_revokes_a_removed_address_and_reports_a_recreated_user() {
     let company = Company::new("").await;
     let Company { node, account } = &company;
     let mut realm = realm();
@@ -44,12 +44,14 @@ async fn an_update_reports_a_removed_address_and_a_recreated_user() {
         account.report(node, &import).await.join("\n")
     };
 
-    let kept = "protection_lost mara.lindqvist@example.com";
-    assert!(!update(realm.to_string()).await.contains(kept));
-    let email = realm["users"][0]["email"].take();
-    assert!(update(realm.to_string()).await.contains(kept));
+    let revoked = "credential_revoked mara.lindqvist@example.com";
+    assert!(!update(realm.to_string()).await.contains(revoked));
+    let email = realm["users"][0].as_object_mut().unwrap().remove("email").unwrap();
+    assert!(update(realm.to_string()).await.contains(revoked));
+    account.sign_in(node, 0, "mara.lindqvist@example.com", MARA_PASSWORD).await.is(401);
 
     realm["users"][0]["email"] = email;
+    update(realm.to_string()).await;
     realm["users"][0]["id"] = json!("7c9e6679-7425-40de-944b-e07fc1f90ae7");
     assert!(update(realm.to_string()).await.contains("email_taken"));
     account.ask(node, 0, "DELETE", &format!("/users/{MARA_ID}")).await.is(204);

@@ -27,7 +27,7 @@ impl Screen<'_> {
         let may_remove = self.new.mode.updates && (dates.states_user || dates.states_groups);
         let is_dated = may_remove || dates.user.is_some() || !dates.groups.is_empty();
         if !is_dated || self.app.level()? < level::IMPORTED_END_DATES {
-            return Ok(self.build_entry(user, new, None));
+            return self.build_entry(user, new, None);
         }
 
         let view = self.app.cluster.view();
@@ -42,7 +42,7 @@ impl Screen<'_> {
             states_user: dates.states_user,
             states_groups: dates.states_groups,
         };
-        Ok(self.build_entry(user, new, Some(dates)))
+        self.build_entry(user, new, Some(dates))
     }
 }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use conclave_import::{Format, Grantee, Item, NoPassword, Only, Password, Position, User};
 
 use super::Failure;
-use super::revocations::Evidence;
+use super::revocations::{Evidence, find_stated_email};
 use super::screen::{Screen, record};
 use super::user::parse_logins;
 use crate::domain::import::{Earlier, Entry, Removal, Source};
@@ -27,7 +27,9 @@ pub(super) struct Inventory {
     apps: usize,
     has_malformed_row: bool,
     states_groups: bool,
-    emails: usize,
+    /// Folded.
+    emails: BTreeSet<String>,
+    secrets: usize,
 }
 
 struct Person {
@@ -36,6 +38,7 @@ struct Person {
     /// Folded.
     logins: Vec<String>,
     lacks_password: bool,
+    /// Whether the field is empty, invalid, or repeats an earlier one.
     lacks_email: bool,
 }
 
@@ -47,14 +50,17 @@ struct Recognized {
     certain: usize,
     /// They came with a password, and have none now.
     without_password: usize,
+    /// The same for addresses.
+    without_email: usize,
 }
 
 impl Inventory {
     pub(super) fn note(&mut self, item: &Item) {
         if let Item::User(user) | Item::Skipped(user) = item {
-            self.note_user(user, matches!(item, Item::Skipped(_)));
+            self.note_user(user);
         } else if let Item::Client(client) = item {
             self.clients.insert(client.id.clone());
+            self.secrets += usize::from(client.secret.is_some());
         } else if let Item::Group(group) = item {
             let (roles, parents) = self.groups.entry(group.name.clone()).or_default();
             roles.extend_from_slice(&group.roles);
@@ -72,12 +78,13 @@ impl Inventory {
         }
     }
 
-    fn note_user(&mut self, user: &User, is_skipped: bool) {
+    fn note_user(&mut self, user: &User) {
         let (name, email) = parse_logins(user);
-        let has_email = matches!(email, Ok(Some(_)));
+        let email = email.ok().flatten().as_ref().map(Email::folded);
+        let has_email = email.clone().is_some_and(|email| self.emails.insert(email));
         let logins = [
             name.ok().flatten().as_ref().map(UserName::folded),
-            email.ok().flatten().as_ref().map(Email::folded),
+            email,
             user.source_login.as_deref().map(str::to_ascii_lowercase),
         ];
         self.people.push(Person {
@@ -85,14 +92,13 @@ impl Inventory {
             id: user.id.clone(),
             logins: logins.into_iter().flatten().collect(),
             lacks_password: user.password.is_none() && user.carried.password == NoPassword::Absent,
-            lacks_email: !has_email && !is_skipped,
+            lacks_email: !has_email && find_stated_email(user).is_some(),
         });
 
         *self.people_per_file.entry(user.position.file).or_default() += 1;
         // A list may have initial passwords for its new users only.
         self.hashes +=
             usize::from(matches!(user.password, Some(Password::Hash(_) | Password::Digest { .. })));
-        self.emails += usize::from(has_email);
         self.apps += user.totp_secrets.len();
         self.states_groups |= !user.unstated.groups;
     }
@@ -101,9 +107,13 @@ impl Inventory {
         let mut found = Recognized::default();
         let mut loose_logins: Vec<&String> = self.skipped.iter().collect();
         for person in &self.people {
-            if let Some((id, had_password)) = earlier.find_user(person.id.as_deref(), &person.logins)? {
+            if let Some((id, last)) = earlier.find_user(person.id.as_deref(), &person.logins)? {
                 found.certain += usize::from(found.named.insert(id));
-                found.without_password += usize::from(had_password && person.lacks_password);
+                found.without_password += usize::from(last.password != 0 && person.lacks_password);
+                found.without_email += usize::from(last.email != 0 && person.lacks_email);
+            } else if let Some(login) = person.logins.first().filter(|_| person.lacks_email) {
+                // `apply` also recognizes a row that has lost its ID.
+                found.without_email += usize::from(earlier.find_holder(login)?.is_some());
             }
             // Elsewhere, a known login with a new ID is a successor.
             if person.id.is_none() || is_list(format) || format == Format::Ldif {
@@ -142,8 +152,17 @@ impl Screen<'_> {
         let too_many = is_too_many(missing.len(), found.certain).then_some(TOO_MANY);
         self.push_removals(missing, "Users", doubt.or(too_many), format, notes);
 
+        // Keycloak omits empty addresses, so a small realm may have none left.
+        let most_lost = inventory.emails.len().max(if format == Format::Keycloak { FEW } else { 0 });
+        let has_emails = found.without_email <= most_lost;
+        if !has_emails {
+            notes.push(
+                "Most users have no email address in the files, so they keep their imported ones.".to_owned(),
+            );
+        }
+
         if !is_foreign && only != Some(Only::Clients) {
-            self.report_kept_emails(&inventory, &earlier, format)?;
+            self.report_kept_emails(&inventory, &earlier, format, has_emails)?;
             let links = self.list_missing_links(&inventory, &earlier, format)?;
             self.push_removals(links, "Roles and parents of groups", None, format, notes);
         }
@@ -171,6 +190,8 @@ impl Screen<'_> {
         }
         Ok(Evidence {
             has_passwords,
+            has_emails,
+            has_secrets: inventory.hashes + inventory.secrets > 0,
             has_apps: inventory.hashes + inventory.apps > 0,
             updates_clients: !is_foreign,
             has_service_roles: only.is_none() && doubt.is_none(),
@@ -178,20 +199,23 @@ impl Screen<'_> {
         })
     }
 
-    /// An update removes no login, so whoever has the old mailbox can still reset the password.
+    /// Reports addresses that stay because too many are missing, or because no mark shows that they were imported. An update by
+    /// an earlier release has forgotten that.
     fn report_kept_emails(
         &mut self,
         inventory: &Inventory,
         earlier: &Earlier<'_>,
         format: Format,
+        has_emails: bool,
     ) -> Result<(), Failure> {
-        let states_emails = format == Format::Keycloak || (inventory.emails > 0 && !is_list(format));
+        let states_emails = format == Format::Keycloak || (!inventory.emails.is_empty() && !is_list(format));
         if !states_emails {
             return Ok(());
         }
 
         for person in inventory.people.iter().filter(|person| person.lacks_email) {
-            if let Some((id, _)) = earlier.find_user(person.id.as_deref(), &person.logins)?
+            if let Some((id, last)) = earlier.find_user(person.id.as_deref(), &person.logins)?
+                && (last.email == 0 || !has_emails)
                 && let Some(row) = user::find(earlier.rows, self.account, id)?
                 && let Some(email) = &row.value.email
                 && directory::of_user(earlier.rows, self.account, id)?.is_none()

@@ -1,12 +1,17 @@
 //! Tells `apply` which credentials the files of an update carry.
 
 use conclave_import::{self as file, Client, Password, Problem, User};
+use serde_json::{Map, Value};
 
+use super::Failure;
 use super::screen::{Screen, problem_record, record};
-use crate::domain::import::{Carried, DetailedRecord, Entry, ImportedEndDates, ImportedUser, NoPassword};
+use super::user::digest_text;
+use crate::domain::import::{
+    Carried, CarriedEmail, DetailedRecord, Entry, ImportedEndDates, ImportedUser, NoPassword,
+};
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::imported::{self, ImportedClient};
-use crate::domain::{AccountId, Read};
+use crate::domain::{AccountId, Read, Timestamp};
 
 /// What only all files together show.
 #[derive(Clone, Copy, Default)]
@@ -15,6 +20,8 @@ pub(super) struct Evidence {
     /// Otherwise the export has left them out, and an empty field means nothing.
     pub(super) has_passwords: bool,
     pub(super) has_apps: bool,
+    pub(super) has_emails: bool,
+    pub(super) has_secrets: bool,
     pub(super) has_service_roles: bool,
     pub(super) updates_clients: bool,
     pub(super) prunes: bool,
@@ -22,8 +29,11 @@ pub(super) struct Evidence {
 
 impl Evidence {
     pub(super) fn qualify(self, detailed: &mut DetailedRecord) {
-        if let Entry::UpdatedUser(_, _, carried) = &mut detailed.record.entry {
+        if let Entry::UpdatedUser(user, _, carried) = &mut detailed.record.entry {
             carried.apps &= self.has_apps;
+            if user.email.is_none() && !self.has_emails {
+                carried.email = CarriedEmail::Unstated;
+            }
             if carried.password == NoPassword::Absent && !self.has_passwords {
                 carried.password = NoPassword::Unstated;
             }
@@ -37,13 +47,20 @@ impl Evidence {
         account: AccountId,
         client: &Client,
         prepared: Option<&ImportedClient>,
+        convert: impl Fn(&Client) -> Option<ImportedClient>,
     ) -> Option<DetailedRecord> {
         let id = prepared.map(|new| new.client.id.clone()).or_else(|| ClientId::parse(&client.id).ok())?;
         if !self.updates_clients || !imported::was_imported(rows, account, &id) {
             return None;
         }
 
-        let Some(mut new) = prepared.cloned() else {
+        // Credentials that cannot be read are not the imported ones, so they count as removed.
+        let whole = prepared.filter(|new| new.client.build(Timestamp(0)).is_ok());
+        let readable = whole
+            .cloned()
+            .or_else(|| convert(&reduce_client(client, &["name", "type", "jwks", "jwks_uri", "saml"])?))
+            .or_else(|| convert(&reduce_client(client, &["name", "type"])?));
+        let Some(mut new) = readable else {
             return Some(problem_record(&Problem {
                 position: client.position,
                 code: "protection_lost",
@@ -57,16 +74,18 @@ impl Evidence {
         new.service = new.service.filter(|_| !client.is_service_disabled);
         let states_roles =
             self.has_service_roles || client.service_roles.as_ref().is_some_and(|roles| !roles.is_empty());
-        Some(record(
-            client.position,
-            Entry::UpdatedClient { client: Box::new(new), states_roles, prunes: self.prunes },
-        ))
+        let states_secret = client.why_no_secret == file::NoPassword::Revoked
+            || (client.why_no_secret == file::NoPassword::Absent && self.has_secrets);
+
+        let entry =
+            Entry::UpdatedClient { client: Box::new(new), states_roles, states_secret, prunes: self.prunes };
+        Some(DetailedRecord { is_skipped: whole.is_none(), ..record(client.position, entry) })
     }
 }
 
 impl Screen<'_> {
-    pub(super) fn may_revoke(&self, user: &User) -> bool {
-        self.inventory.is_some() && (user.password.is_some() || user.carried != file::Carried::default())
+    pub(super) const fn may_revoke(&self) -> bool {
+        self.inventory.is_some()
     }
 
     pub(super) fn build_entry(
@@ -74,7 +93,9 @@ impl Screen<'_> {
         user: &User,
         new: ImportedUser,
         dates: Option<ImportedEndDates>,
-    ) -> Entry {
+    ) -> Result<Entry, Failure> {
+        let key = self.app.mint_key.get().ok_or(Failure::NotReady)?;
+        let email = find_stated_email(user).filter(|_| self.may_revoke());
         let carried = Carried {
             password: match user.carried.password {
                 file::NoPassword::Unstated => NoPassword::Unstated,
@@ -85,14 +106,16 @@ impl Screen<'_> {
             apps: user.carried.apps,
             // One that was left out may be the imported one.
             identities: user.carried.identities && new.identities.len() == user.identities.len(),
-            prunes: self.new.prunes,
+            email: email.map_or(CarriedEmail::Unstated, |field| {
+                CarriedEmail::of_field(field, |text| digest_text(key, self.account, text))
+            }),
         };
 
-        match dates {
-            dates if self.may_revoke(user) => Entry::UpdatedUser(Box::new(new), dates, carried),
+        Ok(match dates {
+            dates if self.may_revoke() => Entry::UpdatedUser(Box::new(new), dates, carried),
             Some(dates) => Entry::DatedUser(Box::new(new), dates),
             None => Entry::User(Box::new(new)),
-        }
+        })
     }
 }
 
@@ -103,4 +126,21 @@ pub(super) fn is_unsalted(password: &Password) -> bool {
         Password::Digest { prefix, .. } => prefix.ends_with('$'),
         Password::Plain(_) => true,
     }
+}
+
+/// The field, which may be empty or invalid. `None` for a missing column, a mask, or an error of a spreadsheet such as `#N/A`.
+pub(super) fn find_stated_email(user: &User) -> Option<&str> {
+    let text = user.email.as_deref().unwrap_or_default().trim();
+    let is_masked = text.contains("**") || (text.starts_with(['*', '#']) && !text.contains('@'));
+    (!user.carried.omits_email && !is_masked).then_some(text)
+}
+
+/// The client with only these members, and of its SAML settings only the certificates.
+fn reduce_client(client: &Client, members: &[&str]) -> Option<Client> {
+    let mut body: Map<String, Value> = serde_json::from_str(&client.body).ok()?;
+    body.retain(|name, _| members.contains(&name.as_str()));
+    if let Some(saml) = body.get_mut("saml").and_then(Value::as_object_mut) {
+        saml.retain(|name, _| ["certificates", "encryption_certificate"].contains(&name.as_str()));
+    }
+    Some(Client { body: Value::Object(body).to_string(), ..client.clone() })
 }

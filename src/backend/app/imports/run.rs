@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use conclave_import::Password;
+use conclave_import::{Client, Password};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -12,6 +12,7 @@ use super::batches::Batch;
 use super::revocations::{Evidence, is_unsalted};
 use super::screen::{Screened, ScreenedClient, problem_record, record};
 use super::supplements::client_entry;
+use super::user::digest_text;
 use super::{App, Failure, PrepareClient, Request, Slot, TIMEOUT, wording};
 use crate::domain::import::report::{DetailedOutcome, Reason};
 use crate::domain::import::{self, DetailedRecord, Entry, ImportCommand, NoPassword, Plan, Rehearsal, State};
@@ -88,6 +89,7 @@ impl Run {
                 for record in &mut records {
                     repeated.disable_leaver(record);
                     evidence.qualify(record);
+                    self.compare_email(&plan, &mut record.record.entry)?;
                 }
 
                 let is_contested = records.iter().any(|record| repeated.is_contested(record));
@@ -110,7 +112,11 @@ impl Run {
             let Some(detailed) = records.get_mut(index) else { continue };
             // Then it is hashed whatever the result, so that the time does not show whether a guess is right.
             let is_compared = self.compare_password(plan, &mut detailed.record.entry, &password).await?;
-            if detailed.is_skipped {
+            let is_incomparable = matches!(
+                &detailed.record.entry,
+                Entry::UpdatedUser(_, _, carried) if carried.password == NoPassword::Incomparable
+            );
+            if detailed.is_skipped && !is_incomparable {
                 continue;
             }
 
@@ -122,6 +128,7 @@ impl Run {
             if plan.is_dry_run {
                 user.password = Some(PasswordHash::new(String::new()));
             } else if is_compared
+                || is_incomparable
                 || import::needs_password(&self.app.cluster.view(), self.account, plan, user)?
             {
                 let app = Arc::clone(&self.app);
@@ -130,6 +137,16 @@ impl Run {
             }
         }
         Ok(records)
+    }
+
+    /// Notes in the entry if the imported address is outdated.
+    fn compare_email(&self, plan: &Plan, entry: &mut Entry) -> Result<(), Failure> {
+        let Entry::UpdatedUser(user, _, carried) = entry else { return Ok(()) };
+        let key = self.app.mint_key.get().ok_or(Failure::NotReady)?;
+        let digest = |text: &str| digest_text(key, self.account, text);
+
+        carried.email = carried.email.compare(&self.app.cluster.view(), self.account, plan, user, digest)?;
+        Ok(())
     }
 
     /// Notes in the entry if a password without a salt has changed. Returns whether it was compared.
@@ -197,7 +214,14 @@ impl Run {
         records.truncate(import::MAX_RECORDS - 2);
 
         let prepared = (self.prepare_client)(&rows, self.account, &client, roles);
-        records.extend(evidence.compare_client(&rows, self.account, &client, prepared.as_ref().ok()));
+        let convert = |part: &Client| (self.prepare_client)(&rows, self.account, part, None).ok();
+        records.extend(evidence.compare_client(
+            &rows,
+            self.account,
+            &client,
+            prepared.as_ref().ok(),
+            convert,
+        ));
         records.push(match prepared {
             Ok(new) => record(client.position, client_entry(&rows, &client, new)?),
             Err(problem) => problem_record(&problem),

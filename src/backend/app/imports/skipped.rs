@@ -18,8 +18,7 @@ impl Screen<'_> {
         let may_lose_memberships = self.new.mode.updates && !(user.unstated.groups && user.unstated.roles);
         // No import has brought a user with such an ID.
         let is_unknown = user.id.as_ref().is_some_and(|id| id.len() > MAX_ID_BYTES);
-        if is_unknown
-            || !(is_leaver || may_lose_memberships || self.may_revoke(user) || self.has_end_date(user))
+        if is_unknown || !(is_leaver || may_lose_memberships || self.may_revoke() || self.has_end_date(user))
         {
             return Ok(());
         }

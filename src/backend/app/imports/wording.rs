@@ -35,6 +35,19 @@ pub fn reason(reason: &Reason) -> String {
             "The file has an end date for this user or a membership, but here it is later or missing. Import with `update`, or \
              if that is set, change the date by hand."
         }
+        Reason::Followed(Lost::Email) => {
+            "The source has removed or replaced this email address, so it is removed here. The user has none now."
+        }
+        Reason::Followed(Lost::OnlyLogin(id)) => {
+            return format!(
+                "The source has removed or replaced this email address, so it is removed here. It was the only login: give \
+                 the user {id} a new address or username."
+            );
+        }
+        Reason::Followed(Lost::ClientCredential) => {
+            "The client is disabled, because it has a certificate, key or secret that the source does not have. Replace or \
+             remove that, then enable the client."
+        }
         Reason::Followed(lost) => return format!("{} The update does the same here.", describe_loss(lost)),
         Reason::Unfollowed(lost) => {
             let advice = if lost.is_credential() || *lost == Lost::Settings {
@@ -104,6 +117,8 @@ fn describe_loss(lost: &Lost) -> String {
         Lost::UnsaltedPassword => {
             "perhaps changed the password: a hash without a salt cannot be compared after a sign-in"
         }
+        Lost::Email | Lost::OnlyLogin(_) => "replaced or removed the imported email address",
+        Lost::ClientCredential => "replaced or removed a certificate, key or secret of the client",
         Lost::App => "changed the user's authenticator apps",
         Lost::ClientSecret => "replaced or removed the client's secret",
         Lost::ClientKeys => "replaced or removed the client's keys",

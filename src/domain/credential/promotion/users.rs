@@ -12,8 +12,7 @@ use crate::federation::identity;
 use crate::mail::outbox::{Notice, notify};
 use crate::purge::Position;
 use crate::rows::tables;
-use crate::user::{self, User};
-use crate::{Context, IdentityId, Principal, Rejection, UserId, UserName, audit, effective, mail};
+use crate::{Context, IdentityId, Principal, Rejection, UserId, audit, effective, user};
 
 const RESTORED_AT_ONCE: usize = 500;
 
@@ -80,7 +79,7 @@ pub(super) fn revoke(
     let mut rest = Authors { has_secret: false, spared: spared.map(|one| one.id), ..authors };
     let mut detail = Cause::Promoted.detail().to_owned();
     if loses_address {
-        remove_address(context, user)?;
+        user::revoke_address(context, user)?;
         rest = Authors { address: Address::Trusted, verified_by: None, ..rest };
         detail.push_str("; email address removed");
     }
@@ -89,15 +88,4 @@ pub(super) fn revoke(
     audit::append_beside(context, "user.revoke-credentials", Principal::User(user).to_string(), &detail)?;
     // Last, so that an address which an author has chosen gets nothing.
     notify(context, user, Notice::CredentialsRemoved)
-}
-
-/// A user who has no other login gets a generated name.
-fn remove_address(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
-    let user = user::existing(context.rows, context.account, id)?;
-    // The time keeps an author from taking this name first.
-    let name =
-        user.name.clone().map_or_else(|| UserName::parse(&format!("user-{id}-{}", context.at.0)), Ok)?;
-
-    mail::address_assigned(context, id)?;
-    user::set_names(context, &User { name: Some(name), email: None, ..user })
 }

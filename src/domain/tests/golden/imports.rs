@@ -10,9 +10,9 @@ use crate::federation::provider::ProviderId;
 use crate::group::NewGroup;
 use crate::import::report::{Created, DetailedOutcome, Line, Outcome, Part, Position, Reason, Tally};
 use crate::import::{
-    Author, Carried, ClientBaseline, DetailedRecord, Digests, EmailState, Entry, Import, ImportCommand,
-    ImportedApps, ImportedEndDates, ImportedGrantee, ImportedIdentities, ImportedUser, Lost, Mode,
-    NoPassword, Plan, Record, Removal, Source, State, Stop, Supplement, Unstated, UserMark,
+    Author, Carried, CarriedEmail, ClientBaseline, DetailedRecord, Digests, EmailState, Entry, Import,
+    ImportCommand, ImportedApps, ImportedEndDates, ImportedGrantee, ImportedIdentities, ImportedUser, Lost,
+    Mode, NoPassword, Plan, Record, Removal, Source, State, Stop, Supplement, Unstated, UserMark,
 };
 use crate::password_source::AwaitedPassword;
 use crate::role::NewRole;
@@ -62,6 +62,9 @@ fn revocation_lines(text: &mut String) {
         Lost::Role(word()),
         Lost::Nesting(word()),
         Lost::UnsaltedPassword,
+        Lost::Email,
+        Lost::OnlyLogin(user()),
+        Lost::ClientCredential,
     ];
     let passwords = [
         NoPassword::Unstated,
@@ -71,7 +74,9 @@ fn revocation_lines(text: &mut String) {
         NoPassword::Replaced,
         NoPassword::Incomparable,
     ];
+    let emails = [CarriedEmail::Unstated, CarriedEmail::Stated(7), CarriedEmail::Outdated(7)];
 
+    variants_of("ImportCarriedEmail", &emails, text);
     variants_of("ImportRemoval", &removals, text);
     variants_of("ImportLost", &lost, text);
     variants_of("ImportNoPassword", &passwords, text);
@@ -244,11 +249,17 @@ fn entries() -> Vec<Entry> {
         Entry::UpdatedUser(
             Box::new(imported_user()),
             None,
-            Carried { password: NoPassword::Revoked, apps: true, identities: false, prunes: true },
+            Carried {
+                password: NoPassword::Revoked,
+                apps: true,
+                identities: false,
+                email: CarriedEmail::Outdated(7),
+            },
         ),
         Entry::UpdatedClient {
             client: Box::new(migration::imported_client()),
             states_roles: true,
+            states_secret: true,
             prunes: false,
         },
         Entry::Removal { removal: Removal::User(user()), prunes: true },

@@ -11,14 +11,15 @@ use super::{IMPORTED, record, verified};
 use crate::factor::{self, FactorCommand, FactorKind, TotpSecret};
 use crate::import::report::Tally;
 use crate::import::{
-    self, Carried, DetailedRecord, Digests, Earlier, Entry, ImportCommand, ImportedUser, NoPassword, Removal,
-    Source,
+    self, Carried, CarriedEmail, DetailedRecord, Digests, Earlier, Entry, ImportCommand, ImportedUser,
+    NoPassword, Removal, Source,
 };
 use crate::rows::tables;
 use crate::user::{self as users, Password};
 use crate::{Action, Actor, FactorId, Label, Principal, Rejection, level};
 
-const ALL: Carried = Carried { password: NoPassword::Absent, apps: true, identities: true, prunes: false };
+const ALL: Carried =
+    Carried { password: NoPassword::Absent, apps: true, identities: true, email: CarriedEmail::Unstated };
 
 /// Password 0 is none.
 fn ann(password: u32, apps: &[u8]) -> ImportedUser {
