@@ -26,7 +26,7 @@ pub struct ImportQuery {
     pub matching: Option<String>,
     /// Applies what has changed at the source since the last import.
     pub update: Option<bool>,
-    /// With `update`: disables the users and clients that the source has deleted, and removes the identities, roles and
+    /// With `update`: disables the users and clients that the source has deleted, and removes the roles and
     /// nestings that it has removed. The files must be a whole export.
     pub prune: Option<bool>,
     /// `users` or `clients`. By default both.
