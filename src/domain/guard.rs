@@ -5,7 +5,7 @@
 //! |---|---|
 //! | a credential that somebody else has set | [`origin::record_authors`], [`machine::record_authors`], [`redirects::record_authors`] |
 //! | a changed provider or directory in `default` | [`sources::record_author`] |
-//! | a new email address or attribute | [`trust::record_caller`] |
+//! | a new username, email address or attribute | [`trust::record_caller`] |
 //! | new administrative rights | [`promotion::review`] |
 //! | lost access, or a tighter rule | [`Review`] |
 //! | a new or removed member | [`members::find_unrecorded`] |

@@ -56,7 +56,7 @@ pub use restore::{find_unchecked_restore, is_paused_since_restore};
 pub use settings::{ProvisioningChanges, Token};
 pub(crate) use settings::{forget_client, forget_group, note_work};
 pub use status::{FinishedSync, OVERDUE_AFTER, Report, Status, is_overdue, status};
-pub use trust::{UserValues, is_match_trusted};
+pub use trust::{UserValues, is_match_trusted, is_value_trusted};
 pub use url::ProvisioningUrl;
 
 /// The provisioning settings of a client.
@@ -192,6 +192,11 @@ pub fn find(
 pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<(ClientId, Stored<Provisioning>)>, Rejection> {
     let found = tables::CLIENT_PROVISIONING.scan(rows, account, &[], None, usize::MAX)?;
     found.into_iter().map(|(key, row)| Ok((parse_client_key(&key)?, row))).collect()
+}
+
+/// Whether an administrator vouches that the application rejects a duplicate instead of overwriting it. A new URL ends that.
+pub fn rejects_duplicates(rows: &dyn Read, account: AccountId, id: ProvisioningId) -> bool {
+    tables::REJECTS_DUPLICATES.has(rows, account, id.uuid().as_bytes())
 }
 
 /// Whether the account provisions any client.

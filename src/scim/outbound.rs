@@ -41,19 +41,17 @@ pub use listing::{Bookmark, EmailSearch, UserCursor};
 pub use member_set::MemberSet;
 pub use members::MAX_MEMBER_CHANGES;
 pub use user::{MissingValue, RemoteUser, User};
-pub use users::{Creation, Deactivation};
+pub use users::Deactivation;
 
 /// The operations on one application.
 pub struct Client<T> {
     transport: T,
     dialect: Dialect,
-    /// That of the last response.
-    last_status: u16,
 }
 
 impl<T: Transport> Client<T> {
     pub const fn new(transport: T, dialect: Dialect) -> Self {
-        Self { transport, dialect, last_status: 0 }
+        Self { transport, dialect }
     }
 
     pub const fn dialect(&self) -> Dialect {
@@ -62,7 +60,7 @@ impl<T: Transport> Client<T> {
 
     /// The same client with a layer around its transport.
     pub fn map_transport<U>(self, wrap: impl FnOnce(T) -> U) -> Client<U> {
-        Client { transport: wrap(self.transport), dialect: self.dialect, last_status: self.last_status }
+        Client { transport: wrap(self.transport), dialect: self.dialect }
     }
 }
 

@@ -27,6 +27,7 @@ async fn provisioning_is_set_up_previewed_started_and_removed() {
     let form = ada.get(&at("edit")).await.form("/edit").with(&[
         ("url", url.as_str()),
         ("token", TOKEN),
+        ("rejects_duplicates", "true"),
         ("groups", ops.as_str()),
         ("attributes.1.name", "username"),
         ("attributes.1.from", "login"),
@@ -41,6 +42,7 @@ async fn provisioning_is_set_up_previewed_started_and_removed() {
     form.with(&[("token", TOKEN)]).submit(&mut ada).await.says("Paused").says("Pending (2)");
 
     let settings = stored().await;
+    assert_eq!(settings["rejects_duplicates"], true);
     let attributes =
         json!([{"name": "userName", "from": "login"}, {"name": "title", "from": "attributes.job"}]);
     assert_eq!((&settings["attributes"], &settings["groups"]), (&attributes, &json!([ops])));
@@ -56,6 +58,7 @@ async fn provisioning_is_set_up_previewed_started_and_removed() {
     moved.submit(&mut ada).await.answers(422, "never sent to a new URL");
     moved.with(&[("token", TOKEN)]).submit(&mut ada).await.says("all links were forgotten");
     assert_eq!(stored().await["state"], "paused");
+    assert_eq!(stored().await["rejects_duplicates"], false);
     // That preview was of other settings.
     let mut stale = preview.form("/start");
     stale.values.retain(|(name, _)| name != "once");

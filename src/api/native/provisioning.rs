@@ -74,6 +74,8 @@ struct ProvisioningView {
     groups: Vec<String>,
     /// The attributes that override or add to the default ones.
     attributes: Vec<AttributeBody>,
+    /// Whether an administrator vouches that the application rejects a duplicate instead of overwriting it.
+    rejects_duplicates: bool,
     /// When provisioning was set up (RFC 3339).
     created_at: Rfc3339,
     /// When the settings were last changed (RFC 3339).
@@ -112,6 +114,7 @@ impl ProvisioningView {
             state: settings.state.name(),
             groups: settings.groups.iter().map(ToString::to_string).collect(),
             attributes: settings.attributes.iter().map(AttributeBody::new).collect(),
+            rejects_duplicates: provisioning::rejects_duplicates(rows, account, settings.id),
             created_at: Rfc3339::from(settings.created_at),
             updated_at: Rfc3339::from(settings.updated_at),
             error: status.error.as_ref().map(|error| error.detail.to_string()),

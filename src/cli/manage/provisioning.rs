@@ -135,6 +135,9 @@ pub(crate) struct SettingsArgs {
     /// SCIM attribute and its source, such as `title=attributes.title`. Can be repeated. An empty value clears the list.
     #[arg(long = "attribute", value_name = "NAME=SOURCE")]
     attributes: Vec<String>,
+    /// Vouch that the application rejects a duplicate instead of overwriting it, so no creation is held. A new URL resets it.
+    #[arg(long, value_name = "BOOL")]
+    rejects_duplicates: Option<bool>,
     #[command(flatten)]
     set: SetArgs,
     #[command(flatten)]
@@ -324,6 +327,7 @@ async fn set(api: &mut Connection, id: &str, args: SettingsArgs) -> Result<(), F
         .text("profile", args.profile)
         .list("groups", &args.groups)
         .with("attributes", attributes)
+        .with("rejects_duplicates", args.rejects_duplicates)
         .finish(&args.set)?;
 
     let (method, verb) =

@@ -37,6 +37,9 @@ pub struct ProvisioningSettings {
     pub groups: Vec<Uuid>,
     /// The attributes that override or add to the default ones.
     pub attributes: Vec<ProvisioningAttribute>,
+    /// Whether an administrator vouches that the application rejects a duplicate instead of overwriting it.
+    #[serde(default)]
+    pub rejects_duplicates: bool,
     /// When provisioning was set up.
     #[serde(deserialize_with = "wire::time")]
     pub created_at: SystemTime,
@@ -113,6 +116,9 @@ pub struct ProvisioningChanges {
     /// The attributes that override or add to the default ones.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attributes: Option<Vec<ProvisioningAttribute>>,
+    /// Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. A new `url` resets it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejects_duplicates: Option<bool>,
 }
 
 /// A user in a provisioned application.

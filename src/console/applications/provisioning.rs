@@ -229,7 +229,7 @@ async fn set_active(page: &Page<'_>, is_active: bool) -> Answer {
         (State::Paused, "Provisioning was paused. Users who lose access now stay active in the application.")
     };
     let changes = ProvisioningChanges { state: Some(state), ..ProvisioningChanges::default() };
-    let action = target.updating(page, SettingsUpdate { changes, token: None })?;
+    let action = target.updating(page, SettingsUpdate { changes, ..SettingsUpdate::default() })?;
 
     match seen(page.call)?.filter(|_| is_active) {
         Some(revision) => page.execute_if(target.resource(), revision, action).await?,

@@ -110,9 +110,10 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
             let header = webhook::header(rows, account, id)?;
             webhook::find(rows, account, id)?.map(|row| Facts::of_webhook(&row.value, header.as_ref()))
         }
-        Audited::Provisioning(id) => {
-            provisioning::find(rows, account, id)?.map(|row| Facts::of_provisioning(&row.value))
-        }
+        Audited::Provisioning(id) => provisioning::find(rows, account, id)?.map(|row| {
+            let is_vouched = provisioning::rejects_duplicates(rows, account, row.value.id);
+            Facts::of_provisioning(&row.value).with_flag("rejects_duplicates", is_vouched)
+        }),
         Audited::EmailTemplate(kind, language) => {
             mail::text::find(rows, account, kind, language.as_str())?.as_ref().map(Facts::of_email_template)
         }

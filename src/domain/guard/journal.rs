@@ -45,7 +45,7 @@ const WATCHED: [u8; 29] = [
 ];
 
 /// Those from [`level::CREDENTIAL_REVIEWS`] on, like the operators. A further table changes when all guards run, and what they see.
-const WATCHED_FOR_REVIEWS: [u8; 8] = [
+const WATCHED_FOR_REVIEWS: [u8; 9] = [
     tables::API_KEY.tag(),
     tables::CLIENT_SECRET.tag(),
     tables::FEDERATED_CREDENTIAL.tag(),
@@ -53,6 +53,7 @@ const WATCHED_FOR_REVIEWS: [u8; 8] = [
     tables::CLIENT_PREFIXES.tag(),
     tables::USER_ATTRIBUTES.tag(),
     tables::CONFIRMED_EMAIL.tag(),
+    tables::OWN_EMAIL.tag(),
     tables::LINK_EVIDENCE.tag(),
 ];
 

@@ -433,7 +433,13 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
     }
     if let Some(inviter) = &by {
         origin::record_inviter(context, new.id, (accepted, inviter), Chosen::FirstAddress)?;
-        crate::provisioning::trust::record_inviter(context, new.id, accepted, inviter)?;
+        crate::provisioning::trust::record_inviter(
+            context,
+            new.id,
+            accepted,
+            inviter,
+            profile.name.as_ref(),
+        )?;
     }
     if outbox::is_shown(context, id)? {
         // The administrator entered the address, not the user.

@@ -64,6 +64,13 @@ pub enum ProvisioningCommand {
         id: ProvisioningId,
         results: Vec<(String, OrphanResult)>,
     },
+    /// Like `Set`, and also sets [`rejects_duplicates`](super::rejects_duplicates).
+    SetAndVouch {
+        client: ClientId,
+        id: ProvisioningId,
+        changes: ProvisioningChanges,
+        rejects_duplicates: bool,
+    },
 }
 
 impl Rule for ProvisioningCommand {
@@ -76,7 +83,7 @@ impl Rule for ProvisioningCommand {
             Self::Record(_) | Self::Notify { .. } => {
                 Spec::new(level::PROVISIONING, Callers::System).standalone(UNAUDITED).unaudited()
             }
-            Self::ConfirmLink { .. } | Self::DeactivateOrphans { .. } => {
+            Self::SetAndVouch { .. } | Self::ConfirmLink { .. } | Self::DeactivateOrphans { .. } => {
                 Spec::new(level::EVIDENCE, Callers::SignedIn)
             }
             Self::RecordWithEvidence { .. } | Self::RecordOrphans { .. } => {
@@ -88,6 +95,7 @@ impl Rule for ProvisioningCommand {
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             Self::Set { .. }
+            | Self::SetAndVouch { .. }
             | Self::Delete { .. }
             | Self::Sync { .. }
             | Self::ForgetUser { .. }
@@ -104,6 +112,7 @@ impl Rule for ProvisioningCommand {
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(match self {
             Self::Set { .. }
+            | Self::SetAndVouch { .. }
             | Self::Delete { .. }
             | Self::ForgetUser { .. }
             | Self::ConfirmLink { .. }
@@ -118,7 +127,7 @@ impl Rule for ProvisioningCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::Set { client, .. } | Self::Delete { client } => {
+            Self::Set { client, .. } | Self::SetAndVouch { client, .. } | Self::Delete { client } => {
                 vec![Effect::Changes(Audited::Provisioning(client))]
             }
             Self::Sync { .. }
@@ -134,7 +143,10 @@ impl Rule for ProvisioningCommand {
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
-            Self::Set { client, id, changes } => settings::set(context, client, *id, changes),
+            Self::Set { client, id, changes } => settings::set(context, client, *id, changes, None),
+            Self::SetAndVouch { client, id, changes, rejects_duplicates } => {
+                settings::set(context, client, *id, changes, Some(*rejects_duplicates))
+            }
             Self::Delete { client } => settings::delete(context, client),
             Self::Sync { client } => status::request_sync(context, client),
             Self::ForgetUser { client, user } => record::forget_user(context, client, *user),
@@ -151,7 +163,9 @@ impl Rule for ProvisioningCommand {
 
     fn audit(&self, _: &Reply) -> (&'static str, String) {
         match self {
-            Self::Set { client, .. } => ("provisioning.update", format!("client/{client}")),
+            Self::Set { client, .. } | Self::SetAndVouch { client, .. } => {
+                ("provisioning.update", format!("client/{client}"))
+            }
             Self::Delete { client } => (settings::DELETE, format!("client/{client}")),
             Self::Sync { client } => ("provisioning.sync", format!("client/{client}")),
             Self::ForgetUser { client, user } => {

@@ -19,8 +19,7 @@ pub struct Evidence {
     pub hold: Option<Hold>,
     /// The restore that cannot reactivate this account by mistake: see [`find_unchecked_restore`](super::find_unchecked_restore).
     pub checked_restore: Option<Timestamp>,
-    /// The [`Hold::remote_id`] of a creation that may be sent unchecked, or `inactive` for one that may only be sent inactive.
-    /// Only until an account is linked.
+    /// The [`Hold::remote_id`] of a creation that may be sent unchecked. Only until an account is linked.
     pub confirmed_creation: Option<String>,
 }
 

@@ -56,11 +56,14 @@ pub(super) fn set(
     client: &ClientId,
     new_id: ProvisioningId,
     changes: &ProvisioningChanges,
+    rejects_duplicates: Option<bool>,
 ) -> Result<Reply, Rejection> {
     check_client(context, client)?;
     let before = find(context.rows, context.account, client)?.map(|row| row.value);
     let mut after = apply_changes(context, before.as_ref(), new_id, changes)?;
-    if before.as_ref() == Some(&after) {
+    let was_vouched = super::rejects_duplicates(context.rows, context.account, after.id);
+    let switched = rejects_duplicates.filter(|is_vouched| *is_vouched != was_vouched);
+    if before.as_ref() == Some(&after) && switched.is_none() {
         return Ok(Reply::Changed(false));
     }
 
@@ -71,6 +74,12 @@ pub(super) fn set(
         }
     }
 
+    if let Some(is_vouched) = switched {
+        let row = is_vouched.then_some(&());
+        tables::REJECTS_DUPLICATES.set(context.rows, context.account, after.id.uuid().as_bytes(), row)?;
+    }
+
+    // The revision of the settings covers that row too.
     after.updated_at = context.at;
     save(context.rows, context.account, client, &after)?;
     note_work(context.rows, context.account)?;
@@ -133,6 +142,7 @@ pub(crate) fn note_work(rows: &mut dyn Rows, account: AccountId) -> Result<(), R
 
 fn forget_links(context: &mut Context<'_>, client: &ClientId, id: ProvisioningId) -> Result<(), Rejection> {
     status::edit(context, client, |status| *status = Status::default())?;
+    tables::REJECTS_DUPLICATES.set(context.rows, context.account, id.uuid().as_bytes(), None)?;
     purge::begin(context, Purge::Links(id))
 }
 

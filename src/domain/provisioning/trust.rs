@@ -30,11 +30,13 @@ use crate::openid::mapping::Source;
 use crate::rows::{encode, from_bytes, tables};
 use crate::user::{self, User, UserStatus, attributes};
 use crate::{
-    AccountId, Context, Principal, Read, Rejection, UserId, directory, import, is_same_address, level,
+    AccountId, Context, Principal, Read, Rejection, UserId, UserName, directory, import, is_same_address,
+    level,
 };
 
 /// Some values of one user.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent values")]
 pub struct UserValues {
     /// An import can choose it, and so copy the `externalId` that another identity provider gave an account.
     pub has_id: bool,
@@ -43,6 +45,16 @@ pub struct UserValues {
     pub has_confirmation: bool,
     /// Their keys, as the JSON text has them.
     pub attributes: BTreeSet<String>,
+    /// The username.
+    pub has_name: bool,
+}
+
+/// What a command has done to the values of one user.
+#[derive(Default)]
+pub(crate) struct Edit {
+    changed: UserValues,
+    /// Set if the address has changed: without a row, the earlier address says who has chosen the username.
+    had_untrusted_name: Option<bool>,
 }
 
 /// Whether an existing account that the value from `source` has found may be linked without a confirmation.
@@ -83,13 +95,29 @@ pub fn is_match_trusted(
     Ok(is_by_email && (!untrusted.has_email || is_confirmed))
 }
 
+/// Like [`is_match_trusted`], but for a creation, where the author of a username decides.
+pub fn is_value_trusted(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    source: &Source,
+) -> Result<bool, Rejection> {
+    if *source == Source::Login
+        && level::of(rows)? >= level::EVIDENCE
+        && let Some(named) = find_existing(rows, account, user)?.filter(|found| found.name.is_some())
+    {
+        return Ok(named.is_root || !find_untrusted(rows, account, &named)?.has_name);
+    }
+    is_match_trusted(rows, account, user, source)
+}
+
 /// The values that a command has set.
 pub(crate) fn find_changes(
     diff: &Diff<'_>,
     by: &Grantor,
     level: u32,
-) -> Result<BTreeMap<UserId, UserValues>, Rejection> {
-    let mut changes = BTreeMap::<UserId, UserValues>::new();
+) -> Result<BTreeMap<UserId, Edit>, Rejection> {
+    let mut changes = BTreeMap::<UserId, Edit>::new();
     if level < level::EVIDENCE {
         return Ok(changes);
     }
@@ -97,18 +125,28 @@ pub(crate) fn find_changes(
     for Change { before, after, .. } in diff.of(&tables::USER)? {
         let Some(after) = after else { continue };
         if before.is_none() && by.source == effective::Source::Import {
-            changes.entry(after.id).or_default().has_id = true;
+            changes.entry(after.id).or_default().changed.has_id = true;
+        }
+        if after.name.is_some() && after.status != UserStatus::Deleted {
+            match before.as_ref().filter(|before| before.name == after.name) {
+                None => changes.entry(after.id).or_default().changed.has_name = true,
+                Some(before) if before.email != after.email => {
+                    let untrusted = find_untrusted(&diff.before(), diff.account, before)?;
+                    changes.entry(after.id).or_default().had_untrusted_name = Some(untrusted.has_name);
+                }
+                Some(_) => {}
+            }
         }
         if after.email.is_some()
             && before
                 .is_none_or(|before| !is_same_address(level, before.email.as_ref(), after.email.as_ref()))
         {
-            changes.entry(after.id).or_default().has_email = true;
+            changes.entry(after.id).or_default().changed.has_email = true;
         }
     }
 
     for change in diff.of(&tables::CONFIRMED_EMAIL)?.into_iter().filter(|change| !change.is_removed()) {
-        changes.entry(parse_user(&change.key)?).or_default().has_confirmation = true;
+        changes.entry(parse_user(&change.key)?).or_default().changed.has_confirmation = true;
     }
 
     for Change { key, before, after } in diff.of(&tables::USER_ATTRIBUTES)? {
@@ -116,7 +154,7 @@ pub(crate) fn find_changes(
         let [before, after] = [before, after].map(Option::unwrap_or_default);
         let earlier: BTreeSet<_> = before.members().into_iter().collect();
         let set = after.members().into_iter().filter(|member| !earlier.contains(member));
-        changes.entry(user).or_default().attributes = set.map(|(name, _)| name.to_owned()).collect();
+        changes.entry(user).or_default().changed.attributes = set.map(|(name, _)| name.to_owned()).collect();
     }
     Ok(changes)
 }
@@ -124,14 +162,14 @@ pub(crate) fn find_changes(
 /// Stores whether the caller is trusted with these values, except where an inner part of the command has named their author.
 pub(crate) fn record_caller(
     context: &mut Context<'_>,
-    changes: &BTreeMap<UserId, UserValues>,
+    changes: &BTreeMap<UserId, Edit>,
 ) -> Result<(), Rejection> {
     if changes.is_empty() {
         return Ok(());
     }
 
     let is_trusted = is_caller_trusted(context)?;
-    for (id, changed) in changes {
+    for (id, Edit { changed, had_untrusted_name }) in changes {
         let (rows, account) = (&*context.rows, context.account);
         let Some(user) = find_existing(rows, account, *id)?.filter(|user| !user.is_root) else { continue };
         if tables::UNTRUSTED_VALUES.revision(rows, account, id.uuid().as_bytes()) == Some(context.revision) {
@@ -154,9 +192,12 @@ pub(crate) fn record_caller(
         };
 
         // What the authors of credentials say may be forgotten.
-        let has_new_value = (changed.has_email && !is_own_email) || !changed.attributes.is_empty();
+        let has_new_value =
+            (changed.has_email && !is_own_email) || changed.has_name || !changed.attributes.is_empty();
         let has_id = before.has_id || (changed.has_id && !is_trusted);
-        let after = UserValues { has_id, has_email, has_confirmation, attributes };
+        let has_name =
+            if changed.has_name { !is_trusted } else { had_untrusted_name.unwrap_or(before.has_name) };
+        let after = UserValues { has_id, has_email, has_confirmation, attributes, has_name };
         if after != before || (!is_trusted && has_new_value) {
             save(context, *id, &after)?;
         }
@@ -170,6 +211,7 @@ pub(crate) fn record_inviter(
     user: UserId,
     invitation: ItemId,
     inviter: &Principal,
+    offered_name: Option<&UserName>,
 ) -> Result<(), Rejection> {
     if context.level < level::EVIDENCE {
         return Ok(());
@@ -183,7 +225,9 @@ pub(crate) fn record_inviter(
     }
 
     let untrusted = if is_trusted { UserValues::default() } else { list_all(rows, account, user)? };
-    save(context, user, &untrusted)
+    let name = user::existing(rows, account, user)?.name;
+    let has_name = name.is_some_and(|name| !is_trusted || offered_name != Some(&name));
+    save(context, user, &UserValues { has_name, ..untrusted })
 }
 
 /// For a user whom a sign-in at a provider has just created. Its users may enter any address that it does not verify.
@@ -208,6 +252,7 @@ pub(crate) fn merge_rows(current: Option<&[u8]>, saved: Option<&[u8]>) -> Result
     let mut merged: UserValues = from_bytes(one)?;
     let other: UserValues = from_bytes(other)?;
     merged.has_id |= other.has_id;
+    merged.has_name |= other.has_name;
     merged.has_email |= other.has_email;
     merged.has_confirmation |= other.has_confirmation;
     merged.attributes.extend(other.attributes);
@@ -223,7 +268,9 @@ fn find_untrusted(rows: &dyn Read, account: AccountId, user: &User) -> Result<Us
         return Ok(row.value);
     }
 
-    let own = UserValues { has_email: email::is_own(rows, account, user)?, ..UserValues::default() };
+    // Whoever has entered their own address may have registered, and so chosen the username.
+    let has_email = email::is_own(rows, account, user)?;
+    let own = UserValues { has_email, has_name: has_email && user.name.is_some(), ..UserValues::default() };
     let Some(authors) = origin::authors_of(rows, account, user.id)? else { return Ok(own) };
     let mut is_trusted = !authors.has_unknown;
     for principal in &authors.principals {
@@ -235,7 +282,8 @@ fn find_untrusted(rows: &dyn Read, account: AccountId, user: &User) -> Result<Us
 
     let has_id = may_have_imported(rows, account, &authors, user)?;
     if !authors.may_read_email() {
-        return Ok(UserValues { has_id, ..own });
+        let has_name = own.has_name || has_id || authors.since <= user.created_at;
+        return Ok(UserValues { has_id, has_name, ..own });
     }
 
     // An import dates its confirmation before the user's creation.
@@ -295,6 +343,7 @@ fn list_all(rows: &dyn Read, account: AccountId, user: UserId) -> Result<UserVal
         has_email: true,
         has_confirmation: false,
         attributes: list_attributes(rows, account, user)?,
+        has_name: true,
     })
 }
 

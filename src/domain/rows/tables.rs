@@ -487,6 +487,8 @@ tables! {
     ORPHAN: provisioning::orphans::Orphan = 0x5c, since EVIDENCE, restore OnlyCurrent, times dropped;
     /// By user id: the values that link no existing account without a confirmation.
     UNTRUSTED_VALUES: provisioning::UserValues = 0x5d, since EVIDENCE, restore FromBackup, times none;
+    /// By provisioning id: an administrator vouches that a creation overwrites no account there.
+    REJECTS_DUPLICATES: () = 0x6f, since EVIDENCE, restore KeepCurrent, times none;
     /// The last restore at which the account had a client.
     RESTORED_AT: Timestamp = 0x5e, since EVIDENCE, restore KeepCurrent, times shift;
     /// By user id. It outlives the user, like `USER_OFFBOARDING`.

@@ -443,7 +443,11 @@ impl ProvisioningCommand {
             | Self::DeactivateOrphans { .. }
             | Self::RecordWithEvidence { .. }
             | Self::RecordOrphans { .. } => true,
-            Self::Set { .. } | Self::Sync { .. } | Self::Notify { .. } | Self::ConfirmLink { .. } => false,
+            Self::Set { .. }
+            | Self::SetAndVouch { .. }
+            | Self::Sync { .. }
+            | Self::Notify { .. }
+            | Self::ConfirmLink { .. } => false,
         }
     }
 }

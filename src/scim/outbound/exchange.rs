@@ -163,7 +163,6 @@ impl<T: Transport> Client<T> {
             }
         };
 
-        self.last_status = response.status;
         match response.status {
             204 => Ok(Outcome::NoContent),
             200..=299 => self.read_success(response).await,

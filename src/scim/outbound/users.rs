@@ -1,6 +1,5 @@
 //! Finds, creates, updates and deactivates users.
 
-use conclave_base::clock::parse_rfc3339;
 use serde_json::{Value, json};
 
 use super::exchange::{Rejection, Written};
@@ -8,7 +7,7 @@ use super::field::assign;
 use super::search::filter_query;
 use super::user::{is_same_name, read_active};
 use super::{Client, Error, Field, RemoteUser, Transport, User};
-use crate::{Object, ResourceType, value};
+use crate::{Object, ResourceType};
 
 pub(super) const USERS: ResourceType = ResourceType::User;
 
@@ -23,14 +22,6 @@ pub enum Deactivation {
     Gone,
     /// A read of the account fails, although the application is up.
     Unreadable,
-}
-
-/// The result of an accepted creation. Some applications return an account that they had before.
-#[derive(Debug)]
-pub struct Creation {
-    pub account: RemoteUser,
-    /// `meta.created` in Unix time, if the status was 201.
-    pub created_ms: Option<u64>,
 }
 
 /// An account after an accepted change.
@@ -68,23 +59,15 @@ impl<T: Transport> Client<T> {
 
     /// Creates an active user. After [`Error::Conflict`] or an error that is not [definite](Error::is_definite), search again.
     pub async fn create_user(&mut self, user: &User) -> Result<RemoteUser, Error> {
-        Ok(self.post_user(user, true).await?.account)
-    }
-
-    /// Like [`Self::create_user`], but the user may be inactive.
-    pub async fn post_user(&mut self, user: &User, is_active: bool) -> Result<Creation, Error> {
         let mut resource = Object::new();
         user.merge_into(&mut resource);
-        resource.insert("active".to_owned(), is_active.into());
 
         if let Some(created) = self.post(USERS, resource).await? {
-            let created_ms = read_created_ms(&created).filter(|_| self.last_status == 201);
-            let account = RemoteUser::parse(created).map_err(Error::into_uncertain)?;
-            return Ok(Creation { account, created_ms });
+            return RemoteUser::parse(created).map_err(Error::into_uncertain);
         }
         let found =
             self.find_user(user.user_name(), user.match_email()).await.map_err(Error::into_uncertain)?;
-        found.map(|account| Creation { account, created_ms: None }).ok_or_else(|| {
+        found.ok_or_else(|| {
             Error::rejected("The application has accepted the user, but does not list them.").into_uncertain()
         })
     }
@@ -241,9 +224,4 @@ impl Change<'_> {
             "The application has accepted the change, but still shows the user as {state}."
         )))
     }
-}
-
-fn read_created_ms(resource: &Object) -> Option<u64> {
-    let meta = value::member(resource, "meta")?.as_object()?;
-    parse_rfc3339(value::member(meta, "created")?.as_str()?).map(|at| at.0)
 }

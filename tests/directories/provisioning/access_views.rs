@@ -372,9 +372,6 @@ async fn only_an_application_that_shows_active_verifies_a_deactivation() {
     {
         let account = Account::open(&cluster).await;
         let wiki = Wiki::provision(&cluster, &account).await;
-        // A username is held until the application has shown an inactive account, which the first creation is.
-        wiki.create_user("first").await;
-        wiki.await_user("first", true).await;
         wiki.application.set_quirks(&[quirk]);
         wiki.create_user("mara").await;
         await_link(&wiki, "active").await;

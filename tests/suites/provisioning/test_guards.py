@@ -1,7 +1,7 @@
 """What users and help desks enter reaches nobody else's account, holds back no demotion, and reveals no token."""
 
 import quirks
-from application import DOMAIN
+from application import DOMAIN, patch
 from story import SETTINGS, Story
 from wire import wait_for
 
@@ -30,6 +30,9 @@ class Guards(Story):
     def test_a_creation_does_not_overwrite_the_owner(self):
         self.set_quirks(quirks.reject_email_search, quirks.upsert_by_email)
         self.app.create_at_sign_in("owner")
+        # Without an inactive account in the list, `amara` would be held too.
+        former = self.app.create_user("former")
+        self.app.call(patch(f"/Users/{former}", {"op": "replace", "path": "active", "value": False}))
         before = self.app.find_user("owner")
         self.tenant.call("POST", "roles", {"name": "help-desk", "permissions": ["iam:users:read", "iam:users:write"]})
         self.tenant.create_user_with_password("desk", roles=["help-desk"])

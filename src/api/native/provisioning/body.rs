@@ -43,6 +43,8 @@ pub(crate) struct ProvisioningRequest {
     /// Attributes that override or add to the default ones: at most 50.
     #[schema(min_items = 0, max_items = 50)]
     attributes: Option<Vec<AttributeBody>>,
+    /// Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. Default: `false`.
+    rejects_duplicates: Option<bool>,
 }
 
 /// The changes.
@@ -74,6 +76,10 @@ pub(crate) struct ProvisioningPatch {
     #[serde(default)]
     #[schema(value_type = Option<Vec<AttributeBody>>, min_items = 0, max_items = 50)]
     attributes: Patch<Vec<AttributeBody>>,
+    /// Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. A new `url` resets it.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    rejects_duplicates: Patch<bool>,
 }
 
 /// Maps a SCIM attribute. It has either `from` or `value`.
@@ -101,6 +107,7 @@ impl From<ProvisioningRequest> for ProvisioningPatch {
             state: request.state.map_or(Patch::Keep, Patch::Set),
             groups: request.groups.map_or(Patch::Remove, Patch::Set),
             attributes: request.attributes.map_or(Patch::Remove, Patch::Set),
+            rejects_duplicates: request.rejects_duplicates.map_or(Patch::Remove, Patch::Set),
         }
     }
 }
@@ -126,7 +133,7 @@ impl ProvisioningPatch {
             attributes: attributes.or(Vec::new()),
         };
         let token = self.token.kept("token")?.as_ref().map(NewToken::parse).transpose()?;
-        Ok(SettingsUpdate { changes, token })
+        Ok(SettingsUpdate { changes, token, rejects_duplicates: self.rejects_duplicates.or(false) })
     }
 }
 

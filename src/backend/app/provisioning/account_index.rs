@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use conclave_scim::outbound::{EmailSearch, Error, Field, RemoteUser, User, UserCursor};
+use conclave_scim::outbound::{Error, Field, RemoteUser, User, UserCursor};
 use sha2::{Digest, Sha256};
 use tokio::time::{Duration, Instant};
 
@@ -23,9 +23,6 @@ pub(super) struct AccountIndex {
     cursor: UserCursor,
     is_rejected: bool,
     remote_ids: BTreeMap<Key, Vec<String>>,
-    /// An address that an account has, to test the filter with.
-    sample_email: Option<String>,
-    has_email_filter: Option<bool>,
     pub(super) shows_inactive: bool,
 }
 
@@ -50,10 +47,6 @@ impl AccountIndex {
     }
 
     pub(super) fn add(&mut self, account: &RemoteUser) {
-        if self.sample_email.is_none() {
-            self.sample_email = account.emails().into_iter().next();
-        }
-
         let emails = account.emails().into_iter().take(MAX_EMAILS);
         for identifier in emails.chain(account.user_name()).chain(account.external_id()) {
             let ids = self.remote_ids.entry(to_key(&identifier)).or_default();
@@ -77,27 +70,6 @@ impl<H: Host> Worker<H> {
             .unwrap_or_else(|| self.begin_index())
     }
 
-    /// Whether an empty search by email address proves anything. Some applications find nothing by a filter that they do not know.
-    pub(super) async fn test_email_filter(
-        &self,
-        scim: &mut Scim<H>,
-        index: &mut AccountIndex,
-        user: UserId,
-    ) -> Result<bool, Halt> {
-        if index.expires_at.is_none() {
-            self.index_page(scim, index, user).await?;
-        }
-        if index.has_email_filter.is_none()
-            && let Some(email) = index.sample_email.clone()
-        {
-            let searched = self.observe(user.uuid(), scim.find_users_by_email(&email).await)?;
-            index.has_email_filter = Some(matches!(searched, EmailSearch::Found(_)));
-            // Its first page must not be old when another user needs the rest.
-            index.expires_at = index.expires_at.min(Some(Instant::now() + LIFETIME));
-        }
-        Ok(index.has_email_filter == Some(true))
-    }
-
     /// Finishes a list that began at the revision `set_in` or later, or returns how long to wait for one.
     pub(super) async fn complete_index(
         &self,
@@ -109,7 +81,7 @@ impl<H: Host> Worker<H> {
         let now = Instant::now();
         let is_renewable = index.needed_at.is_none() || index.renewable_at.is_some_and(|at| at <= now);
         if index.state_revision < set_in && is_renewable {
-            *index = AccountIndex { has_email_filter: index.has_email_filter, ..self.begin_index() };
+            *index = self.begin_index();
         }
 
         let needed_at = *index.needed_at.get_or_insert(now);

@@ -8,6 +8,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::account_index::AccountIndex;
+use super::caution::Visibility;
 use super::pace::Pace;
 use super::plan::MemberChange;
 use super::schedule::{Backoff, Priority, Schedule};
@@ -65,11 +66,11 @@ pub(super) struct Agenda {
     pub(super) stalled_group: Option<(MemberChange, GroupId)>,
     /// The users about whom a request is on its way. Another one could overtake it.
     pub(super) claimed: BTreeSet<UserId>,
-    /// The users whom a search has just not found, and who can be created without another one, with its `creation_id`.
-    pub(super) absent: BTreeMap<UserId, String>,
+    /// The users whom a search has just not found, and who can be created without another one, with the revision of the
+    /// settings and the `creation_id`.
+    pub(super) absent: BTreeMap<UserId, (u64, String)>,
     pub(super) account_index: Option<AccountIndex>,
-    /// The revision of the settings under which a search or a list has had an inactive account.
-    pub(super) inactive_shown_under: Option<u64>,
+    pub(super) visibility: Visibility,
     /// The users whose link announces a creation, although none can have arrived.
     pub(super) uncreated: BTreeSet<UserId>,
     /// By `userName`, the remote ID of another link that a creation has returned. Repeating it would activate that account again.
@@ -129,7 +130,7 @@ impl SharedAgenda {
             claimed: BTreeSet::new(),
             absent: BTreeMap::new(),
             account_index: None,
-            inactive_shown_under: None,
+            visibility: Visibility::default(),
             uncreated: BTreeSet::new(),
             returned_ids: BTreeMap::new(),
             sync: None,

@@ -1,12 +1,10 @@
 //! Decides whether a user may be created. Some applications respond to a creation by overwriting and activating an account that they have.
 //!
-//! | the user | is held, unless |
-//! |---|---|
-//! | has an untrusted email address | a filter that works, or a whole list, shows no such account |
-//! | has an untrusted ID | a whole list shows none |
-//! | comes from a restored backup | a whole list shows none, although it has inactive accounts |
+//! So no creation is sent for a user who is restored or has an untrusted identifier, until one of these holds:
 //!
-//! A list counts only if it began after the user's identifiers were set. [`super::caution`] deals with hidden accounts.
+//! - Searches that [show inactive accounts](super::caution) find none with that identifier.
+//! - A whole list has none, although it has inactive accounts. It must have begun after the identifiers were set.
+//! - An administrator confirms the creation, or vouches that the application rejects duplicates.
 
 use conclave_cluster::state::View;
 use conclave_scim::outbound::{EmailSearch, Field, RemoteUser, User};
@@ -26,11 +24,18 @@ use crate::domain::{Lifetime, Rejection, UserId, level};
 /// Why an empty search for the user's name is not enough.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Doubts {
-    has_untrusted_email: bool,
-    has_untrusted_id: bool,
+    check: Option<Check>,
     is_restored: bool,
     /// The last revision that may have changed the user's identifiers.
     set_in: u64,
+}
+
+/// The cheapest way to find every account that a creation could overwrite. A list always does.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Check {
+    Name,
+    NameAndEmail,
+    List,
 }
 
 pub(super) enum Clearance {
@@ -41,54 +46,62 @@ pub(super) enum Clearance {
     Postponed(Duration),
 }
 
-/// Provisioning that is set up this soon after a restore may replace one that was lost. A later one only creates cautiously.
+/// Provisioning that is set up this soon after a restore may replace one that was lost. For a later one, searches suffice.
 const RECOVERY: Lifetime = Lifetime::from_secs(30 * 24 * 3_600);
 const MAX_SHOWN_CHARS: usize = 100;
 
 impl Doubts {
     pub(super) const fn is_any(self) -> bool {
-        self.has_untrusted_email || self.needs_list()
+        self.check.is_some()
     }
 
     /// The hold of a user whom a list does not have.
     pub(super) const fn judge_list(self, is_whole: bool, shows_inactive: bool) -> Option<HoldReason> {
-        if self.is_restored && !(is_whole && shows_inactive) {
-            Some(HoldReason::RestoredCreation)
-        } else if self.is_any() && !is_whole {
-            Some(HoldReason::UncheckedCreation)
-        } else {
+        if !self.is_any() || (is_whole && shows_inactive) {
             None
+        } else if self.is_restored {
+            Some(HoldReason::RestoredCreation)
+        } else {
+            Some(HoldReason::UncheckedCreation)
         }
-    }
-
-    const fn needs_list(self) -> bool {
-        self.has_untrusted_id || self.is_restored
     }
 }
 
 impl Target {
-    pub(super) fn find_doubts(&self, rows: &View, user: UserId, intended: &User) -> Result<Doubts, Failure> {
-        if level::of(rows)? < level::EVIDENCE {
-            return Ok(Doubts::default());
+    /// `None` if the user has other identifiers by now: the rows do not say who has set the earlier ones.
+    pub(super) fn find_doubts(
+        &self,
+        rows: &View,
+        user: UserId,
+        intended: &User,
+    ) -> Result<Option<Doubts>, Failure> {
+        if self.rejects_duplicates || level::of(rows)? < level::EVIDENCE {
+            return Ok(Some(Doubts::default()));
+        }
+        let present = self.find_present_values(rows, user)?;
+        if present.is_none_or(|present| creation_id(&present) != creation_id(intended)) {
+            return Ok(None);
         }
 
-        // The rows say nothing about an address that has changed during the search.
-        let email = intended.value(&Field::EMAIL);
-        let present = self.find_present_values(rows, user)?;
-        let is_trusted = present.is_some_and(|present| present.value(&Field::EMAIL) == email)
-            && self.template.trusts_field(rows, user, &Field::EMAIL)?;
-        let is_unsearched = email.is_some() && intended.match_email().is_none();
+        let restore = self.find_unchecked_restore(rows, user, &self.evidence_of(rows, user)?)?;
+        let is_restored = restore.is_some_and(|at| self.settings.created_at <= at.plus(RECOVERY));
+        let doubts_id = !provisioning::is_match_trusted(rows, self.account, user, &Source::Id)?;
+        let doubts_name = restore.is_some() || !self.template.trusts_value(rows, user, &Field::USER_NAME)?;
+        let doubts_email = intended.value(&Field::EMAIL).is_some()
+            && (restore.is_some() || !self.template.trusts_value(rows, user, &Field::EMAIL)?);
+
+        // No search is by ID, nor by name where accounts are matched by email address.
+        let check = if is_restored || doubts_id || (doubts_name && intended.match_email().is_some()) {
+            Some(Check::List)
+        } else if doubts_email {
+            Some(Check::NameAndEmail)
+        } else {
+            doubts_name.then_some(Check::Name)
+        };
 
         let user_revision = user::find(rows, self.account, user)?.map_or(0, |row| row.revision);
         let attributes_revision = attributes::find(rows, self.account, user)?.map_or(0, |row| row.revision);
-
-        let restore = self.find_unchecked_restore(rows, user, &self.evidence_of(rows, user)?)?;
-        Ok(Doubts {
-            has_untrusted_email: is_unsearched && !is_trusted,
-            has_untrusted_id: !provisioning::is_match_trusted(rows, self.account, user, &Source::Id)?,
-            is_restored: restore.is_some_and(|at| self.settings.created_at <= at.plus(RECOVERY)),
-            set_in: user_revision.max(attributes_revision),
-        })
+        Ok(Some(Doubts { check, is_restored, set_in: user_revision.max(attributes_revision) }))
     }
 
     /// Whether a sign-in, a rejection, a restore or an earlier match points to an account with another name. A search by email address for
@@ -124,15 +137,17 @@ impl<H: Host> Worker<H> {
         intended: &User,
         doubts: Doubts,
     ) -> Result<Clearance, Halt> {
+        let needs_email = doubts.check == Some(Check::NameAndEmail);
+        let mut is_searched = doubts.check == Some(Check::Name);
         if let Some(email) = intended.value(&Field::EMAIL) {
-            let searched = self.observe(user.uuid(), scim.find_users_by_email(email).await)?;
-            let may_suffice = searched == EmailSearch::NoMatch && !doubts.needs_list();
-            if let EmailSearch::Found(accounts) = searched {
-                return Ok(Clearance::Found(accounts));
+            match self.observe(user.uuid(), scim.find_users_by_email(email).await)? {
+                EmailSearch::Found(accounts) => return Ok(Clearance::Found(accounts)),
+                EmailSearch::NoMatch => is_searched |= needs_email,
+                EmailSearch::Unsupported => {}
             }
-            if may_suffice && self.test_email_filter(scim, index, user).await? {
-                return Ok(Clearance::Granted);
-            }
+        }
+        if is_searched && self.test_searches(scim, user, needs_email).await? {
+            return Ok(Clearance::Granted);
         }
 
         if let Some(delay) = self.complete_index(scim, index, user, doubts.set_in).await? {
@@ -142,9 +157,13 @@ impl<H: Host> Worker<H> {
         if !accounts.is_empty() {
             return Ok(Clearance::Found(accounts));
         }
-        Ok(doubts
-            .judge_list(index.is_whole(), index.shows_inactive)
-            .map_or(Clearance::Granted, Clearance::Held))
+
+        let Some(reason) = doubts.judge_list(index.is_whole(), index.shows_inactive) else {
+            return Ok(Clearance::Granted);
+        };
+        // Even a part of the list may have had an inactive account to search for.
+        let is_absent = is_searched && self.test_searches(scim, user, needs_email).await?;
+        Ok(if is_absent { Clearance::Granted } else { Clearance::Held(reason) })
     }
 }
 

@@ -4,7 +4,7 @@
 //! A link without a remote ID means that a creation may have arrived, so whoever has its name there is deactivated with the user.
 //! It is stored only after a search has found nobody. So a leaver whose turn never came is not touched.
 
-use conclave_scim::outbound::{Creation, EmailSearch, Error, Field, RemoteUser, User};
+use conclave_scim::outbound::{EmailSearch, Field, RemoteUser, User};
 
 use super::creation::{Clearance, creation_id};
 use super::draft::{Draft, Next};
@@ -17,7 +17,7 @@ use crate::domain::provisioning::{HoldReason, LinkOrigin, Progress, UserLink};
 /// An account that belongs to no other link.
 pub(super) struct Match {
     pub(super) account: RemoteUser,
-    pub(super) ownership: Ownership,
+    ownership: Ownership,
 }
 
 const TAKEN: &str = "The matching user in the application is linked to another user, perhaps a deleted one.";
@@ -37,14 +37,10 @@ impl<H: Host> Worker<H> {
         let is_announced = matches!(link.progress, Progress::Sending { .. });
         let may_exist =
             is_announced || matches!(link.progress, Progress::Deactivated { is_read_back: false, .. });
-        let is_absent =
-            self.agenda.with(|agenda| agenda.absent.remove(&draft.user)) == Some(creation_id(intended));
-        if is_announced && !is_renamed && is_absent && self.lacks_mark(draft, intended)? == Some(false) {
+        let is_absent = self.agenda.with(|agenda| agenda.absent.remove(&draft.user))
+            == Some((self.target.revision, creation_id(intended)));
+        if is_announced && !is_renamed && is_absent {
             return Box::pin(self.create_user(scim, draft, intended)).await;
-        }
-        if draft.is_cautious() && draft.evidence.is_match_held() && !is_renamed {
-            // A search would miss the held account, and lead to another creation.
-            return Ok(());
         }
 
         if may_exist
@@ -79,8 +75,7 @@ impl<H: Host> Worker<H> {
         if remote_id.as_ref() != Some(&account.id) && account.has_other_external_id(&draft.user.to_string()) {
             return Ok(None);
         }
-        let found = self.judge_match(draft.user, account)?;
-        self.review_match(scim, draft, found).await
+        self.judge_match(draft.user, account)
     }
 
     /// An account with the user's email address, under whatever name.
@@ -101,8 +96,7 @@ impl<H: Host> Worker<H> {
         let EmailSearch::Found(accounts) = self.observe(draft.user.uuid(), searched)? else {
             return Ok(None);
         };
-        let found = self.choose_match(draft, accounts)?;
-        self.review_match(scim, draft, found).await
+        self.choose_match(draft, accounts)
     }
 
     /// `None` if all accounts belong to other links.
@@ -147,9 +141,7 @@ impl<H: Host> Worker<H> {
         }
 
         let outcome = draft.note_account(&found.account);
-        if draft.awaits_activation(found) {
-            draft.release();
-        } else if draft.pass_restore(&found.account.id, outcome, self.host.now()) {
+        if draft.pass_restore(&found.account.id, outcome, self.host.now()) {
             self.announce(draft);
         }
     }
@@ -158,13 +150,17 @@ impl<H: Host> Worker<H> {
         let searched = scim.find_user(intended.user_name(), intended.match_email()).await;
         let named = self.observe(draft.user.uuid(), searched)?;
         let doubts = self.target.find_doubts(&self.host.view(), draft.user, intended)?;
+        if named.is_none() && doubts.is_none() {
+            draft.next = Next::AtOnce;
+            return Ok(());
+        }
         let may_have_own_account = self.target.may_have_own_account(&self.host.view(), draft.user)?;
 
         let found = if let Some(account) = named {
             self.note_listed(&account);
             draft.set_name(intended);
             Some(self.judge_match(draft.user, account)?.ok_or_else(|| reject_match(draft, TAKEN))?)
-        } else if doubts.is_any() {
+        } else if let Some(doubts) = doubts.filter(|doubts| doubts.is_any()) {
             let clearance = Box::pin(self.clear_creation(scim, draft.user, intended, doubts)).await?;
             let id = creation_id(intended);
             let is_confirmed = draft.evidence.confirmed_creation.as_ref() == Some(&id);
@@ -192,24 +188,21 @@ impl<H: Host> Worker<H> {
         };
 
         draft.set_name(intended);
-        match self.review_match(scim, draft, found).await? {
+        match found {
             Some(found) if found.ownership == Ownership::Unproven => {
                 return Err(reject_match(draft, UNPROVEN));
             }
             Some(found) => self.adopt_for_update(draft, &found),
             None if self.is_name_taken(draft.user, intended)? => return Err(reject_match(draft, TAKEN)),
-            None => self.announce_creation(draft, intended)?,
+            None => self.announce_creation(draft, intended),
         }
         draft.next = Next::AtOnce;
         Ok(())
     }
 
-    fn announce_creation(&self, draft: &mut Draft, intended: &User) -> Result<(), Halt> {
-        if self.lacks_mark(draft, intended)? == Some(true) {
-            draft.mark_cautious();
-        }
+    fn announce_creation(&self, draft: &mut Draft, intended: &User) {
         self.agenda.with(|agenda| {
-            agenda.absent.insert(draft.user, creation_id(intended));
+            agenda.absent.insert(draft.user, (self.target.revision, creation_id(intended)));
             if draft.link.progress == Progress::Unsent {
                 agenda.uncreated.insert(draft.user);
             }
@@ -221,14 +214,11 @@ impl<H: Host> Worker<H> {
         draft.link.error = error;
         // A restore stays unchecked: the creation may still lead to an inactive account.
         draft.evidence.hold = None;
-        Ok(())
     }
 
     async fn create_user(&self, scim: &mut Scim<H>, draft: &mut Draft, intended: &User) -> Result<(), Halt> {
         let is_only_attempt = self.agenda.with(|agenda| agenda.uncreated.remove(&draft.user));
-        let is_cautious = draft.is_cautious() && !self.shows_inactive();
-        let sent_at = self.host.now();
-        let result = self.observe(draft.user.uuid(), scim.post_user(intended, !is_cautious).await);
+        let result = self.observe(draft.user.uuid(), scim.create_user(intended).await);
 
         let is_rejected = matches!(&result, Err(Halt::Remote(error)) if error.is_definite());
         if is_only_attempt && is_rejected {
@@ -236,13 +226,8 @@ impl<H: Host> Worker<H> {
             self.agenda.with(|agenda| agenda.uncreated.insert(draft.user));
             draft.unlink();
         }
-        // A conflict is not about `active`, and the next search may resolve it.
-        if is_cautious && matches!(&result, Err(Halt::Remote(Error::Rejected { .. }))) {
-            draft.hold(HoldReason::UncheckedCreation, &creation_id(intended), self.host.now());
-            return Ok(());
-        }
 
-        let Creation { account, created_ms } = result?;
+        let account = result?;
         self.agenda.with(|agenda| {
             if let Some(index) = &mut agenda.account_index {
                 index.add(&account);
@@ -263,10 +248,6 @@ impl<H: Host> Worker<H> {
 
         if !may_be_older {
             found.ownership = Ownership::Created;
-        }
-        if is_cautious {
-            let is_new = created_ms.is_some_and(|at| self.is_fresh(at, sent_at));
-            return Box::pin(self.finish_cautious_creation(scim, draft, intended, found, is_new)).await;
         }
         if !self.adopt(draft, &found) || found.ownership != Ownership::Created {
             return Ok(());

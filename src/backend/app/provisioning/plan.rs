@@ -128,7 +128,11 @@ impl Planner<'_> {
             Some(HoldReason::Match) => Gate::HeldMatch,
             Some(HoldReason::Reactivation) => Gate::HeldReactivation,
             Some(HoldReason::UncheckedCreation | HoldReason::RestoredCreation) => {
-                choose_creation_gate(&intent, link, &known)
+                if self.target.rejects_duplicates {
+                    Gate::Open
+                } else {
+                    choose_creation_gate(&intent, link, &known)
+                }
             }
             None if restore.is_some() && has_account => Gate::UncheckedRestore,
             None => Gate::Open,

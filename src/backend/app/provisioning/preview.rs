@@ -276,7 +276,10 @@ impl Census {
     ) -> Result<Forecast, Failure> {
         let Self { rows, account, settings, .. } = self;
         let evidence = provisioning::evidence_of(rows, *account, settings.id, user)?;
-        if let Some(hold) = &evidence.hold {
+        if let Some(hold) = &evidence.hold
+            && (!target.rejects_duplicates
+                || matches!(hold.reason, HoldReason::Match | HoldReason::Reactivation))
+        {
             return Ok(Forecast::Held(hold.reason));
         }
         let sighting = self.sightings.get(&user).copied();
@@ -293,8 +296,8 @@ impl Census {
         // A start has more time for its list. If this one is not whole, a warning says so.
         if sighting.is_none()
             && !is_linked
-            && let Some(reason) =
-                target.find_doubts(rows, user, intended)?.judge_list(true, preview.shows_inactive)
+            && let Some(doubts) = target.find_doubts(rows, user, intended)?
+            && let Some(reason) = doubts.judge_list(true, preview.shows_inactive)
         {
             return Ok(Forecast::Held(reason));
         }

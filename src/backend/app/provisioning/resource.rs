@@ -69,14 +69,10 @@ impl Template {
         provisioning::is_match_trusted(view, self.account, user, source)
     }
 
-    /// Whether the application knows the user by a username, which people choose themselves.
-    pub(super) fn is_known_by_username(&self, view: &View, user: UserId) -> Result<bool, Rejection> {
-        Ok(self.sources.get(&self.searched_field()) == Some(&Source::Login)
-            && user::find(view, self.account, user)?.is_some_and(|row| row.value.name.is_some()))
-    }
-
-    const fn searched_field(&self) -> Field {
-        if self.dialect.matches_by_email() { Field::EMAIL } else { Field::USER_NAME }
+    /// Whether a creation may send the user's value of this attribute without evidence.
+    pub(super) fn trusts_value(&self, view: &View, user: UserId, field: &Field) -> Result<bool, Rejection> {
+        let Some(source) = self.sources.get(field) else { return Ok(false) };
+        provisioning::is_value_trusted(view, self.account, user, source)
     }
 
     pub(super) fn maps_manager(&self) -> bool {
@@ -93,7 +89,7 @@ impl Template {
         intended: &User,
         found: &RemoteUser,
     ) -> Result<bool, Failure> {
-        let searched_by = self.searched_field();
+        let searched_by = if self.dialect.matches_by_email() { Field::EMAIL } else { Field::USER_NAME };
         if self.sources.get(&searched_by) != Some(&Source::Login) {
             return Ok(true);
         }

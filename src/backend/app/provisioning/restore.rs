@@ -39,7 +39,7 @@ impl Draft {
     }
 
     /// Notes that nothing about the user needs a confirmation.
-    pub(super) fn release(&mut self) {
+    fn release(&mut self) {
         self.evidence.checked_restore = self.unchecked_restore.or(self.evidence.checked_restore);
         self.evidence.hold = None;
     }

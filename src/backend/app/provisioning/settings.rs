@@ -9,7 +9,7 @@ use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::{
     self, Provisioning, ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, Token,
 };
-use crate::domain::{AccountId, Action, Noun, ProvisioningId, Read, Rejection, Sealed};
+use crate::domain::{AccountId, Action, Noun, ProvisioningId, Read, Rejection, Sealed, level};
 use crate::secret::Secret;
 
 /// A bearer token before it is sealed.
@@ -22,6 +22,8 @@ pub struct SettingsUpdate {
     /// Its `token` is ignored.
     pub changes: ProvisioningChanges,
     pub token: Option<NewToken>,
+    /// `None` keeps it, unless the URL is new.
+    pub rejects_duplicates: Option<bool>,
 }
 
 /// Servers accept few longer headers. Tokens of AWS have about 700 characters, JWTs a few thousand.
@@ -56,13 +58,22 @@ impl App {
         id: ProvisioningId,
         update: SettingsUpdate,
     ) -> Result<Action, Failure> {
-        let SettingsUpdate { mut changes, token } = update;
+        let SettingsUpdate { mut changes, token, rejects_duplicates } = update;
         let stored_url = provisioning::find(rows, account, client)?.map(|row| row.value.url);
         let url = changes.url.clone().or(stored_url).ok_or(Rejection::NotFound(Noun::Provisioning))?;
 
         changes.token =
             token.map(|token| self.seal_provisioning_token(account, client, url, &token)).transpose()?;
-        Ok(Action::Provisioning(ProvisioningCommand::Set { client: client.clone(), id, changes }))
+
+        // Replacing the settings must keep working at a lower level, where nobody has vouched.
+        let can_vouch = level::of(rows)? >= level::EVIDENCE;
+        let client = client.clone();
+        Ok(Action::Provisioning(match rejects_duplicates.filter(|is_vouched| *is_vouched || can_vouch) {
+            Some(rejects_duplicates) => {
+                ProvisioningCommand::SetAndVouch { client, id, changes, rejects_duplicates }
+            }
+            None => ProvisioningCommand::Set { client, id, changes },
+        }))
     }
 
     /// Whether the settings have this token already.

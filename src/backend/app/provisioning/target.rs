@@ -17,6 +17,7 @@ pub(super) struct Target {
     pub(super) client: ClientId,
     pub(super) settings: Provisioning,
     pub(super) template: Template,
+    pub(super) rejects_duplicates: bool,
     /// That of the settings.
     pub(super) revision: u64,
     is_enabled: bool,
@@ -36,6 +37,7 @@ impl Target {
             account,
             client: client.clone(),
             template: Template::new(account, client, &row.value),
+            rejects_duplicates: provisioning::rejects_duplicates(rows, account, row.value.id),
             settings: row.value,
             revision: row.revision,
             is_enabled: is_client_enabled(rows, account, client)?,

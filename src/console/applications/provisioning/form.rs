@@ -44,6 +44,7 @@ struct Input {
     profile: String,
     url: String,
     token: Option<Secret<String>>,
+    rejects_duplicates: bool,
     revision: u64,
 }
 
@@ -55,6 +56,8 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
         profile: stored.map(|stored| stored.profile).unwrap_or_default().name().to_owned(),
         url: stored.map(|stored| stored.url.to_string()).unwrap_or_default(),
         token: None,
+        rejects_duplicates: stored
+            .is_some_and(|stored| provisioning::rejects_duplicates(&target.rows, page.account, stored.id)),
         revision: found.as_ref().map_or(0, |row| row.revision),
     };
 
@@ -155,7 +158,9 @@ impl ProvisioningForm {
 
         let is_valid = profile.is_some() && url.is_some() && groups.is_some() && attributes.is_some();
         let changes = ProvisioningChanges { url, token: None, profile, state: None, groups, attributes };
-        Ok(token.filter(|_| is_valid).map(|token| SettingsUpdate { changes, token }))
+        // The box may still be checked for the old URL.
+        let rejects_duplicates = Some(self.input.rejects_duplicates && !is_moved);
+        Ok(token.filter(|_| is_valid).map(|token| SettingsUpdate { changes, token, rejects_duplicates }))
     }
 
     fn show_failure(mut self, page: &Page<'_>, failure: Failure) -> Answer {

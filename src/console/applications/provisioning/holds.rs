@@ -14,6 +14,7 @@ pub(super) struct HeldAccount {
     pub(super) name: String,
     pub(super) reason: &'static str,
     pub(super) effect: &'static str,
+    pub(super) is_creation: bool,
 }
 
 impl HeldAccount {
@@ -21,15 +22,14 @@ impl HeldAccount {
         let hold = user.hold.as_ref()?;
         let reason = match hold.reason {
             HoldReason::Match => {
-                "may be somebody else’s: whoever set the matching value may not change provisioning, \
-                 or its creation may have overwritten a hidden account."
+                "may be somebody else’s: whoever set the matching value may not change provisioning."
             }
             HoldReason::Reactivation => {
                 "is inactive or gone, so the user may have left since the restored backup."
             }
             HoldReason::UncheckedCreation => {
-                "may exist as somebody else’s: the application cannot be searched for its address, \
-                 or has rejected or dropped an account that was created inactive."
+                "may exist as somebody else’s: the user was restored, or named by somebody who may not change \
+                 provisioning, and the application may hide accounts."
             }
             HoldReason::RestoredCreation => {
                 "may be inactive and hidden, so the user may have left since the restored backup."
@@ -41,6 +41,7 @@ impl HeldAccount {
             value: format!("{}:{}", user.id, hold.remote_id),
             name: user.user_name.clone().unwrap_or_default(),
             reason,
+            is_creation,
             effect: if is_creation {
                 "Confirming creates it, or may overwrite and activate it."
             } else if user.is_wanted {

@@ -103,6 +103,11 @@ impl Links {
     fn may_confirm(&self) -> bool {
         self.may_forget && self.users.iter().any(|(_, link)| link.hold.is_some())
     }
+
+    fn may_vouch(&self) -> bool {
+        self.may_forget
+            && self.users.iter().any(|(_, link)| link.hold.as_ref().is_some_and(|hold| hold.is_creation))
+    }
 }
 
 impl Filter {

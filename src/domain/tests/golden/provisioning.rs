@@ -38,7 +38,7 @@ pub(super) fn commands() -> Vec<ProvisioningCommand> {
     };
 
     vec![
-        ProvisioningCommand::Set { client: client_id(), id: id(), changes },
+        ProvisioningCommand::Set { client: client_id(), id: id(), changes: changes.clone() },
         ProvisioningCommand::Delete { client: client_id() },
         ProvisioningCommand::Sync { client: client_id() },
         ProvisioningCommand::ForgetUser { client: client_id(), user: user() },
@@ -56,6 +56,7 @@ pub(super) fn commands() -> Vec<ProvisioningCommand> {
             id: id(),
             results: vec![("42".to_owned(), OrphanResult::Sent(finding()))],
         },
+        ProvisioningCommand::SetAndVouch { client: client_id(), id: id(), changes, rejects_duplicates: true },
     ]
 }
 
@@ -120,6 +121,7 @@ pub(super) fn user_values() -> UserValues {
         has_email: true,
         has_confirmation: false,
         attributes: ["upn".to_owned()].into(),
+        has_name: true,
     }
 }
 

@@ -250,6 +250,7 @@ pub(super) fn lines(text: &mut String) {
         LINK_EVIDENCE(&[7; 32]) = provisioning::evidence();
         ORPHAN(b"path") = provisioning::orphan();
         UNTRUSTED_VALUES(b"id") = provisioning::user_values();
+        REJECTS_DUPLICATES(b"id") = ();
         RESTORED_AT(&[]) = provisioning::settings().created_at;
         OPEN_OFFBOARDING(b"id") = ();
         USER_LOGOUT_DUE(b"path") = ();

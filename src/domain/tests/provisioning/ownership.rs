@@ -9,7 +9,7 @@ use crate::provisioning::orphans::{self, DEACTIVATE_ORPHAN, OrphanResult};
 use crate::provisioning::{Evidence, Finding, HOLD_USER, Hold, HoldReason, LINK_USER, Outcome};
 use crate::user::attributes::Attributes;
 use crate::user::{UserChanges, UserCommand, UserStatus};
-use crate::{Context, Email, Timestamp, authority, guard, level, mail};
+use crate::{Context, Email, Timestamp, UserName, authority, guard, level, mail};
 
 impl Stage {
     fn set_email(&mut self, by: Actor, email: &str) {
@@ -132,6 +132,52 @@ fn an_imported_id_is_trusted_only_if_its_author_is() {
         tables::IMPORTED_USER.put(&mut stage.rows, stage.account, &key, &mark).unwrap();
         assert_eq!(provisioning::is_match_trusted(&stage.rows, stage.account, id, &Source::Id), Ok(false));
     }
+}
+
+#[test]
+fn a_username_keeps_the_trust_of_its_author_when_the_address_changes() {
+    for (by, is_trusted) in
+        [(set_stage().administrator, true), (set_stage().desk, false), (Actor::Anonymous, false)]
+    {
+        let mut stage = set_stage();
+        let id = stage.employee;
+        let rename = UserChanges { name: UserName::parse("chosen").ok(), ..UserChanges::default() };
+        let own = UserChanges { email: Email::parse("own@crm.example").ok(), ..UserChanges::default() };
+
+        for (author, changes) in [(by, rename), (Actor::Anonymous, own)] {
+            let edit = |context: &mut Context<'_>| {
+                let before = user::existing(context.rows, context.account, id)?;
+                user::change(context, &before, &changes)?;
+                changes.email.iter().try_for_each(|email| crate::openid::email::set_own(context, id, email))
+            };
+            stage.write_as(&author, edit).unwrap();
+            assert_eq!(
+                provisioning::is_value_trusted(&stage.rows, stage.account, id, &Source::Login),
+                Ok(is_trusted)
+            );
+        }
+    }
+}
+
+#[test]
+fn vouching_needs_the_rights_for_the_setup_and_ends_with_the_url() {
+    let mut stage = provisioned();
+    let id = stage.settings().id;
+    let changes = ProvisioningChanges::default();
+    let vouch = Action::Provisioning(ProvisioningCommand::SetAndVouch {
+        client: crm(),
+        id,
+        changes,
+        rejects_duplicates: true,
+    });
+    stage.run_as(stage.desk.clone(), vouch.clone()).unwrap_err();
+    assert_eq!(stage.run(vouch.clone()), Ok(Reply::Changed(true)));
+    assert_eq!(stage.run(vouch), Ok(Reply::Changed(false)));
+
+    stage.set(in_state(State::Paused)).unwrap();
+    assert!(provisioning::rejects_duplicates(&stage.rows, stage.account, id));
+    stage.set(endpoint("https://other.example/scim")).unwrap();
+    assert_eq!(tables::REJECTS_DUPLICATES.count(&stage.rows, stage.account, &[], 1), 0);
 }
 
 #[test]

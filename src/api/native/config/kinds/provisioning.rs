@@ -41,7 +41,8 @@ impl Kind for ProvisionedClients {
     }
 
     fn read(&self, scope: Scope<'_>) -> Result<Vec<Entry>, Problem> {
-        let defaults = json!({"profile": "generic", "groups": [], "attributes": []});
+        let defaults =
+            json!({"profile": "generic", "groups": [], "attributes": [], "rejects_duplicates": false});
         let mut entries = Vec::new();
         for (client, row) in provisioning::list(scope.rows, scope.account)? {
             let settings = row.value;
@@ -51,6 +52,7 @@ impl Kind for ProvisionedClients {
                 "state": settings.state.name(),
                 "groups": scope.group_names(settings.groups.iter().copied())?,
                 "attributes": settings.attributes.iter().map(AttributeBody::new).collect::<Vec<_>>(),
+                "rejects_duplicates": provisioning::rejects_duplicates(scope.rows, scope.account, settings.id),
             });
             let entry =
                 Entry::new(client.as_str(), Some(Object::Provisioning(client.clone())), fields, &defaults);

@@ -10,6 +10,7 @@ use conclave_scim::outbound::{Field, RemoteUser};
 
 use super::{OrphanDeactivation, OrphanReason, OrphanedAccount};
 use crate::app::Failure;
+use crate::app::provisioning::creation::Doubts;
 use crate::app::provisioning::ownership::Ownership;
 use crate::app::provisioning::resource::dialect_of;
 use crate::app::provisioning::target::Target;
@@ -164,7 +165,7 @@ impl Owners {
         let is_found = !is_by_email
             || (intended.value(&Field::EMAIL).is_some_and(|email| remote.has_email(email))
                 && target.find_link(rows, user)?.is_none_or(|row| row.value.remote_id.is_none())
-                && (target.find_doubts(rows, user, &intended)?.is_any()
+                && (target.find_doubts(rows, user, &intended)?.is_some_and(Doubts::is_any)
                     || target.may_have_own_account(rows, user)?));
         if !is_found || target.is_taken(rows, user, remote)? {
             return Ok(Claim::Ignores);

@@ -77,6 +77,11 @@ impl World {
         remote_id
     }
 
+    /// An application that lists this account shows that it hides none.
+    pub(super) fn insert_inactive(&self, name: &str) {
+        self.application.set_attribute(&self.application.insert_user(name), "active", json!(false));
+    }
+
     pub(super) fn confirm_hold(&self, number: usize) {
         let remote_id = self.evidence_of(number).hold.unwrap().remote_id;
         self.must(Action::Provisioning(ProvisioningCommand::ConfirmLink {

@@ -1,7 +1,6 @@
 //! A creation neither overwrites nor reactivates an account without a confirmation.
 
 use conclave_scim::outbound::mock::Quirk;
-use serde_json::json;
 
 use super::actors::HELP_DESK;
 use super::rate_limits::limit;
@@ -18,6 +17,7 @@ async fn one_list_replaces_the_email_filter_for_all_users_of_a_help_desk() {
     for quirk in [Quirk::NoEmailFilter, Quirk::FindsNoEmails] {
         let world = World::with_users(0).await;
         world.application.set_quirks(&[quirk, Quirk::UpsertsByEmail, Quirk::CapsPages]);
+        world.insert_inactive("former@x.test");
         world.application.set_rate_limit(Some(limit(2, 1)));
         world.insert_own_account(0);
         let before = world.application.user("user0");
@@ -40,6 +40,7 @@ async fn one_list_replaces_the_email_filter_for_all_users_of_a_help_desk() {
 async fn without_a_whole_list_each_address_needs_its_own_confirmation() {
     let world = World::with_users(0).await;
     world.application.set_quirks(&[Quirk::NoEmailFilter, Quirk::UpsertsByEmail, Quirk::OverstatesTotal]);
+    world.insert_inactive("former@x.test");
     world.create_help_desk();
     world.try_as(HELP_DESK, Action::CreateUser(new_user(0, &email(0)))).unwrap();
     pass(10).await;
@@ -63,7 +64,7 @@ async fn after_a_restore_a_creation_waits_if_inactive_accounts_may_be_hidden() {
     for (quirks, created) in [(&[Quirk::HidesInactive, Quirk::UpsertsByEmail][..], 2..3), (&[][..], 1..3)] {
         let world = World::with_users(0).await;
         world.application.set_quirks(quirks);
-        world.application.set_attribute(&world.application.insert_user(&email(0)), "active", json!(false));
+        world.insert_inactive(&email(0));
         world.set_state(State::Paused);
         world.create_user(0);
         world.create_user(1);
@@ -88,6 +89,7 @@ async fn after_a_restore_a_creation_waits_if_inactive_accounts_may_be_hidden() {
 async fn a_list_says_nothing_about_a_later_address() {
     let world = World::with_users(0).await;
     world.application.set_quirks(&[Quirk::NoEmailFilter, Quirk::UpsertsByEmail]);
+    world.insert_inactive("former@x.test");
     world.create_help_desk();
     world.try_as(HELP_DESK, Action::CreateUser(new_user(0, &email(0)))).unwrap();
     pass(10).await;
@@ -104,6 +106,7 @@ async fn a_list_says_nothing_about_a_later_address() {
 async fn steady_arrivals_share_lists_and_starve_nobody() {
     let world = World::with_users(30).await;
     world.application.set_quirks(&[Quirk::NoEmailFilter, Quirk::CapsPages]);
+    world.insert_inactive("former@x.test");
     world.application.set_rate_limit(Some(limit(5, 1)));
     world.create_help_desk();
     for number in 30..90 {

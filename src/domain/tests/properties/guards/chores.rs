@@ -168,7 +168,8 @@ impl Company {
         let held = vec![Entry { id: user, revision: None, link: Some(UserLink::new("owner".to_owned())) }];
 
         let commands = [
-            ProvisioningCommand::Set { client: client(), id, changes },
+            ProvisioningCommand::Set { client: client(), id, changes: changes.clone() },
+            ProvisioningCommand::SetAndVouch { client: client(), id, changes, rejects_duplicates: true },
             ProvisioningCommand::Record(Record {
                 client: client(),
                 id,

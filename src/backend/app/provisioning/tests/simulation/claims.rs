@@ -69,6 +69,11 @@ async fn the_application_grants_no_more_than_conclave_or_the_view_says_so() {
         println!("seed {seed}: {quirks:?}");
 
         simulation.world.application.set_quirks(&quirks);
+        if quirks.contains(&Quirk::HidesInactive) {
+            simulation.world.insert_inactive(OWN_USER);
+        } else {
+            simulation.world.application.insert_user(OWN_USER);
+        }
         Trial { simulation, is_obstinate: obstinate.is_some(), own_accounts: BTreeMap::new(), backup: None }
             .run()
             .await;
@@ -78,7 +83,6 @@ async fn the_application_grants_no_more_than_conclave_or_the_view_says_so() {
 impl Trial {
     async fn run(mut self) {
         let application = self.simulation.world.application.clone();
-        application.insert_user(OWN_USER);
         let owner = application.user(OWN_USER);
         let rate_limit = *self.simulation.random.pick(&[None, Some(limit(5, 1)), Some(limit(2, 3))]);
         application.set_rate_limit(rate_limit);
