@@ -206,6 +206,9 @@ pub(super) fn raise(context: &mut Context<'_>, to: u32) -> Result<Reply, Rejecti
     if now < OFFBOARDING && OFFBOARDING <= to {
         crate::offboarding::assumed::begin_tracking(context.rows, context.at)?;
     }
+    if now < EVIDENCE && EVIDENCE <= to {
+        tables::NAMES_TRACKED_SINCE.put(context.rows, &[], &context.at)?;
+    }
     tables::LEVEL.put(context.rows, &[], &to)?;
     Ok(Reply::Changed(true))
 }

@@ -8,6 +8,7 @@
 //! | anybody, if it is an email address that its owner or an identity provider has confirmed | yes |
 //! | any other administrator, or the user | no |
 //! | for an ID: an import from before [`level::EVIDENCE`] that is no longer kept | no |
+//! | for a username: anybody before that level, except a directory | no |
 //!
 //! # Why not the authors of credentials
 //! They are forgotten once they cannot sign in as the user, and say nothing about attributes. They only stand in for a missing row,
@@ -47,14 +48,6 @@ pub struct UserValues {
     pub attributes: BTreeSet<String>,
     /// The username.
     pub has_name: bool,
-}
-
-/// What a command has done to the values of one user.
-#[derive(Default)]
-pub(crate) struct Edit {
-    changed: UserValues,
-    /// Set if the address has changed: without a row, the earlier address says who has chosen the username.
-    had_untrusted_name: Option<bool>,
 }
 
 /// Whether an existing account that the value from `source` has found may be linked without a confirmation.
@@ -116,8 +109,8 @@ pub(crate) fn find_changes(
     diff: &Diff<'_>,
     by: &Grantor,
     level: u32,
-) -> Result<BTreeMap<UserId, Edit>, Rejection> {
-    let mut changes = BTreeMap::<UserId, Edit>::new();
+) -> Result<BTreeMap<UserId, UserValues>, Rejection> {
+    let mut changes = BTreeMap::<UserId, UserValues>::new();
     if level < level::EVIDENCE {
         return Ok(changes);
     }
@@ -125,28 +118,22 @@ pub(crate) fn find_changes(
     for Change { before, after, .. } in diff.of(&tables::USER)? {
         let Some(after) = after else { continue };
         if before.is_none() && by.source == effective::Source::Import {
-            changes.entry(after.id).or_default().changed.has_id = true;
+            changes.entry(after.id).or_default().has_id = true;
         }
-        if after.name.is_some() && after.status != UserStatus::Deleted {
-            match before.as_ref().filter(|before| before.name == after.name) {
-                None => changes.entry(after.id).or_default().changed.has_name = true,
-                Some(before) if before.email != after.email => {
-                    let untrusted = find_untrusted(&diff.before(), diff.account, before)?;
-                    changes.entry(after.id).or_default().had_untrusted_name = Some(untrusted.has_name);
-                }
-                Some(_) => {}
-            }
+        let is_renamed = before.as_ref().is_none_or(|before| before.name != after.name);
+        if is_renamed && after.name.is_some() && after.status != UserStatus::Deleted {
+            changes.entry(after.id).or_default().has_name = true;
         }
         if after.email.is_some()
             && before
                 .is_none_or(|before| !is_same_address(level, before.email.as_ref(), after.email.as_ref()))
         {
-            changes.entry(after.id).or_default().changed.has_email = true;
+            changes.entry(after.id).or_default().has_email = true;
         }
     }
 
     for change in diff.of(&tables::CONFIRMED_EMAIL)?.into_iter().filter(|change| !change.is_removed()) {
-        changes.entry(parse_user(&change.key)?).or_default().changed.has_confirmation = true;
+        changes.entry(parse_user(&change.key)?).or_default().has_confirmation = true;
     }
 
     for Change { key, before, after } in diff.of(&tables::USER_ATTRIBUTES)? {
@@ -154,7 +141,7 @@ pub(crate) fn find_changes(
         let [before, after] = [before, after].map(Option::unwrap_or_default);
         let earlier: BTreeSet<_> = before.members().into_iter().collect();
         let set = after.members().into_iter().filter(|member| !earlier.contains(member));
-        changes.entry(user).or_default().changed.attributes = set.map(|(name, _)| name.to_owned()).collect();
+        changes.entry(user).or_default().attributes = set.map(|(name, _)| name.to_owned()).collect();
     }
     Ok(changes)
 }
@@ -162,14 +149,14 @@ pub(crate) fn find_changes(
 /// Stores whether the caller is trusted with these values, except where an inner part of the command has named their author.
 pub(crate) fn record_caller(
     context: &mut Context<'_>,
-    changes: &BTreeMap<UserId, Edit>,
+    changes: &BTreeMap<UserId, UserValues>,
 ) -> Result<(), Rejection> {
     if changes.is_empty() {
         return Ok(());
     }
 
     let is_trusted = is_caller_trusted(context)?;
-    for (id, Edit { changed, had_untrusted_name }) in changes {
+    for (id, changed) in changes {
         let (rows, account) = (&*context.rows, context.account);
         let Some(user) = find_existing(rows, account, *id)?.filter(|user| !user.is_root) else { continue };
         if tables::UNTRUSTED_VALUES.revision(rows, account, id.uuid().as_bytes()) == Some(context.revision) {
@@ -195,8 +182,7 @@ pub(crate) fn record_caller(
         let has_new_value =
             (changed.has_email && !is_own_email) || changed.has_name || !changed.attributes.is_empty();
         let has_id = before.has_id || (changed.has_id && !is_trusted);
-        let has_name =
-            if changed.has_name { !is_trusted } else { had_untrusted_name.unwrap_or(before.has_name) };
+        let has_name = if changed.has_name { !is_trusted } else { before.has_name };
         let after = UserValues { has_id, has_email, has_confirmation, attributes, has_name };
         if after != before || (!is_trusted && has_new_value) {
             save(context, *id, &after)?;
@@ -268,9 +254,9 @@ fn find_untrusted(rows: &dyn Read, account: AccountId, user: &User) -> Result<Us
         return Ok(row.value);
     }
 
-    // Whoever has entered their own address may have registered, and so chosen the username.
     let has_email = email::is_own(rows, account, user)?;
-    let own = UserValues { has_email, has_name: has_email && user.name.is_some(), ..UserValues::default() };
+    let has_name = is_name_untracked(rows, account, user)?;
+    let own = UserValues { has_email, has_name, ..UserValues::default() };
     let Some(authors) = origin::authors_of(rows, account, user.id)? else { return Ok(own) };
     let mut is_trusted = !authors.has_unknown;
     for principal in &authors.principals {
@@ -282,14 +268,20 @@ fn find_untrusted(rows: &dyn Read, account: AccountId, user: &User) -> Result<Us
 
     let has_id = may_have_imported(rows, account, &authors, user)?;
     if !authors.may_read_email() {
-        let has_name = own.has_name || has_id || authors.since <= user.created_at;
-        return Ok(UserValues { has_id, has_name, ..own });
+        return Ok(UserValues { has_id, ..own });
     }
 
     // An import dates its confirmation before the user's creation.
     let has_confirmation =
         mail::confirmed_email(rows, account, user)?.is_some_and(|one| one.at < authors.since);
-    Ok(UserValues { has_id, has_confirmation, ..list_all(rows, account, user.id)? })
+    Ok(UserValues { has_id, has_confirmation, has_name, ..list_all(rows, account, user.id)? })
+}
+
+/// Whether the username may be from before [`level::EVIDENCE`], so that its author is unknown.
+fn is_name_untracked(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+    let Some(since) = tables::NAMES_TRACKED_SINCE.get(rows, &[])? else { return Ok(false) };
+    let arrival = import::arrived_at(rows, account, user.id)?.unwrap_or(user.created_at);
+    Ok(user.name.is_some() && arrival < since.value && directory::of_user(rows, account, user.id)?.is_none())
 }
 
 /// No row leads from a user to its import. So in an account with imports, every user whom these authors have created counts.

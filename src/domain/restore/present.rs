@@ -70,10 +70,12 @@ pub fn move_back(rows: &mut dyn Rows, was: Timestamp, present: Timestamp) -> Res
         return Ok(());
     }
 
-    let tracked_since = tables::USES_TRACKED_SINCE.get(rows, &[])?.map(|row| row.value);
-    if let Some(mut since) = tracked_since.filter(|since| *since > present) {
-        back.time(&mut since);
-        tables::USES_TRACKED_SINCE.put(rows, &[], &since)?;
+    for table in [tables::USES_TRACKED_SINCE, tables::NAMES_TRACKED_SINCE] {
+        let tracked_since = table.get(rows, &[])?.map(|row| row.value);
+        if let Some(mut since) = tracked_since.filter(|since| *since > present) {
+            back.time(&mut since);
+            table.put(rows, &[], &since)?;
+        }
     }
 
     let mut after = None;

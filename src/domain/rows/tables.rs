@@ -653,6 +653,8 @@ pub(crate) const ACCOUNT_SLUG: GlobalTable<Slug> = GlobalTable::new(0xb3);
 pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);
 /// When the cluster reached the level that stores `APPLICATION_USE`.
 pub(crate) const USES_TRACKED_SINCE: GlobalTable<Timestamp> = GlobalTable::new(0x10);
+/// When the cluster reached the level that stores who has set a username.
+pub(crate) const NAMES_TRACKED_SINCE: GlobalTable<Timestamp> = GlobalTable::new(0xf4);
 /// Only in a [test copy](crate::test_copy), at any feature level.
 pub(crate) const TEST_COPY: GlobalTable<()> = GlobalTable::new(0x6f);
 /// See [`crate::restore::inherit_issuer`].

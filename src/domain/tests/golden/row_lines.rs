@@ -340,6 +340,8 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("LEVEL", rows, text);
     tables::USES_TRACKED_SINCE.put(rows, &[], &sample::at()).unwrap();
     put("USES_TRACKED_SINCE", rows, text);
+    tables::NAMES_TRACKED_SINCE.put(rows, &[], &sample::at()).unwrap();
+    put("NAMES_TRACKED_SINCE", rows, text);
     tables::TEST_COPY.put(rows, &[], &()).unwrap();
     put("TEST_COPY", rows, text);
     tables::INHERITED_ISSUER.put(rows, &[], &uuid::Uuid::from_u128(1)).unwrap();

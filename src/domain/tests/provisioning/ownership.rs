@@ -160,6 +160,32 @@ fn a_username_keeps_the_trust_of_its_author_when_the_address_changes() {
 }
 
 #[test]
+fn a_username_from_before_the_upgrade_is_untrusted_until_it_is_set_again() {
+    let mut stage = set_stage();
+    let id = stage.employee;
+    let rename = |stage: &mut Stage, name: &str| {
+        let changes = UserChanges { name: UserName::parse(name).ok(), ..UserChanges::default() };
+        let edit = |context: &mut Context<'_>| {
+            let before = user::existing(context.rows, context.account, id)?;
+            user::change(context, &before, &changes).map(drop)
+        };
+        stage.write_as(&stage.administrator.clone(), edit).unwrap();
+    };
+    let is_trusted =
+        |stage: &Stage| provisioning::is_value_trusted(&stage.rows, stage.account, id, &Source::Login);
+
+    rename(&mut stage, "early");
+    let upgrade = |context: &mut Context<'_>| {
+        tables::NAMES_TRACKED_SINCE.put(context.rows, &[], &Timestamp(context.at.0 + 1))
+    };
+    stage.write_as(&Actor::System, upgrade).unwrap();
+    assert_eq!(is_trusted(&stage), Ok(false));
+
+    rename(&mut stage, "late");
+    assert_eq!(is_trusted(&stage), Ok(true));
+}
+
+#[test]
 fn vouching_needs_the_rights_for_the_setup_and_ends_with_the_url() {
     let mut stage = provisioned();
     let id = stage.settings().id;
