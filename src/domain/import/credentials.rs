@@ -134,7 +134,7 @@ impl Step<'_> {
             marks::save_user(&mut self.context, &key, &mark)?;
         }
 
-        let mut is_changed = carried.password == NoPassword::Incomparable
+        let mut is_changed = matches!(carried.password, NoPassword::Incomparable)
             && self.retake_password(&mut mark, new, is_untouched)?;
         is_changed |= self.follow_password(&user, &mut mark, new, carried.password, is_skipped)?;
         // Without the epoch, the next update would take the password for one that was cleared here.

@@ -75,8 +75,6 @@ pub enum Quirk {
     UpsertsByEmail,
     /// Searches and lists omit inactive users.
     HidesInactive,
-    /// A creation ignores `active: false`.
-    CreatesActive,
     /// Once a user has `title` or `roles`, no request changes them.
     KeepsGrants,
     IgnoresStartIndex,

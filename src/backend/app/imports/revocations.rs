@@ -74,8 +74,8 @@ impl Evidence {
         new.service = new.service.filter(|_| !client.is_service_disabled);
         let states_roles =
             self.has_service_roles || client.service_roles.as_ref().is_some_and(|roles| !roles.is_empty());
-        let states_secret = client.why_no_secret == file::NoPassword::Revoked
-            || (client.why_no_secret == file::NoPassword::Absent && self.has_secrets);
+        let states_secret = matches!(client.why_no_secret, file::NoPassword::Revoked)
+            || (matches!(client.why_no_secret, file::NoPassword::Absent) && self.has_secrets);
 
         let entry =
             Entry::UpdatedClient { client: Box::new(new), states_roles, states_secret, prunes: self.prunes };

@@ -114,7 +114,7 @@ impl Run {
             let is_compared = self.compare_password(plan, &mut detailed.record.entry, &password).await?;
             let is_incomparable = matches!(
                 &detailed.record.entry,
-                Entry::UpdatedUser(_, _, carried) if carried.password == NoPassword::Incomparable
+                Entry::UpdatedUser(_, _, carried) if matches!(carried.password, NoPassword::Incomparable)
             );
             if detailed.is_skipped && !is_incomparable {
                 continue;

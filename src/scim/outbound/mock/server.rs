@@ -48,9 +48,6 @@ impl Server {
             }
             (Method::Get, ["Users"]) => self.search(ResourceType::User, query),
             (Method::Get, ["Groups"]) => self.search(ResourceType::Group, query),
-            (Method::Post, ["Users"]) if self.has(Quirk::CreatesActive) => {
-                self.create_user(&body.replace(r#""active":false"#, r#""active":true"#))
-            }
             (Method::Post, ["Users"]) => self.create_user(&body),
             (Method::Post, ["Groups"]) => self.create_group(&body),
             (method, ["Users", id]) => self.handle_user(method, id, &body),
@@ -156,7 +153,7 @@ impl Server {
 
     fn create_user(&mut self, body: &str) -> Handled {
         let (user, _) = resource::parse(ResourceType::User, body.as_bytes())?;
-        if self.has(Quirk::UpsertsByEmail) {
+        if self.has(Quirk::UpsertsByEmail) && user.contains_key("emails") {
             let emails = Field::EMAIL.read(&user);
             let existing = self.users.iter().find(|(_, other)| Field::EMAIL.read(other) == emails);
             if let Some(id) = existing.map(|(id, _)| id.clone()) {

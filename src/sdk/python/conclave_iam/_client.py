@@ -3708,8 +3708,8 @@ class Client(BaseClient):
 
         `update`: Applies what has changed at the source since the last import.
 
-        `prune`: With `update`: disables the users and clients that the source has deleted, and removes the
-        identities, roles and nestings that it has removed. The files must be a whole export.
+        `prune`: With `update`: disables the users and clients that the source has deleted, and removes the roles
+        and nestings that it has removed. The files must be a whole export.
 
         `only`: `users` or `clients`. By default both.
 

@@ -3448,6 +3448,10 @@ class NewProvisioning(TypedDict):
     """The groups that are sent, by ID or name: at most 500. Members of nested groups are included."""
     profile: NotRequired[str | None]
     """Whose rules the requests follow: `generic` (the default), `aws`, `slack`, `github` or `atlassian`."""
+    rejects_duplicates: NotRequired[bool | None]
+    """Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. Default:
+    `false`.
+    """
     state: NotRequired[str | None]
     """`active`, `paused` or `removals_only`. Without it, a new `url` means `paused`, and the same one keeps the
     state.
@@ -4343,6 +4347,8 @@ class Provisioning(TypedDict):
     """When all links were last compared with the application (RFC 3339)."""
     profile: str
     """`generic`, `aws`, `slack`, `github` or `atlassian`."""
+    rejects_duplicates: bool
+    """Whether an administrator vouches that the application rejects a duplicate instead of overwriting it."""
     state: str
     """`active`, `paused`, or `removals_only`, which a restore sets."""
     sync_pending: bool
@@ -4395,6 +4401,10 @@ class ProvisioningPatch(TypedDict):
     """Replaces the groups, by ID or name. An unlisted group loses its linked members in the application."""
     profile: NotRequired[str | None]
     """`generic`, `aws`, `slack`, `github` or `atlassian`."""
+    rejects_duplicates: NotRequired[bool | None]
+    """Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. A new
+    `url` resets it.
+    """
     state: NotRequired[str | None]
     """`active` sends everything, `paused` nothing, `removals_only` deactivations and removals from groups."""
     token: NotRequired[str | None]

@@ -27,7 +27,7 @@ enum Cause {
 }
 
 const CAUSES: [Cause; 4] = [Cause::Address, Cause::Rename, Cause::Registration, Cause::Restore];
-const HIDING: &[Quirk] = &[Quirk::HidesInactive, Quirk::UpsertsByEmail, Quirk::CreatesActive];
+const HIDING: &[Quirk] = &[Quirk::HidesInactive, Quirk::UpsertsByEmail];
 const FORMER: &str = "former@x.test";
 
 impl World {

@@ -3402,6 +3402,11 @@ export interface NewProvisioning {
   /** Whose rules the requests follow: `generic` (the default), `aws`, `slack`, `github` or `atlassian`. */
   profile?: string | null;
   /**
+   * Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. Default:
+   * `false`.
+   */
+  rejects_duplicates?: boolean | null;
+  /**
    * `active`, `paused` or `removals_only`. Without it, a new `url` means `paused`, and the same one keeps the
    * state.
    */
@@ -4281,6 +4286,8 @@ export interface Provisioning {
   last_sync_at?: string;
   /** `generic`, `aws`, `slack`, `github` or `atlassian`. */
   profile: string;
+  /** Whether an administrator vouches that the application rejects a duplicate instead of overwriting it. */
+  rejects_duplicates: boolean;
   /** `active`, `paused`, or `removals_only`, which a restore sets. */
   state: string;
   /** Whether a requested sync has not finished yet. */
@@ -4323,6 +4330,11 @@ export interface ProvisioningPatch {
   groups?: string[] | null;
   /** `generic`, `aws`, `slack`, `github` or `atlassian`. */
   profile?: string | null;
+  /**
+   * Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. A new
+   * `url` resets it.
+   */
+  rejects_duplicates?: boolean | null;
   /** `active` sends everything, `paused` nothing, `removals_only` deactivations and removals from groups. */
   state?: string | null;
   /** Replaces the application's bearer token. */
@@ -6483,8 +6495,8 @@ export interface StartImportQuery {
   /** Applies what has changed at the source since the last import. */
   update?: boolean;
   /**
-   * With `update`: disables the users and clients that the source has deleted, and removes the identities, roles
-   * and nestings that it has removed. The files must be a whole export.
+   * With `update`: disables the users and clients that the source has deleted, and removes the roles and nestings
+   * that it has removed. The files must be a whole export.
    */
   prune?: boolean;
   /** `users` or `clients`. By default both. */
