@@ -53,7 +53,8 @@ async fn every_recipe_creates_its_client_and_shows_the_secret_once() {
 
         let (shown, secret) = (configuration(&created), code(&created, "client-secret"));
         assert!(shown.contains(&format!("/oidc/{}", account.id)), "{shown}");
-        let is_placeholder = |part: &str| part.starts_with(|c: char| c.is_ascii_uppercase());
+        // Java's annotations begin with only one capital letter.
+        let is_placeholder = |part: &str| part.bytes().take(2).all(|byte| byte.is_ascii_uppercase());
         assert!(!shown.split('@').skip(1).any(is_placeholder), "{shown}");
         assert_eq!(
             secret.as_ref().is_some_and(|secret| shown.contains(secret)),
