@@ -44,8 +44,8 @@ fn boundary(content_type: &str) -> Option<&str> {
     let mut parts = content_type.split(';').map(str::trim);
     parts.next().filter(|essence| essence.eq_ignore_ascii_case("multipart/form-data"))?;
     parts
-        .find_map(|part| part.strip_prefix("boundary="))
-        .map(|boundary| boundary.trim_matches('"'))
+        .find_map(|part| part.split_once('=').filter(|(name, _)| name.eq_ignore_ascii_case("boundary")))
+        .map(|(_, boundary)| boundary.trim_matches('"'))
         .filter(|boundary| boundary.len() <= 70)
 }
 
@@ -102,6 +102,11 @@ fn split_once<'b>(bytes: &'b [u8], separator: &[u8]) -> Option<(&'b [u8], &'b [u
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_name_of_a_parameter_has_any_case() {
+        assert_eq!(boundary("Multipart/Form-Data; charset=utf-8; Boundary=\"aB=\""), Some("aB="));
+    }
 
     #[test]
     fn an_upload_becomes_a_form_unless_it_is_cut_off() {

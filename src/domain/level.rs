@@ -185,6 +185,8 @@ pub const REALM_ISSUERS: u32 = 8;
 pub const KEYCLOAK_MAPPERS: u32 = 8;
 /// Imported users keep Keycloak's persistent `NameID`s.
 pub const IMPORTED_NAME_IDS: u32 = 8;
+/// A refresh token that was replaced a moment ago never ends its session.
+pub const PARALLEL_REFRESHES: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

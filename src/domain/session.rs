@@ -6,6 +6,7 @@
 pub mod limits;
 mod opening;
 mod refresh;
+mod replaced;
 mod selection;
 
 use serde::{Deserialize, Serialize};
@@ -561,7 +562,11 @@ pub(super) fn prune(
             if forgets { rows.forget(&key) } else { rows.delete(&key) }
         };
         let generations = tables::SESSION_REFRESH.scan(rows, account, id, None, PRUNED_GENERATIONS)?;
-        let is_last = generations.len() < PRUNED_GENERATIONS;
+        let recent = tables::REPLACED_REFRESH.scan(rows, account, id, None, PRUNED_GENERATIONS)?;
+        let is_last = generations.len().max(recent.len()) < PRUNED_GENERATIONS;
+        for (path, _) in recent {
+            remove(rows, tables::REPLACED_REFRESH.key(account, &path));
+        }
         for (path, hash) in generations {
             remove(rows, tables::REFRESH.key(account, hash.value.as_bytes()));
             remove(rows, tables::SESSION_REFRESH.key(account, &path));

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use warp::http::header::{
     ACCESS_CONTROL_ALLOW_CREDENTIALS, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
     ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE,
-    ACCESS_CONTROL_REQUEST_METHOD, HeaderValue, ORIGIN, VARY,
+    ACCESS_CONTROL_REQUEST_HEADERS, ACCESS_CONTROL_REQUEST_METHOD, HeaderValue, ORIGIN, VARY,
 };
 use warp::http::{HeaderMap, Method, StatusCode};
 use warp::reply::Response;
@@ -71,10 +71,21 @@ impl Cors {
         let granted = response.headers_mut();
         granted
             .insert(ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static("GET, POST, PUT, PATCH, DELETE"));
-        granted.insert(ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static(READ));
+        granted.insert(ACCESS_CONTROL_ALLOW_HEADERS, self.list_allowed_headers(headers));
         // Chromium caches a preflight for two hours at most.
         granted.insert(ACCESS_CONTROL_MAX_AGE, HeaderValue::from_static("7200"));
         Some(response)
+    }
+
+    /// What is open to every origin also allows the requested headers, because libraries add their own. Browsers do not
+    /// accept `*` for a request with credentials.
+    fn list_allowed_headers(&self, request: &HeaderMap) -> HeaderValue {
+        let mut names = vec![READ];
+        if matches!(self.0, Allowed::All) {
+            let requested = request.get_all(ACCESS_CONTROL_REQUEST_HEADERS);
+            names.extend(requested.iter().filter_map(|value| value.to_str().ok()));
+        }
+        HeaderValue::from_str(&names.join(", ")).unwrap_or_else(|_| HeaderValue::from_static(READ))
     }
 
     /// Allows the origin of the request to read the reply, if the settings allow it.

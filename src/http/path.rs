@@ -25,7 +25,10 @@ fn is_canonical_segment(segment: &str) -> bool {
         return !["", ".", ".."].contains(&segment);
     }
     decode(segment, false).is_some_and(|plain| {
-        plain.split('/').all(|part| !["", ".", ".."].contains(&part))
+        // The ID of a client can be the URL of its metadata document.
+        let name =
+            plain.strip_prefix("https://").map_or(plain.as_str(), |url| url.strip_suffix('/').unwrap_or(url));
+        name.split('/').all(|part| !["", ".", ".."].contains(&part))
             && !plain.contains('\\')
             && !plain.chars().any(char::is_control)
     })
@@ -70,6 +73,7 @@ mod tests {
             "/v1/users/alice@example.com",
             "/v1/users/a%2Fb%40x",
             "/v1/a%20b",
+            "/v1/https%3A%2F%2Fa.example%2Fclient.json",
             "/docs/",
             "/a.b/.well-known",
             "/%25",
@@ -95,6 +99,8 @@ mod tests {
             "/v1/a%2F%2Fb",
             "/v1/a%2F..%2Fb",
             "/v1/a%2F%2e",
+            "/v1/https%3A%2F%2F..%2Fb",
+            "/v1/https%3A%2F%2F%2Fb",
             "/v1%5cusers",
             "/v1\\users",
             "/v1;a=b",

@@ -4,6 +4,7 @@ use futures_util::future::join_all;
 use serde_json::{Value, json};
 use support::client::{Ask, Reply};
 use support::harness::{PASSWORD, World, unique};
+use support::tokens::forge_used_refresh;
 
 /// How many times each race is run.
 const ROUNDS: usize = 5;
@@ -110,10 +111,13 @@ async fn a_rotating_refresh_token_is_spent_once() {
         }
         spent = won.json["refresh_token"].clone();
     }
-    // An older one than the last is no mistake of a client: it ends the session, for the good token too.
+    // A late request is only rejected. An old token ends the session, for the good token too.
     let first = world.post(0, &path).json(&token(&spent)).await.is(200);
     let second = world.post(1, &path).json(&token(&first.json["refresh_token"])).await.is(200);
     world.post(2, &path).json(&token(&spent)).await.says(401, "bad_refresh_token");
+    world.get(0, account.at("/users/me")).by(&second.text("access_token")).await.is(200);
+    let old = json!(forge_used_refresh(&first.text("refresh_token")));
+    world.post(2, &path).json(&token(&old)).await.says(401, "bad_refresh_token");
     for node in 0..3 {
         world.post(node, &path).json(&token(&second.json["refresh_token"])).await.is(401);
         world.get(node, account.at("/users/me")).by(&second.text("access_token")).await.is(401);

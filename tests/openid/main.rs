@@ -11,6 +11,7 @@
 mod access;
 mod account;
 mod api_access;
+mod dynamic_clients;
 mod expired;
 mod factors;
 mod forward_auth;
@@ -18,6 +19,7 @@ mod identity_providers;
 mod integration;
 mod keycloak;
 mod leavers;
+mod libraries;
 mod lists;
 mod mails;
 mod mappings;

@@ -12,6 +12,7 @@ use support::client::{Ask, Reply};
 use support::harness::{Account, OPENID_BASE, World, unique};
 use support::openid::{Application, CALLBACK, VERIFIER, code_in};
 use support::proofs::{Key, assertion};
+use support::tokens::forge_used_refresh;
 
 use crate::pages::filled;
 
@@ -108,6 +109,10 @@ async fn a_proof_is_read_as_rfc_9449_says() {
     let fraction: f64 = format!("{}.25", now()).parse().unwrap();
     for (header, claims, status) in [
         (json!({}), json!({"iat": fraction}), 200),
+        (json!({"typ": "application/dpop+jwt"}), json!({}), 200),
+        (json!({"typ": "Application/DPoP+JWT"}), json!({}), 200),
+        (json!({"typ": "text/dpop+jwt"}), json!({}), 400),
+        (json!({"typ": "JWT"}), json!({}), 400),
         (json!({}), json!({"htu": format!("{}:443{path}", OPENID_BASE.to_uppercase())}), 200),
         (json!({}), json!({"htu": format!("{OPENID_BASE}{}", path.to_uppercase())}), 400),
         (json!({}), json!({"htu": format!("{OPENID_BASE}:80{path}")}), 400),
@@ -146,8 +151,10 @@ async fn a_refresh_token_is_bound_from_the_first_proof_on() {
     assert_eq!(application.refresh(1, &second).await.is(400).json["error"], "invalid_dpop_proof");
     refresh(2, &second, &Key::new()).await.is(400);
     let third = refresh(2, &second, &key).await.is(200).text("refresh_token");
-    // The key may be a thief's, so a used token still ends the session.
     application.refresh(0, &first).await.is(400);
+    assert_eq!(refresh(1, &first, &key).await.is(200).text("refresh_token"), third);
+    // The key may be a thief's, so an old token still ends the session.
+    application.refresh(0, &forge_used_refresh(&first)).await.is(400);
     refresh(1, &third, &key).await.is(400);
 }
 
@@ -200,7 +207,7 @@ async fn register(beside: &Application, metadata: &Value) -> Reply {
     beside.client.post(0, format!("{}/register", beside.issuer)).json(metadata).await
 }
 
-async fn registered(beside: &Application, metadata: &Value) -> Application {
+pub(super) async fn registered(beside: &Application, metadata: &Value) -> Application {
     let made = register(beside, metadata).await.is(201);
     let secret = made.json["client_secret"].as_str().unwrap_or_default().to_owned();
     Application {
@@ -212,7 +219,11 @@ async fn registered(beside: &Application, metadata: &Value) -> Application {
 }
 
 /// Allows the request on the consent page, and returns the redirect.
-async fn consent(application: &Application, browser: &mut Browser, request: &[(&str, &str)]) -> String {
+pub(super) async fn consent(
+    application: &Application,
+    browser: &mut Browser,
+    request: &[(&str, &str)],
+) -> String {
     let fields = hidden(&browser.go("GET", &application.request(request), &[]).await.unwrap());
     let form = filled(&fields, &[("answer", "allow")]);
     browser.go("POST", &format!("{}/consent", application.issuer), &form).await.unwrap_err()

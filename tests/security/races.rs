@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use support::client::{Client, Reply};
 use support::harness::{Account, Member, PASSWORD, World, eventually};
 use support::processes::Processes;
+use support::tokens::forge_used_refresh;
 
 /// How many run at once.
 const RUNNERS: usize = 9;
@@ -87,8 +88,10 @@ async fn t9_a_spent_token_stays_spent_through_a_restart_of_all_nodes() {
     }
     // What was not spent is good once, and what was spent long ago ends the family.
     let last = winner(&refresh(&client, &account, &again, &[0, 1, 2]).await);
-    let body = json!({"refresh_token": ann.refresh});
-    client.post(0, account.at("/tokens/refresh")).json(&body).await.is(401);
+    for token in [&ann.refresh, &forge_used_refresh(&ann.refresh)] {
+        let body = json!({"refresh_token": token});
+        client.post(0, account.at("/tokens/refresh")).json(&body).await.is(401);
+    }
     for node in 0..3 {
         let body = json!({"refresh_token": last});
         client.post(node, account.at("/tokens/refresh")).json(&body).await.is(401);

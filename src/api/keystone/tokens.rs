@@ -49,8 +49,8 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/api/v1/auth/refresh", open => refresh)
             .write("keystoneRefresh", "Exchanges a refresh token for new tokens")
             .about(
-                "A refresh token works once, even if several nodes get it at the same time. If it is used again, the \
-             session ends. `scope` may ask for less than before, never for more.",
+                "A refresh token works once, even if several nodes get it at the same time. If it is used again \
+             after 30 seconds, the session ends. `scope` may ask for less than before, never for more.",
             )
             .takes::<RefreshRequest>(spent)
             .returns::<Shown<TokenResponse<'_>>>()

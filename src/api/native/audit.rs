@@ -342,7 +342,8 @@ impl AuditQuery {
             Some((text, caller)) => Some(find_user(&api.app, rows, account, caller, text).await?),
             None => None,
         };
-        let wanted = Wanted { involves, ..filters.wanted(rows, account, caller.map(Caller::principal))? };
+        let wanted =
+            Wanted { involves, ..filters.wanted(&api.app, rows, account, caller.map(Caller::principal))? };
 
         let chain = Chain { account, trail: self.trail().into() };
         let head = audit::head(rows, account, chain.trail)?;
@@ -446,6 +447,7 @@ impl Filters<'_> {
     /// When `by` names no principal, or several.
     pub fn wanted(
         &self,
+        app: &App,
         rows: &View,
         account: AccountId,
         caller: Option<Principal>,
@@ -453,14 +455,16 @@ impl Filters<'_> {
         let by = self.by.map(|text| named::actor(rows, account, caller, text)).transpose();
         // Records contain addresses in one normalized form.
         let address = |text: &str| text.parse::<IpAddr>().map_or(text.to_owned(), |ip| ip.to_string());
+        let shorten = |text: &str| app.shorten_client_id(rows, account, text);
+        let target = self.target.map(shorten).transpose()?;
         Ok(Wanted {
             action: self.action.map(Pattern::parse),
-            target: self.target.map(Pattern::parse),
+            target: target.as_deref().map(Pattern::parse),
             by: by.map_err(not_named)?,
             success: self.success,
             since: self.since,
             until: self.until,
-            about: self.about.map(str::to_owned),
+            about: self.about.map(shorten).transpose()?,
             address: self.address.map(address),
             involves: None,
         })

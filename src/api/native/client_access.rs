@@ -4,7 +4,7 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use super::clients::client_id;
+use super::clients::resolve_client;
 use super::{Api, Operation, find_user, route};
 use crate::app::permit::ReadClients;
 use crate::app::{App, Caller};
@@ -135,8 +135,8 @@ async fn test(
 ) -> Result<Shown<Decision>, Problem> {
     let Reader { signed, permit } = &by;
     let AccessQuery { user } = query.parse()?;
-    let client =
-        client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?.value;
+    let id = resolve_client(&api.app, permit.rows(), permit.account(), client)?;
+    let client = client::find(permit.rows(), permit.account(), &id)?.ok_or_else(bad_id)?.value;
     let decision =
         Decision::new(&api.app, permit.rows(), &signed.caller, &client, user.as_deref().unwrap_or("me"))?;
     Ok(Shown::new(signed.rows.revision(), &decision))

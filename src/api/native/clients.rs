@@ -1,5 +1,6 @@
 //! Applications that sign their users in.
 
+use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -8,16 +9,16 @@ use super::client_body::{ClientPatch, ClientRequest, settings_of};
 use super::client_view::ClientView;
 use super::federated_credentials::body::parse_all;
 use super::memberships::Changed;
-use super::{Operation, location, route};
+use super::{Api, Operation, location, route};
 use crate::app::App;
 use crate::app::openid::clients::MintedSecret;
 use crate::app::permit::ReadClients;
 use crate::app::saml::check_encryption;
 use crate::call::bad_id;
-use crate::domain::openid::client::{self, ClientId, ClientSetting, GroupsClaim, NewClient};
+use crate::domain::openid::client::{self, ClientId, ClientSetting, ClientType, GroupsClaim, NewClient};
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, SecretTerms};
 use crate::domain::openid::{OpenIdCommand, options, pattern};
-use crate::domain::{Action, Label, Lifetime, Rejection, Reply, Resource, level};
+use crate::domain::{AccountId, Action, Label, Lifetime, Rejection, Reply, Resource, level};
 use crate::fields::{LabelText, Rfc3339, UuidText};
 use crate::handler::{Created, Issued, Json, Listed, NoContent, OptionalJson, Query, Shown, Tagged};
 use crate::http::problem::Problem;
@@ -150,8 +151,8 @@ async fn create(
     body: Json<'_, ClientRequest>,
 ) -> Result<Created<CreatedClient<'static>>, Problem> {
     let mut body = body.parse()?;
-    let id = match given(body.id.as_deref(), ClientId::parse)? {
-        Some(id) => id,
+    let id = match body.id.as_deref() {
+        Some(text) => parse_new_id(&by, text, body.client_type()).await?,
         None => ClientId::parse(&by.app.draw_id(&by.request)?.simple().to_string())?,
     };
     let client_type = body.client_type();
@@ -186,6 +187,21 @@ async fn create(
     Ok(Created::new(done.revision, stored.revision, &location, &body))
 }
 
+/// The public client that blocks a dynamic one must have its short ID.
+async fn parse_new_id(
+    by: &Writer<WriteClients>,
+    text: &str,
+    client_type: ClientType,
+) -> Result<ClientId, Problem> {
+    if client_type == ClientType::Public {
+        let rows = by.read_rows().await?;
+        if let Some(id) = by.app.resolve_client_id(&rows, by.account(), text)? {
+            return Ok(id);
+        }
+    }
+    Ok(ClientId::parse(text)?)
+}
+
 /// During a rolling upgrade, a client that sends back what it has read must not fail on the defaults of newer settings.
 fn without_new_defaults(app: &App, mut settings: Vec<ClientSetting>) -> Result<Vec<ClientSetting>, Problem> {
     if app.level()? < level::CLIENT_SESSIONS {
@@ -194,9 +210,10 @@ fn without_new_defaults(app: &App, mut settings: Vec<ClientSetting>) -> Result<V
     Ok(settings)
 }
 
-async fn show(by: Reader<ReadClients>, client: &str) -> Result<Tagged<ClientView>, Problem> {
+async fn show(by: Reader<ReadClients>, api: &Api, client: &str) -> Result<Tagged<ClientView>, Problem> {
     let Reader { signed, permit } = &by;
-    let stored = client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?;
+    let id = resolve_client(&api.app, permit.rows(), permit.account(), client)?;
+    let stored = client::find(permit.rows(), permit.account(), &id)?.ok_or_else(bad_id)?;
     let body = ClientView::new(permit.rows(), permit.account(), &stored.value)?;
     Ok(Tagged::new(signed.rows.revision(), stored.revision, &body))
 }
@@ -207,8 +224,8 @@ async fn change(
     body: Json<'_, ClientPatch>,
 ) -> Result<Tagged<ClientView>, Problem> {
     let patch = body.parse()?.with_saml_metadata(&by.app, by.account()).await?;
-    let client = client_id(client)?;
     let rows = by.read_rows().await?;
+    let client = resolve_client(&by.app, &rows, by.account(), client)?;
     let allows_http = options::integration(&rows, by.account(), &client)?.allows_http;
     let settings = without_new_defaults(&by.app, settings_of(patch, allows_http, &rows, &by.caller)?)?;
     let before = client::find(&rows, by.account(), &client)?.map(|row| row.value);
@@ -226,7 +243,8 @@ async fn change(
 }
 
 async fn remove(by: Writer<WriteClients>, client: &str) -> Result<NoContent, Problem> {
-    let client = client_id(client)?;
+    let rows = by.read_rows().await?;
+    let client = resolve_client(&by.app, &rows, by.account(), client)?;
     let action = Action::OpenId(OpenIdCommand::DeleteClient { client: client.clone() });
     Ok(NoContent(by.execute_on(Resource::Client(client), action).await?.revision))
 }
@@ -272,6 +290,16 @@ async fn revoke_secret(
     let done = by.execute(action).await?;
     let changed = done.reply != Reply::Changed(false);
     Ok(Shown::new(done.revision, &Changed { changed }))
+}
+
+/// Like [`client_id`], for operations that also apply to dynamic clients: it accepts the ID that their tokens show.
+pub(super) fn resolve_client(
+    app: &App,
+    rows: &View,
+    account: AccountId,
+    text: &str,
+) -> Result<ClientId, Problem> {
+    app.resolve_client_id(rows, account, text)?.ok_or_else(bad_id)
 }
 
 /// The client in a path; an invalid id counts as a client that does not exist.

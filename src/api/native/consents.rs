@@ -3,7 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::clients::client_id;
+use super::clients::resolve_client;
 use super::memberships::Changed;
 use super::{Api, Operation, route};
 use crate::app::permit::ReadClients;
@@ -34,7 +34,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Consent)]
 pub(super) struct ConsentView {
-    /// The client ID (`client_id` in OIDC).
+    /// The client ID (`client_id` in OIDC). For a dynamic client, a short form of it. Both revoke the consent.
     client: String,
     /// The name that users see.
     name: String,
@@ -73,7 +73,8 @@ async fn withdraw(
 ) -> Result<Shown<Changed>, Problem> {
     let found = by.resolve_principal("users", user).await?;
     let Principal::User(user) = found else { return Err(bad_id()) };
-    let client = client_id(client)?;
+    let rows = by.read_rows().await?;
+    let client = resolve_client(&by.app, &rows, by.account(), client)?;
 
     let command = if by.caller.principal() == found {
         OpenIdCommand::Disconnect { client }

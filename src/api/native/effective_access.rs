@@ -6,7 +6,7 @@ use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
-use super::clients::client_id;
+use super::clients::resolve_client;
 use super::export::begin_long_read;
 use super::users::list::{StatusFilter, parse_filter};
 use super::{Answer, Api, Call, Operation, find_user, references, resolve_group, route};
@@ -120,7 +120,8 @@ async fn list_of_client(
     client: &str,
     query: Query<'_, UsersQuery>,
 ) -> Result<JsonOrCsv<Listed<ListedUserView>>, Problem> {
-    let audience = Audience::Of(Entitlement::Application(client_id(client)?));
+    let id = resolve_client(&api.app, by.permit.rows(), by.permit.account(), client)?;
+    let audience = Audience::Of(Entitlement::Application(id));
     list_users(api, call, &by.signed, query, audience).await
 }
 

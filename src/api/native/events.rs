@@ -179,7 +179,7 @@ async fn subscribe<T: Send + 'static>(
         address: query.address.as_deref(),
         ..Filters::default()
     };
-    let wanted = filters.wanted(&rows, account, caller)?;
+    let wanted = filters.wanted(&api.app, &rows, account, caller)?;
     let subscription = Subscription { account, listener, wanted, after, until: query.until };
     let feed = api.app.follow(&rows, subscription, write, call.context.deadline).await.map_err(not_opened)?;
     let seen = call.seen(by, "audit.read", "acts".to_owned(), true);

@@ -199,7 +199,7 @@ async fn confirm(
 /// A client ID, or else a name in the user's offboarding: the application may be deleted, and a help desk may not list clients.
 async fn resolve_application(by: &Writer<WriteUsers>, user: UserId, text: &str) -> Result<ClientId, Problem> {
     let rows = by.read_rows().await?;
-    let id = ClientId::parse(text).ok();
+    let id = by.app.resolve_client_id(&rows, by.account(), text)?;
     if let Some(id) = &id
         && client::find(&rows, by.account(), id)?.is_some()
     {
@@ -212,7 +212,7 @@ async fn resolve_application(by: &Writer<WriteUsers>, user: UserId, text: &str) 
     for item in
         details.into_iter().flat_map(|Details { report, .. }| report.items.into_iter().chain(report.unopened))
     {
-        if item.client.as_str() == text {
+        if Some(&item.client) == id.as_ref() {
             return Ok(item.client);
         }
         if item.name.to_lowercase() == name {

@@ -37,8 +37,8 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/v1/accounts/{account}/tokens/refresh" => refresh, account)
             .write("refreshToken", "Exchanges a refresh token for a new access token")
             .about(
-                "A `rotating` refresh token works once, even if several nodes get it at the same time. If it is used again, \
-                 the session ends.",
+                "A `rotating` refresh token works once, even if several nodes get it at the same time. If it is used again \
+                 after 30 seconds, the session ends.",
             )
             .example(refresh_token)
             .refuses(&[401]),

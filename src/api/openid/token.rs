@@ -57,6 +57,7 @@ struct Credentials {
 
 const ASSERTION: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 const ACCESS_TOKEN: &str = "urn:ietf:params:oauth:token-type:access_token";
+const JWT: &str = "urn:ietf:params:oauth:token-type:jwt";
 
 impl<T: DeserializeOwned> FromClient<T> {
     /// Reads the form, and the client's id and secret from the header or from the form.
@@ -107,13 +108,14 @@ impl<T> FromClient<T> {
             Ok(Ok(response)) => Ok(response),
             Ok(Err(error)) => {
                 if error.0 == "invalid_grant" {
-                    let seen = call.seen(Actor::Anonymous, "client.refuse-grant", self.target(), false);
+                    let seen =
+                        call.seen(Actor::Anonymous, "client.refuse-grant", self.target(api, account), false);
                     api.app.observe(account, Observation { detail: error.1.to_owned(), ..seen });
                 }
                 Ok(refused(error))
             }
             Err(Failure::Rejected(Rejection::BadCredentials)) => {
-                api.saw(call, (account, Actor::Anonymous), "client.refuse", self.target(), false);
+                api.saw(call, (account, Actor::Anonymous), "client.refuse", self.target(api, account), false);
                 Ok(no_client(self.is_basic, explain_rejection(&self.proof, self.has_id)))
             }
             Err(Failure::WorkloadRejected(detail)) => {
@@ -130,13 +132,15 @@ impl<T> FromClient<T> {
     }
 
     fn record_rejection(&self, api: &Api, call: &Call, account: AccountId, detail: String) {
-        let seen = call.seen(Actor::Anonymous, "client.refuse", self.target(), false);
+        let seen = call.seen(Actor::Anonymous, "client.refuse", self.target(api, account), false);
         api.app.observe(account, Observation { detail, ..seen });
     }
 
     /// The client, as audit records name it.
-    fn target(&self) -> String {
-        format!("client/{}", self.proof.id.chars().take(100).collect::<String>())
+    fn target(&self, api: &Api, account: AccountId) -> String {
+        let short = api.app.find_dynamic_id(&api.app.cluster.view(), account, &self.proof.id).ok().flatten();
+        let id = short.map_or_else(|| self.proof.id.clone(), String::from);
+        format!("client/{}", id.chars().take(100).collect::<String>())
     }
 }
 
@@ -295,16 +299,19 @@ fn grant(parameters: &TokenRequest) -> Result<Grant<'_>, OAuthError> {
         Some("client_credentials") => Ok(Grant::Client),
         Some("urn:ietf:params:oauth:grant-type:token-exchange") => {
             let token = parameters.subject_token.as_ref().ok_or(missing("`subject_token` is missing."))?;
-            if parameters.subject_token_type.as_deref() != Some(ACCESS_TOKEN) {
+            // Both types describe an access token (RFC 8693, section 3). No other JWT is accepted under either.
+            if !matches!(parameters.subject_token_type.as_deref(), Some(ACCESS_TOKEN | JWT)) {
                 return Err(missing(
-                    "`subject_token_type` must be urn:ietf:params:oauth:token-type:access_token.",
+                    "`subject_token_type` must be urn:ietf:params:oauth:token-type:access_token or \
+                     urn:ietf:params:oauth:token-type:jwt.",
                 ));
             }
             let actor = parameters.actor_token.as_ref().map(|actor| actor.expose().as_str());
-            if parameters.actor_token_type.as_deref() != actor.map(|_| ACCESS_TOKEN) {
+            let actor_type = parameters.actor_token_type.as_deref();
+            if !matches!((actor, actor_type), (None, None) | (Some(_), Some(ACCESS_TOKEN | JWT))) {
                 return Err(missing(
-                    "Send `actor_token` together with the `actor_token_type` urn:ietf:params:oauth:token-type:access_token, \
-                     or neither.",
+                    "Send `actor_token` together with the `actor_token_type` urn:ietf:params:oauth:token-type:access_token \
+                     or urn:ietf:params:oauth:token-type:jwt, or omit both.",
                 ));
             }
             Ok(Grant::Exchange { token: token.expose(), actor })

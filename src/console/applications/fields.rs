@@ -276,7 +276,8 @@ pub(super) const SCOPES: Field = Field::new(
     "scopes",
     "Allowed scopes",
     Lines("orders:read"),
-    "Permissions that it may request, besides the OIDC scopes. A token has only those that its user holds.",
+    "Permissions that it may request, besides the OIDC scopes. A token has only those that its user holds. \
+     For an API: those that dynamic clients may request.",
 );
 const DEFAULT_SCOPES: Field = Field::new(
     "default_scopes",

@@ -174,7 +174,7 @@ impl AuditQuery {
         let invalid = || Rejection::invalid("involves", "user/ID or service-account/ID");
         let involves =
             self.involves.as_deref().map(|text| principal(text).ok_or_else(invalid)).transpose()?;
-        Ok(Wanted { involves, ..filters.wanted(rows, account, caller)? })
+        Ok(Wanted { involves, ..filters.wanted(page.app, rows, account, caller)? })
     }
 
     /// Turns the text of the search box into a filter. If it matches several users, returns them instead.

@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::client::{self, ClientId};
+use super::client::{self, Client, ClientId, GrantType};
+use super::{api_access, prefix, proxy};
+use crate::authority::permission;
 use crate::rows::{self, tables};
 use crate::{AccountId, Context, Label, Permission, Read, Rejection};
 
@@ -44,21 +46,56 @@ pub fn open_scopes(
     account: AccountId,
     resources: &[Label],
 ) -> Result<Vec<Permission>, Rejection> {
+    list_common_scopes(rows, account, resources, |api| Ok(api.open_scopes))
+}
+
+/// The permissions that dynamic clients may request as scopes at all of these resources. A token gets those that its user holds.
+pub fn offered_scopes(
+    rows: &dyn Read,
+    account: AccountId,
+    resources: &[Label],
+) -> Result<Vec<Permission>, Rejection> {
+    let mut scopes = list_common_scopes(rows, account, resources, |api| {
+        Ok(if is_only_api(rows, account, &api)? { api.scopes } else { Vec::new() })
+    })?;
+    scopes.retain(|scope| !permission::is_administrative(scope.as_str()) && !scope.as_str().ends_with('*'));
+    Ok(scopes)
+}
+
+/// Whether the client requests no tokens itself. Otherwise its `scopes` are meant for those, and offer nothing to other clients.
+fn is_only_api(rows: &dyn Read, account: AccountId, client: &Client) -> Result<bool, Rejection> {
+    Ok(client.redirect_uris.is_empty()
+        && client.exchanges_for.is_empty()
+        && client.acts_as.is_none()
+        && !client.grants.contains(&GrantType::DeviceCode)
+        && prefix::of(rows, account, &client.id)?.redirect.is_empty()
+        && proxy::of(rows, account, &client.id)?.is_none()
+        // A review of credentials can remove the redirect URIs of such a client.
+        && api_access::of(rows, account, &client.id)?.is_none())
+}
+
+/// The scopes that each of these resources has in one of its enabled clients.
+fn list_common_scopes(
+    rows: &dyn Read,
+    account: AccountId,
+    resources: &[Label],
+    scopes_of: impl Fn(Client) -> Result<Vec<Permission>, Rejection>,
+) -> Result<Vec<Permission>, Rejection> {
     let mut everywhere: Option<Vec<Permission>> = None;
     for resource in resources {
-        let mut open = Vec::new();
+        let mut here = Vec::new();
         let owner = owner_of(rows, account, resource.as_str())?;
         for id in owner.iter().flat_map(ResourceOwner::clients) {
             if let Some(client) = client::find(rows, account, id)?
                 && client.value.is_enabled
             {
-                open.extend(client.value.open_scopes);
+                here.extend(scopes_of(client.value)?);
             }
         }
         if let Some(before) = &mut everywhere {
-            before.retain(|scope| open.contains(scope));
+            before.retain(|scope| here.contains(scope));
         } else {
-            everywhere = Some(open);
+            everywhere = Some(here);
         }
     }
     Ok(everywhere.unwrap_or_default())

@@ -320,8 +320,9 @@ fn a_lost_answer_to_a_refresh_is_given_again_for_a_while() {
     assert!(is_opened(&world.refresh(0, 10, 20)));
     assert!(is_opened(&world.refresh(20, 10, 20)));
     assert!(is_opened(&world.refresh(0, 20, 30)));
-    // The successor of this token was already used, so the token is a copy.
-    assert_eq!(world.refresh(0, 10, 20), Ok(Reply::ReuseEndedSession { session: session(10) }));
+    assert!(is_opened(&world.refresh(5, 10, 20)));
+    // Neither a retry nor a later rotation extends the time.
+    assert_eq!(world.refresh(5, 10, 20), Ok(Reply::ReuseEndedSession { session: session(10) }));
 
     world.redeem(&world.code(11, 1, &["openid"])).unwrap();
     assert!(is_opened(&world.refresh(0, 11, 21)));

@@ -336,6 +336,8 @@ tables! {
     SESSION_PROOF: SessionProof = 0x55, since OPENID, restore Never, times dropped, check is_proof;
     /// By session id: the factor that was last added in the session.
     ADDED_FACTOR: FactorId = 0x56, since STEP_UP, restore Never, times dropped;
+    /// By session id and the hash or generation of a refresh token: when it was replaced.
+    REPLACED_REFRESH: Timestamp = 0xf7, since PARALLEL_REFRESHES, restore Never, times dropped;
     /// By user id.
     TRUSTED_EMAIL: TrustedEmail = 0x57, since STEP_UP, restore FromBackup, times none;
     /// By the encoded object.

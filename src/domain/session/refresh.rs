@@ -1,7 +1,7 @@
 //! Refresh tokens: how they identify a session, and how one is exchanged for the next.
 //!
 //! # Why tokens have a family
-//! A used token that is presented again is a copy, no matter how old it is, and ends its session (RFC 9700 section 4.14.2).
+//! A used token that is presented again later is a copy, no matter how old it is, and ends its session (RFC 9700 section 4.14.2).
 //! Earlier releases store two rows for each used token. Now all tokens of a session share a part, their family. One row
 //! leads from the family to the session, which stores the valid token and the one before it. Any other token of the family
 //! counts as used.
@@ -19,7 +19,7 @@ mod tests;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Live, Session, TokenProfile, find_live, live, opened, save};
+use super::{Live, Session, TokenProfile, find_live, live, opened, replaced, save};
 use crate::offboarding::last_use;
 use crate::rows::tables;
 use crate::{
@@ -189,12 +189,12 @@ fn lead(rows: &dyn Read, account: AccountId, hash: &SecretHash) -> Result<Option
 
 /// Exchanges a rotating refresh token. If several requests present it at once, the first one in the log succeeds. If a used
 /// token is presented later, the session ends, because either the owner or an attacker holds a copy (RFC 9700 section
-/// 4.14.2). Only the most recently used token is merely refused for [`REUSE_GRACE`], so that a client that sends one request
-/// to several nodes does not end its own session.
+/// 4.14.2). A token that was replaced within [`replaced::GRACE`] is merely refused, so that a client with parallel requests
+/// does not end its own session.
 ///
 /// Applications that use OpenID Connect run in several tabs, and on phones that lose replies. For them, every node derives
-/// the same `next` from `presented`. A client that repeats the request within [`REPEAT_GRACE`] gets the same token again,
-/// unless that token was already used.
+/// the same `next` from `presented`. Within that time the request succeeds without a rotation, and the node derives
+/// the valid token.
 pub(crate) fn rotate(context: &mut Context<'_>, rotation: &Rotation) -> Result<Reply, Rejection> {
     let pointer =
         lead(context.rows, context.account, &rotation.presented)?.ok_or(Rejection::BadRefreshToken)?;
@@ -202,10 +202,13 @@ pub(crate) fn rotate(context: &mut Context<'_>, rotation: &Rotation) -> Result<R
     let Refresh::Rotating { generation } = session.refresh else { return Err(Rejection::BadRefreshToken) };
     if pointer.generation != generation {
         let is_last = pointer.generation + 1 == generation;
-        if is_answered_again(context, &session, is_last)? {
+        if is_answered_again(context, &session, &pointer.generation.to_be_bytes(), is_last)? {
             return Ok(opened(&session));
         }
         return end_on_reuse(context, &mut session);
+    }
+    if generation > 1 {
+        replaced::remember(context, &session, &(generation - 1).to_be_bytes())?;
     }
     session.refresh = Refresh::Rotating { generation: generation + 1 };
     session.used_at = context.at;
@@ -215,18 +218,22 @@ pub(crate) fn rotate(context: &mut Context<'_>, rotation: &Rotation) -> Result<R
     Ok(opened(&session))
 }
 
-/// Does the same for tokens with a family, and adds no row for a token. Also writes the audit records: the end of
+/// Does the same for tokens with a family, and keeps no row for each token. Also writes the audit records: the end of
 /// the session, and the first refresh of a day or from a new source.
 pub(crate) fn succeed(context: &mut Context<'_>, succession: &Succession) -> Result<Reply, Rejection> {
     let Succession { presented, next } = *succession;
     let pointer = pointer(context.rows, context.account, &presented)?.ok_or(Rejection::BadRefreshToken)?;
     let mut session = live_session(context, pointer.session)?;
     let Refresh::Family(mut family) = session.refresh else { return Err(Rejection::BadRefreshToken) };
+    let is_last = family.spent == Some(presented.whole);
     if presented.whole == family.good {
+        if let Some(spent) = family.spent {
+            replaced::remember(context, &session, spent.as_bytes())?;
+        }
         (family.good, family.spent) = (next, Some(presented.whole));
         session.used_at = context.at;
         last_use::note_refresh(context, &session)?;
-    } else if !is_answered_again(context, &session, family.spent == Some(presented.whole))? {
+    } else if !is_answered_again(context, &session, presented.whole.as_bytes(), is_last)? {
         let reply = end_on_reuse(context, &mut session)?;
         audit::append(context, &Action::ContinueSession(*succession), &reply)?;
         return Ok(reply);
@@ -242,11 +249,22 @@ pub(crate) fn succeed(context: &mut Context<'_>, succession: &Succession) -> Res
     Ok(reply)
 }
 
-/// Whether a client that presents a used token gets its successor again. If not, the session must end.
-fn is_answered_again(context: &Context<'_>, session: &Session, is_last: bool) -> Result<bool, Rejection> {
+/// Whether a client that presents a used token gets the valid one. If not, the session must end.
+fn is_answered_again(
+    context: &Context<'_>,
+    session: &Session,
+    token: &[u8],
+    is_last: bool,
+) -> Result<bool, Rejection> {
     let may_repeat = session.grant.profile == TokenProfile::OpenId;
-    let grace = if may_repeat { REPEAT_GRACE } else { REUSE_GRACE };
-    if !is_last || context.at >= session.used_at.plus(grace) {
+    let grace =
+        if may_repeat || context.level >= level::PARALLEL_REFRESHES { replaced::GRACE } else { REUSE_GRACE };
+    let is_recent = if is_last {
+        context.at < session.used_at.plus(grace)
+    } else {
+        replaced::is_recent(context, session, token)?
+    };
+    if !is_recent {
         return Ok(false);
     }
     if may_repeat { Ok(true) } else { Err(Rejection::BadRefreshToken) }
@@ -267,12 +285,11 @@ pub(crate) fn is_first_again(
     let (first, Some((hash, _))) = refresh.first() else { return Ok(false) };
     let pointer = lead(context.rows, context.account, &hash)?;
     let is_of_session = pointer.is_some_and(|pointer| pointer.session == session.id);
-    Ok(is_of_session && session.refresh == first && context.at < session.opened_at.plus(REPEAT_GRACE))
+    Ok(is_of_session && session.refresh == first && context.at < session.opened_at.plus(replaced::GRACE))
 }
 
-/// The longest time that a request may take to arrive.
+/// The grace period outside OpenID Connect, before [`level::PARALLEL_REFRESHES`].
 const REUSE_GRACE: Lifetime = Lifetime::from_secs(5);
-const REPEAT_GRACE: Lifetime = Lifetime::from_secs(30);
 
 pub(super) fn add_refresh(
     context: &mut Context<'_>,

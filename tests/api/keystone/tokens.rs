@@ -1,8 +1,11 @@
 //! `/auth/token` and `/auth/refresh`.
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use conclave::auth::refresh::undress;
 use serde_json::{Value, json};
 use support::harness::{World, unique};
-use support::tokens::claims;
+use support::tokens::{claims, forge_used_refresh};
 
 use super::{AT, OTHER_SECRET, SECRET, Service, details, has_members, mail, refused, sign_in};
 
@@ -151,8 +154,12 @@ async fn a_refresh_rotates_never_widens_and_its_reuse_ends_all() {
             "insufficient_scope",
         );
     }
-    // The first one again is a theft: nothing of the family is good any more, anywhere.
     refused(refresh(1, json!({"refresh_token": user.refresh})).await, 401, "invalid_grant");
+    // An old one is a theft: nothing of the family is good any more, anywhere.
+    let (account, token) = undress(&user.refresh).unwrap();
+    let payload = json!({"acct": account, "secret": forge_used_refresh(token.expose()), "type": "refresh"});
+    let old = format!("e30.{}.c2ln", URL_SAFE_NO_PAD.encode(payload.to_string()));
+    refused(refresh(1, json!({"refresh_token": old})).await, 401, "invalid_grant");
     for node in 0..3 {
         let last = json!({"refresh_token": fifth.text("refresh_token")});
         refused(refresh(node, last).await, 401, "invalid_grant");

@@ -30,7 +30,8 @@ const MAX_REFRESH_SECS: u64 = 366 * 24 * 3_600;
 client_fields! {
     /// A new OIDC client.
     struct ClientRequest {
-        /// The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one.
+        /// The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one. To block a dynamic client,
+        /// create a disabled public client with its ID.
         pub(in crate::native) id: Option<ClientIdText>,
         /// The name that users see when they sign in: 1 to 200 characters.
         name: Title,
@@ -83,7 +84,8 @@ client_fields! {
         /// The allowed post-logout redirect URIs: at most 50.
         #[serde(alias = "post_logout_redirect_uris")]
         logout_uris, Bounds::list(Shape::Uri), uris => ClientSetting::LogoutUris;
-        /// Permissions that the client may request as scopes. A token gets those that its user holds.
+        /// Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
+        /// requests no tokens itself: those that dynamic clients may request for it.
         scopes, Bounds::list(Shape::Permission), scopes => ClientSetting::Scopes;
         /// The scopes of a request that names none. Default: `openid`.
         default_scopes, Bounds::list(Shape::Permission), scopes => ClientSetting::DefaultScopes;

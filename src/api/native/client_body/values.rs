@@ -52,7 +52,11 @@ pub(super) fn prefixes(texts: &[String], member: &Member<'_>) -> Result<Vec<Redi
 }
 
 pub(super) fn backchannel(text: &str, member: &Member<'_>) -> Result<RedirectUri, Problem> {
-    let is_plain = member.context.allows_http && text.starts_with("http://");
+    let is_plain = text.starts_with("http://");
+    if is_plain && !member.context.allows_http {
+        let rule = "a URL that the nodes call must begin with https://, unless a confidential client has `allow_http`";
+        return Err(Rejection::invalid(member.name, rule).into());
+    }
     Ok(if is_plain { uri(text, member.name, true)? } else { https(text, member.name)? })
 }
 

@@ -184,7 +184,12 @@ impl App {
     }
 
     /// The scopes of a token that are still granted: its owner may have lost a role since.
-    fn scopes_now(&self, view: &View, account: AccountId, good: &GoodToken) -> Result<String, Failure> {
+    pub(super) fn scopes_now(
+        &self,
+        view: &View,
+        account: AccountId,
+        good: &GoodToken,
+    ) -> Result<String, Failure> {
         let own = client_session::find(view, account, good.claims.sid)?.ok_or(Rejection::Unauthenticated)?;
         let Some(client) = self.find_client(view, account, &good.claims.client_id)? else {
             return Ok(String::new());

@@ -13,7 +13,7 @@ use crate::domain::openid::federated::Workload;
 use crate::domain::openid::prefix::{self, Prefixes};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, NewClientSecret, SecretTerms};
-use crate::domain::openid::{OpenIdCommand, keycloak, options};
+use crate::domain::openid::{OpenIdCommand, keycloak, options, resource};
 use crate::domain::service::NewServiceAccount;
 use crate::domain::{
     AccountId, Action, Label, Permission, Rejection, RoleName, ServiceId, Timestamp, UserName,
@@ -47,6 +47,20 @@ impl KnownClient {
     /// Whether the client was created without an administrator.
     pub fn is_self_made(&self) -> bool {
         self.name != self.row.id.as_str()
+    }
+
+    /// The permissions that the client may request as scopes of a token for these APIs.
+    pub(super) fn list_allowed_scopes(
+        &self,
+        view: &View,
+        account: AccountId,
+        resources: &[Label],
+    ) -> Result<Vec<Permission>, Rejection> {
+        if self.is_self_made() {
+            resource::offered_scopes(view, account, resources)
+        } else {
+            Ok(self.row.scopes.clone())
+        }
     }
 
     /// Whether an earlier consent does not count for this redirect URI: any program on the user's device can receive the code

@@ -369,12 +369,12 @@ impl App {
 }
 
 /// The id, in rows, of the client with that address.
-fn stored_id(address: &str) -> Option<ClientId> {
+pub(super) fn stored_id(address: &str) -> Option<ClientId> {
     ClientId::of_document(&URL_SAFE_NO_PAD.encode(digest::digest(&digest::SHA256, address.as_bytes())))
 }
 
 /// The host of an address that can be a client id: `https`, with a path, and without parts that two programs read differently.
-fn host_of(id: &str) -> Option<&str> {
+pub(super) fn host_of(id: &str) -> Option<&str> {
     let (host, path) = id.strip_prefix("https://")?.split_once('/')?;
     let is_plain = !path.is_empty() && !id.contains('?') && id.len() <= 500 && RedirectUri::parse(id).is_ok();
     let host = host.split(':').next()?;

@@ -302,7 +302,7 @@ impl App {
     }
 
     /// Issues new tokens for a refresh token. That of a confidential client stays the same. Others are valid once, and for a
-    /// short time after that, they give the same successor again.
+    /// short time after that, they give the current one.
     async fn refresh_openid(
         &self,
         view: &View,
@@ -371,7 +371,7 @@ impl App {
             client,
             session: &session,
             nonce: None,
-            refresh: Some(next),
+            refresh: Some(self.derive_current_refresh(account, &session, next)?),
             narrower,
             scopes_omitted: false,
             key: sought.key,

@@ -26,6 +26,12 @@ pub(in crate::app) fn header_members(token: &str) -> Option<Map<String, Value>> 
     Some(members)
 }
 
+/// Whether `typ` names this media type: in any case, with or without `application/` (RFC 7515, section 4.1.9).
+pub(super) fn is_type(typ: &str, subtype: &str) -> bool {
+    let (kind, given) = typ.split_once('/').unwrap_or(("application", typ));
+    kind.eq_ignore_ascii_case("application") && given.eq_ignore_ascii_case(subtype)
+}
+
 /// Reads a JSON document of another party. Some servers put a BOM before it.
 pub(in crate::app) fn parse_json(bytes: &[u8]) -> Option<Value> {
     serde_json::from_slice(bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes)).ok()

@@ -13,6 +13,7 @@ pub mod claims;
 pub mod clients;
 pub mod device;
 mod documents;
+mod dynamic_id;
 pub mod grants;
 pub(super) mod jose;
 pub mod jwt_refresh;

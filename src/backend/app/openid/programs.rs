@@ -208,8 +208,15 @@ impl App {
                 *one = owner.resource;
             }
         }
-        let held: Vec<Label> =
-            good.claims.scope.split(' ').filter_map(|scope| Label::parse(scope).ok()).collect();
+        // The API may have stopped offering a scope to dynamic clients.
+        let is_dynamic = self.find_dynamic_id(view, account, &good.claims.client_id)?.is_some();
+        let held =
+            if is_dynamic { self.scopes_now(view, account, &good)? } else { good.claims.scope.clone() };
+        let held: Vec<Label> = held
+            .split(' ')
+            .filter(|scope| !scope.is_empty())
+            .filter_map(|scope| Label::parse(scope).ok())
+            .collect();
         let scopes = match narrower(&held, &[], &Sought { resources: &[], ..sought.clone() }) {
             Ok(fewer) => fewer.map_or(held, |(scopes, _)| scopes),
             Err(error) => return Ok(Err(error)),

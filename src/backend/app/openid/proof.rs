@@ -162,7 +162,7 @@ fn is_nonce(key: &MintKey, account: AccountId, text: &str, now: Timestamp) -> bo
 fn opened(proof: &str) -> Option<(Proof, String)> {
     crate::auth::keys::install_provider();
     let header = jose::header(proof)?;
-    let is_kind = header.typ.as_deref() == Some("dpop+jwt")
+    let is_kind = header.typ.as_deref().is_some_and(|typ| jose::is_type(typ, "dpop+jwt"))
         && matches!(header.alg, Algorithm::ES256 | Algorithm::EdDSA);
     let key = header.jwk.filter(|_| is_kind)?;
     let mut rules = Validation::new(header.alg);

@@ -11,6 +11,10 @@ use crate::domain::openid::session::{self as client_session, ClientSession};
 use crate::domain::openid::{OpenIdCommand, idle};
 use crate::domain::session::{self, Refresh, Session};
 use crate::domain::{AccountId, Action, Rejection, Timestamp};
+use crate::secret::Secret;
+
+/// Limits the work for one late request. Beyond it, the request is rejected, and the session stays.
+const MAX_MISSED_ROTATIONS: usize = 1_000;
 
 /// The client session of a refresh token, live or not.
 pub(super) fn session_of_refresh(
@@ -45,6 +49,24 @@ impl App {
         Ok((opened(&done, account)?, done.at))
     }
 
+    /// The valid refresh token of a session: `token`, or one of its successors if parallel requests have rotated further.
+    /// Only for a request that the log has accepted. A client that stored a replaced token would later count as a thief.
+    pub(super) fn derive_current_refresh(
+        &self,
+        account: AccountId,
+        session: &Session,
+        mut token: Secret<String>,
+    ) -> Result<Secret<String>, Failure> {
+        let Refresh::Family(family) = session.refresh else { return Ok(token) };
+        for _ in 0..MAX_MISSED_ROTATIONS {
+            if token::hash(token.expose()) == family.good {
+                return Ok(token);
+            }
+            token = self.repeatable(account, token.expose())?.successor(token.expose())?;
+        }
+        Err(Rejection::BadRefreshToken.into())
+    }
+
     /// Whether the refresh token is valid now. An error says nothing about the token.
     pub(super) fn is_current_refresh(
         &self,
@@ -59,8 +81,8 @@ impl App {
         }
     }
 
-    /// Presents a used refresh token to the log, which ends its session. Otherwise a thief who has bound a stolen token to a key
-    /// would keep the session when its owner returns without that key.
+    /// Presents a used refresh token to the log, which ends its session after the grace period. Otherwise a thief who has bound
+    /// a stolen token to a key would keep the session when its owner returns without that key.
     pub(super) async fn report_if_used(
         &self,
         view: &View,

@@ -79,13 +79,13 @@ impl App {
         Ok(Registered { id, secret, at: self.ahead(view).date(self.now(view)) })
     }
 
-    /// The client whose sealed registration is this id.
-    pub(super) fn registered_client(
+    /// The short id and the registration that is sealed in this id.
+    pub(super) fn open_registration(
         &self,
         view: &View,
         account: AccountId,
         name: &str,
-    ) -> Result<Option<KnownClient>, Failure> {
+    ) -> Result<Option<(ClientId, Registration)>, Failure> {
         let Some(sealed) = name.strip_prefix(REGISTERED).filter(|_| name.len() <= MAX_ID_BYTES) else {
             return Ok(None);
         };
@@ -96,7 +96,17 @@ impl App {
         });
         let Some((kid, registration)) = opened else { return Ok(None) };
         let digest = digest::digest(&digest::SHA256, name.as_bytes());
-        let Some(id) = ClientId::of_registration(kid, &URL_SAFE_NO_PAD.encode(digest)) else {
+        Ok(ClientId::of_registration(kid, &URL_SAFE_NO_PAD.encode(digest)).map(|id| (id, registration)))
+    }
+
+    /// The client whose sealed registration is this id.
+    pub(super) fn registered_client(
+        &self,
+        view: &View,
+        account: AccountId,
+        name: &str,
+    ) -> Result<Option<KnownClient>, Failure> {
+        let Some((id, registration)) = self.open_registration(view, account, name)? else {
             return Ok(None);
         };
         match client::enabled(view, account, &id) {

@@ -261,16 +261,18 @@ impl App {
         };
         let is_foreign = are_foreign(view, account, &resources)?;
         // Each API alone, because a token for one of them may have the scopes that are open only there.
-        let mut open = Vec::new();
+        let mut allowed = client.row.scopes.clone();
         for one in &resources {
-            open.extend(resource::open_scopes(view, account, std::slice::from_ref(one))?);
+            let one = std::slice::from_ref(one);
+            allowed.extend(resource::open_scopes(view, account, one)?);
+            allowed.extend(client.list_allowed_scopes(view, account, one)?);
         }
         let optional = list_optional_scopes(view, account, &client.row.id, &resources, is_for_api)?;
         let is_given = |scope: &&str| {
             SCOPES.contains(scope)
                 || optional.iter().any(|one| one.as_str() == *scope)
                 || (is_for_api && *scope == api_access::SCOPE)
-                || client.row.scopes.iter().chain(&open).any(|allowed| allowed.as_str() == *scope)
+                || allowed.iter().any(|one| one.as_str() == *scope)
                 // Scopes of foreign APIs mean nothing here, and `aud` limits the token to those APIs.
                 || is_foreign
         };
@@ -289,7 +291,8 @@ impl App {
         if scopes.is_empty() {
             return Ok(Err(OAuthError(
                 "invalid_scope",
-                "None of the requested scopes is known; the usual one is `openid`.",
+                "None of the requested scopes is known; the usual one is `openid`. An administrator can add others to \
+                 the `scopes` of the client or, for a dynamic client, of the API in `resource`.",
             )));
         }
         if !fit_into_token(&scopes, &resources) {

@@ -351,12 +351,13 @@ pub(super) fn still_granted(
     let is_program = matches!(session.principal, Principal::Service(_));
     let open = resource::open_scopes(view, account, &resources)?;
     let optional = keycloak::list_optional_scopes(view, account, &client.row.id, &resources, is_for_api)?;
+    let allowed = client.list_allowed_scopes(view, account, &resources)?;
     let is_free =
         |scope: &str| is_foreign || SCOPES.contains(&scope) || open.iter().any(|open| open.as_str() == scope);
     let mut granted = Vec::with_capacity(scopes.len());
     for scope in scopes {
         let scope = scope.as_str();
-        let is_of_client = is_program || client.row.scopes.iter().any(|allowed| allowed.as_str() == scope);
+        let is_of_client = is_program || allowed.iter().any(|one| one.as_str() == scope);
         if is_free(scope)
             || optional.iter().any(|one| one.as_str() == scope)
             || (is_for_api && scope == api_access::SCOPE)

@@ -143,6 +143,7 @@ pub(super) fn lines(text: &mut String) {
         VOUCHED_EMAIL(b"id") = sample::email();
         REMEMBERED(b"path") = factors::stored_device();
         ADDED_FACTOR(b"id") = factors::factor();
+        REPLACED_REFRESH(b"key") = sample::at();
         TRUSTED_EMAIL(b"id") = crate::factor::TrustedEmail::only(Some(sample::email()));
         MAIL(b"serial") = mails::stored_mail();
         INVITATION(b"serial") = mails::stored_invitation();

@@ -262,6 +262,9 @@ fn sessions(world: &World, account: AccountId) {
     for id in all(world, account, &tables::ADDED_FACTOR).keys() {
         assert!(tables::SESSION.has(&world.rows, account, id), "a factor that no session has added");
     }
+    for key in all(world, account, &tables::REPLACED_REFRESH).keys() {
+        assert!(tables::SESSION.has(&world.rows, account, &key[..16]), "a replaced token of no session");
+    }
     for id in all(world, account, &tables::SESSION_PROOF).keys() {
         assert!(tables::SESSION.has(&world.rows, account, id), "a proof of no session");
     }
