@@ -338,7 +338,7 @@ def unsigned_request_object_supported_correctly_or_rejected_as_unsupported(clust
 
 
 def claims_essential(cluster: Cluster) -> None:
-    """Ignored: `scope` says what is told."""
+    """A request for a single claim succeeds."""
     sign_in(cluster, claims='{"userinfo": {"name": {"essential": true}}}')
 
 

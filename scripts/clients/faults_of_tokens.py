@@ -87,7 +87,7 @@ def a_code_needs_the_verifier_of_its_challenge(cluster: Cluster) -> None:
     """None, an empty or a wrong one is refused, and one that nobody asked for; the code stays good."""
     app, person = application(cluster), ada(cluster)
     code = app.code(person)
-    refused(app.redeem(code, code_verifier=None), "invalid_request")
+    refused(app.redeem(code, code_verifier=None), "invalid_grant")
     refused(app.redeem(code, code_verifier=""), "invalid_request")
     refused(app.redeem(code, code_verifier="w" * 43), "invalid_grant")
     app.tokens(app.redeem(code))

@@ -185,6 +185,10 @@ pub const REALM_ISSUERS: u32 = 8;
 pub const KEYCLOAK_MAPPERS: u32 = 8;
 /// Imported users keep Keycloak's persistent `NameID`s.
 pub const IMPORTED_NAME_IDS: u32 = 8;
+/// A client can have the security profile of FAPI 2.0.
+pub const CLIENT_PROFILES: u32 = 8;
+/// A session remembers the claims that its client has requested by name.
+pub const REQUESTED_CLAIMS: u32 = 8;
 /// A refresh token that was replaced a moment ago never ends its session.
 pub const PARALLEL_REFRESHES: u32 = 8;
 

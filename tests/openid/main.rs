@@ -11,9 +11,11 @@
 mod access;
 mod account;
 mod api_access;
+mod conformance;
 mod dynamic_clients;
 mod expired;
 mod factors;
+mod fapi;
 mod forward_auth;
 mod identity_providers;
 mod integration;

@@ -31,7 +31,7 @@ impl Provider {
         let account = world.account().await;
         let ann = json!({
             "name": "ann", "email": format!("ann-{}@stories.test", unique()), "password": PASSWORD,
-            "first_name": "Ann", "last_name": "Bee",
+            "first_name": "Ann", "last_name": "Bee", "language": "en",
         });
         account.send(&world, 0, "POST", "/users", ann).await.is(201);
         let application = Application::make(&world, &account).await;
@@ -152,8 +152,9 @@ impl Provider {
             "code_challenge_methods_supported" => assert_eq!(list, ["S256"]),
             // `sub` is the id of the user for all applications.
             "subject_types_supported" => assert_eq!(list, ["public"]),
-            "claims_parameter_supported" => assert_eq!(*value, false),
-            "backchannel_logout_supported" | "backchannel_logout_session_supported" => {
+            "claims_parameter_supported"
+            | "backchannel_logout_supported"
+            | "backchannel_logout_session_supported" => {
                 assert_eq!(*value, true);
             }
             "authorization_response_iss_parameter_supported" => {

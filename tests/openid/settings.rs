@@ -43,6 +43,7 @@ async fn an_assertion_for_another_server_is_worthless_and_one_for_this_is_good_o
         (json!(format!("{issuer}/")), false),
         (json!([]), false),
         (json!(endpoint), false),
+        (json!([issuer, endpoint]), false),
     ]
     .into_iter()
     .enumerate()
@@ -53,6 +54,8 @@ async fn an_assertion_for_another_server_is_worthless_and_one_for_this_is_good_o
     }
     change(json!({"assertion_audience": "token_endpoint"})).await;
     show(0, &assertion(&key, &id, &json!(endpoint))).await.is(200);
+    show(1, &assertion(&key, &id, &json!([issuer, endpoint]))).await.is(200);
+    show(2, &assertion(&key, &id, &json!([endpoint, foreign]))).await.is(401);
     // Some libraries write an hour, whatever they are told.
     for (node, (age_s, status)) in [(Some(0), 200), (None, 401), (Some(900), 401)].into_iter().enumerate() {
         let shown = dated_assertion(&key, &id, &json!(issuer), age_s, 3_600);

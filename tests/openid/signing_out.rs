@@ -62,16 +62,17 @@ async fn an_old_id_token_leads_back_and_to_registered_addresses_alone() {
         application.sign_in(&mut browser, &account.email).await;
         let page = browser.go("GET", &leaving(&application, other, &hint), &[]).await.unwrap();
         assert!(page.contains("You are signed out") && !page.contains("Back to Orders"), "{other}: {page}");
+        assert!(page.contains("a URL that is not registered"), "{other}: {page}");
+        assert!(!is_signed_in(&application, &mut browser).await, "{other}");
     }
 }
 
-/// Without an ID token, anybody may have sent the browser.
 #[tokio::test]
-async fn who_is_signed_out_already_goes_back_by_a_button() {
+async fn who_is_signed_out_already_goes_back_to_a_registered_uri() {
     let world = World::new();
     let account = world.account().await;
     let (here, other) = (application(&world, &account).await, Application::make(&world, &account).await);
-    for (client, back, has_button) in [
+    for (client, back, goes_back) in [
         (here.id.as_str(), AFTER, true),
         (&here.id, CALLBACK, false),
         (&other.id, AFTER, false),
@@ -79,10 +80,8 @@ async fn who_is_signed_out_already_goes_back_by_a_button() {
         ("", AFTER, false),
     ] {
         let path = leaving(&here, back, &[("client_id", client)]);
-        let page = Browser::new(&world).go("GET", &path, &[]).await.unwrap();
-        assert!(page.contains("You are signed out"), "{page}");
-        let button = format!("href=\"{AFTER}?state=1\">Back to Orders</a>");
-        assert_eq!(page.contains(&button), has_button, "{client} {back}: {page}");
+        let location = Browser::new(&world).go("GET", &path, &[]).await.err();
+        assert_eq!(location, goes_back.then(|| format!("{AFTER}?state=1")), "{client} {back}");
     }
 }
 

@@ -7,7 +7,7 @@ use conclave::auth::jws;
 use conclave::clock::{Clock, SystemClock};
 use conclave::domain::openid::key::Algorithm::Rs256;
 use jsonwebtoken::jwk::{Jwk, ThumbprintHash};
-use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use jsonwebtoken::{Algorithm, EncodingKey};
 use serde_json::{Value, json};
 
 use crate::harness::unique;
@@ -15,6 +15,8 @@ use crate::harness::unique;
 /// A key of an application, and proofs made with it.
 pub struct Key {
     pub algorithm: Algorithm,
+    /// The `alg` of its headers.
+    pub name: String,
     pub private: EncodingKey,
     pub jwk: Value,
 }
@@ -33,7 +35,7 @@ impl Key {
                 let jwk = json!({"kty": "EC", "crv": "P-256", "x": text(x), "y": text(y)});
                 (EncodingKey::from_ec_der(pair.to_pkcs8v1().unwrap().as_ref()), jwk)
             }
-            "EdDSA" => {
+            "EdDSA" | "Ed25519" => {
                 let pair = Ed25519KeyPair::generate().unwrap();
                 let jwk = json!({"kty": "OKP", "crv": "Ed25519", "x": text(pair.public_key().as_ref())});
                 (EncodingKey::from_ed_der(pair.to_pkcs8().unwrap().as_ref()), jwk)
@@ -47,7 +49,17 @@ impl Key {
             }
             other => panic!("no test has a key for {other}"),
         };
-        Self { algorithm: algorithm.parse().unwrap(), private: key, jwk }
+        let parsed = algorithm.replace("Ed25519", "EdDSA").parse().unwrap();
+        Self { algorithm: parsed, name: algorithm.to_owned(), private: key, jwk }
+    }
+
+    /// A JWT with this header, to which it adds `alg`.
+    pub fn sign(&self, mut header: Value, claims: &Value) -> String {
+        header["alg"] = json!(self.name);
+        let message = [&header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+        let signature =
+            jsonwebtoken::crypto::sign(message.as_bytes(), &self.private, self.algorithm).unwrap();
+        format!("{message}.{signature}")
     }
 
     /// What requests call it (RFC 7638).
@@ -61,9 +73,6 @@ impl Key {
     }
 
     pub fn proof_with(&self, nonce: Option<&str>, method: &str, url: &str, token: Option<&str>) -> String {
-        let mut header = Header::new(self.algorithm);
-        header.typ = Some("dpop+jwt".to_owned());
-        header.jwk = Some(serde_json::from_value(self.jwk.clone()).unwrap());
         let now = SystemClock.now().0 / 1_000;
         let hash = |token: &str| {
             let digest = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, token.as_bytes());
@@ -72,7 +81,7 @@ impl Key {
         let jti = format!("proof-{}", unique());
         let ath = token.map(hash);
         let claims = json!({"htm": method, "htu": url, "iat": now, "jti": jti, "ath": ath, "nonce": nonce});
-        jsonwebtoken::encode(&header, &claims, &self.private).unwrap()
+        self.sign(json!({"typ": "dpop+jwt", "jwk": self.jwk}), &claims)
     }
 }
 
@@ -88,5 +97,5 @@ pub fn dated_assertion(key: &Key, client: &str, audience: &Value, age_s: Option<
         "iss": client, "sub": client, "aud": audience, "iat": age_s.map(|age_s| now - age_s),
         "exp": now + left_s, "jti": format!("assertion-{}", unique()),
     });
-    jsonwebtoken::encode(&Header::new(key.algorithm), &said, &key.private).unwrap()
+    key.sign(json!({"typ": "JWT"}), &said)
 }

@@ -6,10 +6,11 @@ use serde_json::{Map, Value};
 use super::client_body::{ClientRequest, parse_settings};
 use super::references::Names;
 use crate::app::Failure;
+use crate::app::openid::profile::check_profile_keys;
 use crate::auth::mint::Mint;
 use crate::auth::token;
 use crate::domain::openid::client::{ClientId, ClientSetting, ClientType, NewClient, level_of};
-use crate::domain::openid::imported::{ImportedClient, ImportedService, is_service_id_taken};
+use crate::domain::openid::imported::{ImportedClient, ImportedService, is_service_id_taken, was_imported};
 use crate::domain::openid::options::Options;
 use crate::domain::openid::pattern;
 use crate::domain::openid::secret::{ClientSecretId, NewClientSecret};
@@ -69,6 +70,10 @@ fn convert(
         return Err(Rejection::invalid("settings", "one of them requires that all nodes are upgraded").into());
     }
     pattern::check_settings(&settings, None)?;
+    // An update must still see which credentials its source has revoked.
+    if !was_imported(names.rows, names.account, &id) {
+        check_profile_keys(names.rows, names.account, &id, &settings)?;
+    }
     // That setting requires the rights for claim mappings. No row has the IDs that an earlier release has deleted.
     let service_id =
         service_id.filter(|_| Options::default().with(&settings).keycloak_extras.has_complete_claims);

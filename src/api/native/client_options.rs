@@ -122,6 +122,10 @@ pub(super) struct OptionsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     recipe: Option<String>,
+    /// `fapi2` if the FAPI 2.0 Security Profile is enforced.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    profile: Option<String>,
     #[serde(flatten)]
     compatibility: compatibility::CompatibilityView,
 }
@@ -142,6 +146,7 @@ impl OptionsView {
             refresh_idle_seconds: integration.refresh_idle.map(Lifetime::seconds),
             allow_http: integration.allows_http.then_some(true),
             recipe: integration.recipe.as_ref().map(ToString::to_string),
+            profile: options.profile.map(|profile| profile.name().to_owned()),
             compatibility: compatibility::CompatibilityView::new(options),
         }
     }

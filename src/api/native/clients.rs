@@ -12,6 +12,7 @@ use super::memberships::Changed;
 use super::{Api, Operation, location, route};
 use crate::app::App;
 use crate::app::openid::clients::MintedSecret;
+use crate::app::openid::profile::check_profile_keys;
 use crate::app::permit::ReadClients;
 use crate::app::saml::check_encryption;
 use crate::call::bad_id;
@@ -231,6 +232,7 @@ async fn change(
     let before = client::find(&rows, by.account(), &client)?.map(|row| row.value);
     pattern::check_settings(&settings, before.as_ref())?;
     check_encryption(&rows, by.account(), &client, &settings)?;
+    check_profile_keys(&rows, by.account(), &client, &settings)?;
 
     let action = Action::OpenId(OpenIdCommand::UpdateClient { client: client.clone(), settings });
     let command = by.build_command(Some(Resource::Client(client.clone())), action)?;

@@ -218,9 +218,10 @@ pub(super) fn continue_authorization(
         }
         (Next::Answer, Some(browser)) => {
             let (app, to) = (&visit.api.app, authorization.to.clone());
-            let code =
-                app.authorization_code(&visit.view, visit.account, client, authorization, &browser.session)?;
-            visit.tell(&to, client.row.name.as_str(), &[("code", &code)])
+            match app.authorization_code(&visit.view, visit.account, client, authorization, browser)? {
+                Ok(code) => visit.tell(&to, client.row.name.as_str(), &[("code", &code)]),
+                Err(error) => visit.tell_unasked(&to, error),
+            }
         }
         (Next::Consent, Some(browser)) => {
             settle(&mut authorization, browser);
@@ -437,7 +438,7 @@ fn consent_page(
             &visit.view,
             visit.account,
             &client.row.id,
-            &authorization.scopes,
+            &authorization.list_consent_scopes(),
             &authorization.resources,
         ),
         action: "consent",

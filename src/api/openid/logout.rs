@@ -71,14 +71,13 @@ pub(super) async fn logout(api: &Api, call: &Call, account: &str) -> Answer {
         }
         Hinted::Nothing if visit.browser.is_some() => ask(&visit, logout_request, None),
         Hinted::Nothing if logout_request.saml.is_some() => sign_out(&visit, &logout_request, "", None).await,
-        // No user is signed in, so there is nothing to ask. But any site may have sent the browser here, so it returns only by a
-        // button.
         Hinted::Nothing => {
             let client = logout_request.client_id.as_deref().unwrap_or_default();
-            let back = way_back(&visit, &logout_request, client)?;
+            // No user is signed in, so there is nothing to confirm.
             if logout_request.id_token_hint.is_none() {
-                return signed_out_page(&visit, back);
+                return sign_out(&visit, &logout_request, client, None).await;
             }
+            let back = way_back(&visit, &logout_request, client)?;
             // The session that was meant may still be live.
             page(&visit, StatusCode::BAD_REQUEST, (t.went_wrong, t.sign_out_failed), back)
         }
@@ -190,7 +189,7 @@ async fn sign_out(
     let mut response = match (to_saml, back) {
         (Some(response), _) => response,
         (None, Some(back)) => redirect(&back)?,
-        (None, None) => return signed_out_page(visit, None),
+        (None, None) => signed_out_page(visit, logout_request, client)?,
     };
     visit.sign_out(&mut response)?;
     Ok(response)
@@ -220,10 +219,19 @@ fn way_back(
     Ok(Some((with_query(uri, state.as_slice()) + fragment, client.row.name)))
 }
 
-fn signed_out_page(visit: &Visit<'_>, back: Option<(String, Label)>) -> Answer {
-    let mut response = page(visit, StatusCode::OK, (visit.texts.signed_out, visit.texts.close_page), back)?;
-    visit.sign_out(&mut response)?;
-    Ok(response)
+/// The page for a browser that is not sent back. If the client has asked for that, it says why not.
+fn signed_out_page(visit: &Visit<'_>, logout_request: &LogoutRequest, client: &str) -> Answer {
+    let t = visit.texts;
+    let client = visit.api.app.find_client(&visit.view, visit.account, client)?;
+    let Some((uri, client)) = logout_request.post_logout_redirect_uri.as_deref().zip(client) else {
+        return page(visit, StatusCode::OK, (t.signed_out, t.close_page), None);
+    };
+
+    let title = fill(t.unknown_redirect, &[("app", client.row.name.as_str())]);
+    let hint = fill(t.unknown_redirect_hint, &[("uri", uri), ("client", client.row.id.as_str())]);
+    let text = format!("{}. {hint} (`logout_uris`)", t.signed_out);
+    // The sign-out itself has succeeded, and servers of applications read that from the status.
+    page(visit, StatusCode::OK, (title.as_str(), text.as_str()), None)
 }
 
 /// A message, with a button back to the application.

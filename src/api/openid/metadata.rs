@@ -20,7 +20,7 @@ use crate::app::openid::{IssuerUrls, SIGNED_WITH};
 use crate::call::Call;
 use crate::domain::openid::realm::issuer_of;
 use crate::domain::openid::settings;
-use crate::domain::{AccountId, Label};
+use crate::domain::{AccountId, Label, level};
 use crate::http::json::set;
 use crate::http::problem::Problem;
 use crate::http::query::all_pairs;
@@ -141,12 +141,12 @@ fn metadata(
         "scopes_supported": SCOPES,
         "claims_supported": [
             "sub", "iss", "aud", "exp", "iat", "auth_time", "nonce", "amr", "acr", "sid", "name", "given_name", "family_name",
-            "preferred_username", "updated_at", "email", "email_verified", "roles", "groups"
+            "preferred_username", "locale", "updated_at", "email", "email_verified", "roles", "groups"
         ],
         "acr_values_supported": Assurance::ALL.map(Assurance::name),
         "prompt_values_supported": PROMPTS,
         "ui_locales_supported": super::texts::ALL.map(|texts| texts.tag),
-        "claims_parameter_supported": false,
+        "claims_parameter_supported": level::of(view)? >= level::REQUESTED_CLAIMS,
         "request_parameter_supported": false,
         "request_uri_parameter_supported": false,
         "authorization_response_iss_parameter_supported": true,

@@ -8,6 +8,7 @@ mod admission;
 mod authorize;
 pub mod brand;
 mod devices;
+mod dynamic_clients;
 mod enrolment;
 mod factor;
 mod factor_names;
@@ -69,7 +70,8 @@ pub fn routes() -> Vec<Route> {
     // These have parameters with the names of typed fields, such as `code`.
     let untrimmed = vec![
         route!(POST "/oidc/{account}/token", open => token::token, account),
-        route!(POST "/oidc/{account}/register", open => protocol::register, account),
+        route!(POST "/oidc/{account}/register", open => dynamic_clients::register, account),
+        route!(GET "/oidc/{account}/register", open => dynamic_clients::show, account),
     ];
     let trimmed = vec![
         route!(GET "/oidc/ui.css", open => style),

@@ -1,4 +1,4 @@
-//! Endpoints for issued tokens, and for applications that register themselves.
+//! Endpoints for issued tokens.
 
 use conclave_cluster::state::View;
 use serde::Deserialize;
@@ -9,17 +9,12 @@ use warp::reply::Response;
 
 use super::token::{DPOP, FromClient, refused, refused_with, unkept, with_nonce};
 use super::{issuer_urls, realm};
-use crate::app::Failure;
 use crate::app::openid::jwt_refresh::unwrap_token;
 use crate::app::openid::proof::NEEDS_NONCE;
-use crate::app::openid::registration::Registration;
 use crate::app::openid::request::OAuthError;
 use crate::call::Call;
-use crate::domain::openid::client::{ClientType, GrantType, parse_name};
-use crate::domain::openid::redirect::RedirectUri;
-use crate::domain::openid::{pattern, settings};
+use crate::domain::openid::client::ClientType;
 use crate::domain::{AccountId, Rejection};
-use crate::http::json::{or_default, set};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
 use crate::secret::Secret;
@@ -65,12 +60,12 @@ fn claims(api: &Api, call: &Call, view: &View, account: AccountId) -> Answer {
         let proven = api.app.proven_key(view, account, proof, asked, Some(shown))?;
         if proven == Err(NEEDS_NONCE) {
             let OAuthError(error, why) = NEEDS_NONCE;
-            let challenge = r#"DPoP error="use_dpop_nonce", algs="ES256 EdDSA""#;
+            let challenge = r#"DPoP error="use_dpop_nonce", algs="ES256 EdDSA Ed25519 PS256""#;
             return Ok(challenged(StatusCode::UNAUTHORIZED, error, why, challenge));
         }
         if !proven.is_ok_and(|key| key.as_str() == bound.jkt) {
             let why = "The access token is DPoP-bound: send it as Authorization: DPoP, with a proof.";
-            let challenge = r#"DPoP error="invalid_dpop_proof", algs="ES256 EdDSA""#;
+            let challenge = r#"DPoP error="invalid_dpop_proof", algs="ES256 EdDSA Ed25519 PS256""#;
             return Ok(challenged(StatusCode::UNAUTHORIZED, "invalid_dpop_proof", why, challenge));
         }
     }
@@ -96,7 +91,12 @@ fn method(call: &Call) -> &'static str {
     call.route.split(' ').next().unwrap_or_default()
 }
 
-fn challenged(status: StatusCode, error: &str, description: &str, challenge: &'static str) -> Response {
+pub(super) fn challenged(
+    status: StatusCode,
+    error: &str,
+    description: &str,
+    challenge: &'static str,
+) -> Response {
     let mut response = refused_with(status, error, description);
     response.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static(challenge));
     response
@@ -158,99 +158,4 @@ pub(super) async fn revoke(api: &Api, call: &Call, account: &str) -> Answer {
     let Some(token) = &from.parameters.token else { return Ok(refused(NO_TOKEN)) };
     let done = api.app.revoke_openid(&view, account, &client, token.expose(), &request).await;
     from.answer(api, call, account, done.map(|()| Ok(unkept(StatusCode::OK, &json!({})))))
-}
-
-/// The metadata that an application registers (RFC 7591). Unknown members are ignored.
-#[derive(Deserialize)]
-struct ClientMetadata {
-    client_name: Option<String>,
-    #[serde(default, deserialize_with = "or_default")]
-    redirect_uris: Vec<String>,
-    token_endpoint_auth_method: Option<String>,
-    #[serde(default, deserialize_with = "or_default")]
-    grant_types: Vec<String>,
-    #[serde(default, deserialize_with = "or_default")]
-    response_types: Vec<String>,
-    application_type: Option<String>,
-    scope: Option<String>,
-}
-
-/// The grant types that an application may register for itself.
-const GRANTS: [GrantType; 3] = [GrantType::AuthorizationCode, GrantType::RefreshToken, GrantType::DeviceCode];
-
-pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
-    let (view, account, _) = issuer_urls(api, call, account, Consistency::Linearizable).await?;
-    let metadata: ClientMetadata = call.json()?;
-    let wrong = |description| Ok(refused(OAuthError("invalid_client_metadata", description)));
-    let schemes = settings::of(&view, account)?.redirect_schemes;
-    let parse = |uri: &String| {
-        pattern::check("redirect_uris", uri).and_then(|()| RedirectUri::parse_with(uri, &schemes))
-    };
-    let asks_for = |grant: GrantType| metadata.grant_types.iter().any(|one| one == grant.name());
-    // Only flows with a redirect need redirect URIs (RFC 7591, section 2).
-    let is_device_only = asks_for(GrantType::DeviceCode) && !asks_for(GrantType::AuthorizationCode);
-    let uris = match metadata.redirect_uris.iter().map(parse).collect::<Result<Vec<_>, _>>() {
-        Ok(uris) if !uris.is_empty() || is_device_only => uris,
-        Ok(_) => return Ok(refused(OAuthError("invalid_redirect_uri", "`redirect_uris` is missing."))),
-        Err(rejection) => {
-            let why = format!("{}.", rejection.reworded());
-            return Ok(refused_with(StatusCode::BAD_REQUEST, "invalid_redirect_uri", &why));
-        }
-    };
-    let method = metadata.token_endpoint_auth_method.as_deref().unwrap_or("client_secret_basic");
-    if !["none", "client_secret_basic", "client_secret_post"].contains(&method) {
-        return wrong(
-            "`token_endpoint_auth_method` must be `none`, `client_secret_basic` or `client_secret_post`.",
-        );
-    }
-    if metadata.response_types.iter().any(|one| one != "code") {
-        return wrong("`response_types` must be only `code`.");
-    }
-    let name = metadata.client_name.as_deref().map(str::trim).filter(|name| !name.is_empty());
-    let host = || uris.first().map_or("Device", RedirectUri::as_str).chars().take(100).collect::<String>();
-    let Ok(name) = parse_name(&name.map_or_else(host, str::to_owned)) else {
-        return wrong("`client_name` must have at most 200 characters, none of them invisible.");
-    };
-    // A client gets refresh tokens, and codes if it has a redirect URI, even if it did not ask for them.
-    let is_asked = |grant: &GrantType| match grant {
-        GrantType::AuthorizationCode => !uris.is_empty(),
-        GrantType::RefreshToken => true,
-        GrantType::DeviceCode => asks_for(*grant),
-    };
-    let grants: Vec<_> = GRANTS.into_iter().filter(is_asked).collect();
-    let registration =
-        Registration { name, redirect_uris: uris, grants: grants.clone(), is_public: method == "none" };
-    let request = call.request_once();
-    let registered = match api.app.register_client(&view, account, &registration, &request).await {
-        Ok(registered) => registered,
-        Err(Failure::Rejected(Rejection::Forbidden(_))) => {
-            let why = "Dynamic client registration is disabled in this account. An administrator can create the \
-                client, or set registration to open with PATCH /v1/accounts/{account}/openid.";
-            return Ok(refused_with(StatusCode::FORBIDDEN, "access_denied", why));
-        }
-        Err(Failure::Rejected(rejection @ Rejection::Invalid { .. })) => {
-            let why = format!("{}.", rejection.reworded());
-            return Ok(refused_with(StatusCode::BAD_REQUEST, "invalid_client_metadata", &why));
-        }
-        Err(failure) => return Err(failure.into()),
-    };
-    let mut body = json!({
-        "client_id": registered.id,
-        "client_id_issued_at": registered.at.seconds(),
-        "client_name": registration.name.as_str(),
-        "redirect_uris": registration.redirect_uris.iter().map(RedirectUri::as_str).collect::<Vec<_>>(),
-        "token_endpoint_auth_method": method,
-        "grant_types": grants.iter().map(|grant| grant.name()).collect::<Vec<_>>(),
-        "response_types": Vec::from_iter(grants.contains(&GrantType::AuthorizationCode).then_some("code")),
-        "application_type": metadata.application_type.as_deref().unwrap_or("web"),
-    });
-    if let Some(scope) = &metadata.scope {
-        set(&mut body, "scope", scope.as_str());
-    }
-    if let Some(secret) = &registered.secret {
-        set(&mut body, "client_secret", secret.expose().as_str());
-        // 0 means that the secret never expires.
-        set(&mut body, "client_secret_expires_at", 0);
-    }
-    Ok(unkept(StatusCode::CREATED, &body))
 }

@@ -450,7 +450,7 @@ const BAD_ASSERTION: &str = "The client is unknown or disabled, or `client_asser
     `sub` are the client ID, `aud` is the issuer (the token endpoint, if the client's `assertion_audience` says \
     so), it has not expired (at `exp`, or 10 minutes after `iat`; without `iat`, `exp` is at most 10 minutes \
     ahead), `nbf` is not in the future, the header has no `crit`, and `jti` is new (unless the client's \
-    `assertion_reuse` is `until_expiry`).";
+    `assertion_reuse` is `until_expiry`). With the profile `fapi2`, `aud` is no list, and RS256 is rejected.";
 const BAD_WORKLOAD_TOKEN: &str = "The client is unknown or disabled, or none of its federated credentials accepts \
     `client_assertion`: an administrator can test the token. An assertion that the client signs itself must be a JWT \
     with the client ID in `iss` and `sub`.";

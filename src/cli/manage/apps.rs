@@ -138,6 +138,9 @@ pub(crate) struct Fields {
     /// Service account that the application acts as with client credentials.
     #[arg(long, value_name = "NAME")]
     service_account: Option<String>,
+    /// Security profile: `fapi2`. It requires `jwks` or `jwks_uri`, and revokes the application's secrets and sessions.
+    #[arg(long, value_name = "NAME")]
+    profile: Option<String>,
     #[command(flatten)]
     set: SetArgs,
 }
@@ -275,6 +278,7 @@ impl Fields {
         let body = body.with("name", self.name).text("service_account", self.service_account);
         Ok(body
             .text("home_page", self.home_page)
+            .text("profile", self.profile)
             .list("redirect_uris", &self.redirect_uris)
             .list("logout_uris", &self.logout_uris)
             .finish(&self.set)?)

@@ -10,6 +10,7 @@ use super::tab::Tab;
 use super::{api_access, compatibility, existing, ldap, page_of, proxy, shared_groups, tile};
 use crate::api::Answer;
 use crate::api::native::{client_changes, client_json};
+use crate::app::openid::profile::check_profile_keys;
 use crate::app::permit::ReadClients;
 use crate::app::{Done, Failure};
 use crate::controls::{Field, ON, Rejected, Values};
@@ -172,7 +173,7 @@ fn validate(
         return Err(typed.invalid(JWKS.name, "Enter either the URL or the keys, not both."));
     }
     let allows_http = [typed, stored].iter().any(|values| values.text(ALLOW_HTTP.name) == ON);
-    typed.parse_changes(fields, stored, |mut patch| {
+    let settings = typed.parse_changes(fields, stored, |mut patch| {
         api_access::nest(&mut patch, typed)?;
         compatibility::nest(&mut patch, typed);
         ldap::nest(&mut patch, typed, access::of(rows, page.account, &before.id)?.is_some());
@@ -187,7 +188,12 @@ fn validate(
             })?;
         pattern::check_settings(&settings, Some(before))?;
         Ok(settings)
-    })
+    })?;
+
+    // Not above, where each field is also checked by itself.
+    check_profile_keys(rows, page.account, &before.id, &settings)
+        .map_err(|rejection| typed.invalid_in(fields, &rejection.into()))?;
+    Ok(settings)
 }
 
 /// The command that turns the client in `rows` back into the one in `earlier`.

@@ -42,6 +42,7 @@ pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32) -> Vec<F
     fields.retain(|_| tab != Tab::ApiAccess || level >= level::CLIENT_OPTIONS);
     fields.retain(|_| tab != Tab::Compatibility || level >= level::IMPORTS);
     fields.retain(|field| field.name != proxy::ALLOW_PREFLIGHT.name || level >= level::GUARDS);
+    fields.retain(|field| field.name != PROFILE.name || level >= level::CLIENT_PROFILES);
     fields
 }
 
@@ -76,7 +77,7 @@ pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result
     Ok(values)
 }
 
-const ALL: [(Tab, Field); 54] = [
+const ALL: [(Tab, Field); 55] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -131,6 +132,7 @@ const ALL: [(Tab, Field); 54] = [
     (Tab::Keys, JWKS),
     (Tab::Keys, ASSERTION_AUDIENCE),
     (Tab::Keys, ASSERTION_REUSE),
+    (Tab::Keys, PROFILE),
 ];
 
 pub(super) const ID: Field = Field::new(
@@ -324,6 +326,12 @@ pub(super) const JWKS_URI: Field = Field::new(
 );
 pub(super) const JWKS: Field =
     Field::new("jwks", "JWKS", Json("{\"keys\": [ … ]}"), "Or paste the public keys here.");
+pub(super) const PROFILE: Field = Field::new(
+    "profile",
+    "Enforce FAPI 2.0",
+    Switch("fapi2", ""),
+    "Requires the client’s keys, PAR, PKCE and DPoP. Enabling it revokes the client’s secrets, federated credentials and sessions for good.",
+);
 const ASSERTION_AUDIENCE: Field = Field::new(
     "assertion_audience",
     "Accept the token URL as audience",

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 
 use super::fields::{
     ALLOW_HTTP, AUTHENTICATION, BACKCHANNEL_LOGOUT_URI, CLIENT_SECRET, CONSENT, DEFAULT_RESOURCE, HOME_PAGE,
-    ID, LOGOUT_URIS, NAME, NEW_SERVICE_ACCOUNT, OPEN_SCOPES, PKCE, REDIRECT_URIS, RESOURCES, ROLES, SCOPES,
-    SERVICE_ACCOUNT,
+    ID, JWKS, JWKS_URI, LOGOUT_URIS, NAME, NEW_SERVICE_ACCOUNT, OPEN_SCOPES, PKCE, PROFILE, REDIRECT_URIS,
+    RESOURCES, ROLES, SCOPES, SERVICE_ACCOUNT,
 };
 use super::first_rule::{ALLOW, ALLOWED_GROUPS, Rule};
 use super::ldap::POSIX;
@@ -176,6 +176,9 @@ impl Kind {
                 ID,
                 CLIENT_SECRET,
                 ALLOW_HTTP,
+                PROFILE,
+                JWKS_URI,
+                JWKS,
             ],
             Self::Browser => vec![NAME, HOME_PAGE, REDIRECT_URIS.required(), ALLOW, ALLOWED_GROUPS, ID],
             Self::Machine => vec![NAME, AUTHENTICATION, ROLES, DEFAULT_RESOURCE, NEW_SERVICE_ACCOUNT, ID],

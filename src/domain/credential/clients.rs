@@ -23,6 +23,7 @@ pub enum Cause {
     FederatedCredentialDeleted,
     ClientDisabled,
     ClientDeleted,
+    ProfileSet,
 }
 
 /// Which credentials of a kind are revoked.
@@ -41,8 +42,13 @@ impl Kind {
 }
 
 impl Cause {
-    pub const ALL: [Self; 4] =
-        [Self::SecretRevoked, Self::FederatedCredentialDeleted, Self::ClientDisabled, Self::ClientDeleted];
+    pub const ALL: [Self; 5] = [
+        Self::SecretRevoked,
+        Self::FederatedCredentialDeleted,
+        Self::ClientDisabled,
+        Self::ClientDeleted,
+        Self::ProfileSet,
+    ];
 
     /// What the event revokes of each kind in [`Kind::ALL`].
     #[rustfmt::skip]
@@ -54,6 +60,7 @@ impl Cause {
             Self::FederatedCredentialDeleted => [Keep,   Named,    Via],
             Self::ClientDisabled             => [Keep,   Keep,     All],
             Self::ClientDeleted              => [All,    All,      All],
+            Self::ProfileSet                 => [All,    All,      All],
         }
     }
 }

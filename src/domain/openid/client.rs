@@ -9,7 +9,7 @@ use super::key::{self, Algorithm};
 use super::options::{self, ClientOption, Options};
 use super::redirect::RedirectUri;
 use super::secret::{self, NewClientSecret, SecretTerms};
-use super::{cutoff, legacy_id, plain_http, resource, settings};
+use super::{cutoff, legacy_id, plain_http, profile, resource, settings};
 use crate::configuration::{self, Object};
 use crate::credential::clients::{self, Cause};
 use crate::credential::redirects::RedirectTarget;
@@ -182,6 +182,9 @@ pub enum ClientSetting {
 
 /// The feature level that these settings require.
 pub fn level_of(settings: &[ClientSetting]) -> u32 {
+    if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::Profile(_)))) {
+        return level::CLIENT_PROFILES;
+    }
     if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::KeycloakExtra(_))))
     {
         return level::KEYCLOAK_MAPPERS;
@@ -310,6 +313,7 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewClient) -> Result<Reply
     }
     legacy_id::check_client(context, &new.id)?;
     let (client, options) = new.build(context.at)?;
+    profile::check(&client, &options, true)?;
     save(context, &client)?;
     plain_http::check(context, &client, &options, None)?;
     options::save(context, &new.id, &options)?;
@@ -330,6 +334,7 @@ pub(super) fn update(
 ) -> Result<Reply, Rejection> {
     let before = existing(context, id)?;
     let mut client = before.clone();
+    profile::imply(&mut client, settings);
     for setting in settings {
         client.set(setting);
     }
@@ -339,6 +344,8 @@ pub(super) fn update(
     if client == before && options == options_before {
         return Ok(Reply::Changed(false));
     }
+    let gets_profile = options.profile.is_some() && options_before.profile.is_none();
+    profile::check(&client, &options, gets_profile)?;
     let excused = Some(&before).filter(|_| !options_before.integration.allows_http);
     plain_http::check(context, &client, &options, excused)?;
     client.updated_at = context.at;
@@ -347,6 +354,9 @@ pub(super) fn update(
     if options != options_before {
         cutoff::keep_expired(context, id, &options_before, &options)?;
         options::save(context, id, &options)?;
+    }
+    if gets_profile {
+        profile::revoke_earlier(context, id)?;
     }
     if client.is_enabled && !before.is_enabled {
         cutoff::set(context, id)?;
@@ -360,6 +370,7 @@ impl NewClient {
     /// The client with its options, before they are checked against the rows.
     pub fn build(&self, at: Timestamp) -> Result<(Client, Options), Rejection> {
         let mut client = Client::new(self.id.clone(), Label::parse("")?, self.client_type, at);
+        profile::imply(&mut client, &self.settings);
         for setting in &self.settings {
             client.set(setting);
         }

@@ -124,6 +124,7 @@ pub(super) fn add(
             "a public client has no federated credentials",
         ));
     }
+    super::profile::check_credential(context, client, "federated_credentials")?;
     if context.level < level::SHARED_ISSUERS {
         new.trust.check_fields()?;
     } else {

@@ -33,9 +33,11 @@ pub mod options;
 pub mod pattern;
 mod plain_http;
 pub mod prefix;
+pub mod profile;
 pub mod proxy;
 pub mod realm;
 pub mod redirect;
+pub mod requested_claims;
 pub mod resource;
 pub mod revocation;
 pub mod secret;
@@ -68,6 +70,7 @@ use key::NewKey;
 use logout::{Logout, Scope};
 use notice::NoticeKey;
 use optimistic::OptimisticProgram;
+use requested_claims::RequestedClaims;
 use secret::{ClientSecretId, NewClientSecret, SecretTerms};
 use session::{Program, Redemption};
 use settings::OpenIdSetting;
@@ -249,6 +252,12 @@ pub enum OpenIdCommand {
         /// That of the session at the realm issuer; `None` at the account's own issuer.
         lifetime: Option<Lifetime>,
     },
+    /// Stores the claims that were requested by name, before a code opens this session.
+    NoteClaims {
+        session: SessionId,
+        claims: RequestedClaims,
+        lifetime: Lifetime,
+    },
 }
 
 /// The most clients that an audit record names.
@@ -282,6 +291,9 @@ impl Rule for OpenIdCommand {
             Self::SetRealm { .. } => Spec::new(level::REALM_ISSUERS, Callers::System),
             Self::NoteRealmSignIn { .. } => {
                 Spec::new(level::REALM_ISSUERS, Callers::System).standalone(UNAUDITED).unaudited()
+            }
+            Self::NoteClaims { .. } => {
+                Spec::new(level::REQUESTED_CLAIMS, Callers::System).standalone(UNAUDITED).unaudited()
             }
             Self::RecordLogouts { .. } => Spec::new(level::OFFBOARDING, Callers::System),
             Self::UseAssertion { .. } | Self::RefreshWithKey { .. } | Self::ContinueLogouts => {
@@ -326,6 +338,7 @@ impl Rule for OpenIdCommand {
             | Self::OpenWorkload { .. }
             | Self::SetRealm { .. }
             | Self::NoteRealmSignIn { .. }
+            | Self::NoteClaims { .. }
             | Self::RequestDevice(_) => Err(system_only()),
             // These change only the caller's own data.
             Self::SignInBrowser { .. }
@@ -393,6 +406,7 @@ impl Rule for OpenIdCommand {
             | Self::OpenWorkload { .. }
             | Self::SetRealm { .. }
             | Self::NoteRealmSignIn { .. }
+            | Self::NoteClaims { .. }
             | Self::Withdraw { .. } => false,
         })
     }
@@ -434,6 +448,7 @@ impl Rule for OpenIdCommand {
             | Self::OpenWorkload { .. }
             | Self::SetRealm { .. }
             | Self::NoteRealmSignIn { .. }
+            | Self::NoteClaims { .. }
             | Self::KeepAlive { .. } => vec![],
         }
     }
@@ -444,6 +459,9 @@ impl Rule for OpenIdCommand {
             Self::SetRealm { account, issuer } => realm::set(context, *account, issuer.as_ref()),
             Self::NoteRealmSignIn { browser, client, lifetime } => {
                 realm::note_sign_in(context, *browser, client, *lifetime)
+            }
+            Self::NoteClaims { session, claims, lifetime } => {
+                requested_claims::note(context, *session, claims, *lifetime)
             }
             Self::AddKeys { keys } => key::add(context, keys),
             Self::RotateKeys { keys, is_immediate } => key::rotate(context, keys, *is_immediate),
@@ -551,6 +569,7 @@ impl Rule for OpenIdCommand {
             | Self::ContinueLogouts
             | Self::KeepAlive { .. }
             | Self::NoteRealmSignIn { .. }
+            | Self::NoteClaims { .. }
             | Self::ContinueRevocation => ("", String::new()),
             Self::RequestDevice(new) => ("client.request-device", of_client(&new.client)),
             Self::DecideDevice { is_allowed, .. } => {

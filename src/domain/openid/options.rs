@@ -13,6 +13,7 @@ use super::launcher::{self, Launcher, LauncherSetting};
 use super::legacy_id;
 use super::mapping::{self, Mapping};
 use super::prefix::{self, Prefixes};
+use super::profile::{self, SecurityProfile};
 use super::proxy::{self, Proxy, ProxyChanges};
 use super::redirect::RedirectUri;
 use crate::authority::{Me, permission};
@@ -43,6 +44,7 @@ pub struct Options {
     pub keycloak: Option<KeycloakFormat>,
     /// They are removed with `keycloak`.
     pub keycloak_extras: KeycloakExtras,
+    pub profile: Option<SecurityProfile>,
 }
 
 /// The groups that an application is told about. New variants go at the end.
@@ -100,6 +102,7 @@ pub enum ClientOption {
     AllowsPreflights(bool),
     /// It also enables the format.
     KeycloakExtra(ExtraSetting),
+    Profile(Option<SecurityProfile>),
 }
 
 impl Options {
@@ -146,6 +149,7 @@ impl Options {
                 self.keycloak = has.then_some(self.keycloak.take().unwrap_or_default());
             }
             ClientOption::Keycloak(setting) => self.keycloak.get_or_insert_default().set(setting),
+            ClientOption::Profile(profile) => self.profile = profile,
             ClientOption::AllowsPreflights(does) => self.allows_preflights = does,
             ClientOption::KeycloakExtra(setting) => {
                 self.keycloak.get_or_insert_default();
@@ -197,6 +201,7 @@ impl Options {
             || self.proxy.as_ref().is_some_and(|proxy| proxy.is_wider_than(&proxy_before))
             || (self.allows_preflights && !before.allows_preflights)
             || (self.ldap.is_some() && before.ldap.is_none())
+            || (self.profile.is_none() && before.profile.is_some())
             || self.shared_groups != before.shared_groups
             || (self.shares_all_by_default() && !before.shares_all_by_default())
             || !self.has_claims_of(before)
@@ -316,6 +321,7 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         has_legacy_subject: legacy_id::is_subject(rows, account, client),
         keycloak: keycloak::of(rows, account, client)?,
         keycloak_extras: keycloak::extras_of(rows, account, client)?,
+        profile: profile::of(rows, account, client)?,
     })
 }
 
@@ -537,6 +543,7 @@ pub(super) fn store(
         has_legacy_subject,
         keycloak,
         keycloak_extras,
+        profile,
     } = options;
     saml::store(context, client, saml.as_ref())?;
     keycloak::subject::set_source(context, client, keycloak_extras.subject.as_ref())?;
@@ -550,6 +557,7 @@ pub(super) fn store(
     tables::CLIENT_LAUNCHER.set(rows, account, key, unless_default(launcher))?;
     tables::CLIENT_PROXY.set(rows, account, key, proxy.as_ref())?;
     tables::CLIENT_PREFLIGHTS.set(rows, account, key, allows_preflights.then_some(&()))?;
+    tables::CLIENT_PROFILE.set(rows, account, key, profile.as_ref())?;
     tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
     tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;
     tables::CLIENT_INTEGRATION.set(rows, account, key, unless_default(integration))?;

@@ -6,6 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::client::{ClientId, ClientType, existing};
+use super::profile;
 use crate::credential::clients::{self, Cause};
 use crate::rows::{self, tables};
 use crate::{AccountId, Context, Label, Lifetime, Read, Rejection, Reply, SecretHash, Timestamp};
@@ -88,6 +89,8 @@ pub(super) fn put(
     new: &NewClientSecret,
     terms: &SecretTerms,
 ) -> Result<(), Rejection> {
+    profile::check_credential(context, id, "client_secret")?;
+
     let secret = ClientSecret {
         id: new.id,
         hash: new.hash,

@@ -15,7 +15,7 @@ use super::logout::Terms;
 use super::logout::{self, TargetKey};
 use super::notice::{self, NoticeKey};
 use super::redirect::RedirectUri;
-use super::{access, api_access, consent, cutoff, proxy};
+use super::{access, api_access, consent, cutoff, profile, proxy};
 use crate::credential::{Basis, Lapse};
 use crate::federation::sessions;
 use crate::offboarding::uses::{self, Way};
@@ -321,6 +321,10 @@ fn check_consent(
 
 pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Reply, Rejection> {
     let client = client::enabled(context.rows, context.account, &code.client)?;
+    profile::check_binding(context, client.as_ref(), code.key.as_ref())?;
+    let is_fapi =
+        client.as_ref().is_some_and(|client| profile::is_fapi(context.rows, context.account, client));
+
     if let Some(opened) = session::find(context.rows, context.account, code.session)? {
         let own = find(context.rows, context.account, code.session)?;
         let has_same_key = own.is_some_and(|own| own.key == code.key);
@@ -329,7 +333,7 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
                 session::live(context.rows, context.account, code.session, context.at).map_err(gone)?;
             return Ok(session::opened(&live.session));
         }
-        let is_retry = context.at < opened.value.opened_at.plus(REUSE_GRACE);
+        let is_retry = !is_fapi && context.at < opened.value.opened_at.plus(REUSE_GRACE);
         if is_retry || session::has_ended(context.rows, context.account, &opened.value)? {
             return Err(Rejection::BadCredentials);
         }
@@ -370,6 +374,9 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
         expires_at: context.at.plus(code.lifetime).min(not_after),
         grant: grant(code.access),
     };
+    if is_fapi {
+        profile::consume_request(context, code)?;
+    }
     put(context, code.session, &own)?;
     api_access::mark(context, code.session, &own)?;
     hand_down_proof(context, code.browser, code.session)?;
@@ -408,6 +415,7 @@ pub(super) fn open_program_as(
     method: Method,
 ) -> Result<Reply, Rejection> {
     let client = client::enabled(context.rows, context.account, &program.client)?;
+    profile::check_binding(context, client.as_ref(), program.key.as_ref())?;
     account::open_account(context.rows, context.account).map_err(gone)?;
     let (principal, authenticated_at, not_after) = if let Some(subject) = program.subject {
         let live = session::live(context.rows, context.account, subject, context.at).map_err(gone)?;

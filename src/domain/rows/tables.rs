@@ -43,6 +43,7 @@ use crate::level::{
     HOSTED_FLOWS, IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING,
     OPENID, RESOURCE_GUARDS, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
+use crate::level::{CLIENT_PROFILES, REQUESTED_CLAIMS};
 use crate::level::{DIRECTORY_IMPORTS, IMPORTED_NAME_IDS, LATIN_NAMES};
 use crate::level::{END_DATES, GUARDS, IMPORT_REVOCATIONS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
 use crate::level::{EVIDENCE, LASTING_USES, OFFBOARDING};
@@ -78,8 +79,10 @@ use crate::openid::logout::{Sweep, Target};
 use crate::openid::mapping::Mapping;
 use crate::openid::options::{Integration, SharedGroups};
 use crate::openid::prefix::Prefixes;
+use crate::openid::profile::SecurityProfile;
 use crate::openid::proxy::Proxy;
 use crate::openid::realm::RealmSignIn;
+use crate::openid::requested_claims::SessionClaims;
 use crate::openid::resource::ResourceOwner;
 use crate::openid::revocation;
 use crate::openid::secret::ClientSecret;
@@ -427,6 +430,8 @@ tables! {
     LOGOUT_TARGET: Target = 0x9a, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
     /// By the id of the browser's session, then client id.
     REALM_SIGN_IN: RealmSignIn = 0xac, since REALM_ISSUERS, restore OnlyCurrent, times dropped;
+    /// By the ID of an application's session.
+    SESSION_CLAIMS: SessionClaims = 0xf6, since REQUESTED_CLAIMS, restore OnlyCurrent, times dropped;
     /// By revision (big endian), then the key of the target.
     LOGOUT_DUE: () = 0x9b, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
     /// By scope.
@@ -540,6 +545,8 @@ tables! {
     CLIENT_PROXY: Proxy = 0xcb, since CLIENT_OPTIONS, restore FromBackup, times none;
     /// By client id.
     CLIENT_PREFLIGHTS: () = 0xd8, since GUARDS, restore FromBackup, times none;
+    /// By client ID.
+    CLIENT_PROFILE: SecurityProfile = 0xf5, since CLIENT_PROFILES, restore FromBackup, times none;
     /// By client id.
     CLIENT_LDAP: Ldap = 0xe7, since LDAP, restore FromBackup, times none;
     /// By user id, then the id of the app password.

@@ -417,6 +417,7 @@ impl OpenIdCommand {
             | Self::AddFederatedCredential { .. }
             | Self::OpenWorkload { .. }
             | Self::NoteRealmSignIn { .. }
+            | Self::NoteClaims { .. }
             | Self::ConfirmProgram(_) => false,
             Self::SetRealm { issuer, .. } => issuer.is_none(),
             Self::UpdateClient { settings, .. } => settings.contains(&ClientSetting::IsEnabled(false)),

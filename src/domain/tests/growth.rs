@@ -26,7 +26,7 @@ pub(super) use trial::count_rows;
 const REASONS: [(&str, &[&str]); 7] = [
     (
         "It reads and writes single rows, and prunes at most four.",
-        &["OpenId SetRealm", "OpenId NoteRealmSignIn"],
+        &["OpenId SetRealm", "OpenId NoteRealmSignIn", "OpenId NoteClaims"],
     ),
     (
         "It reads no table of an existing account, and of the cluster only single rows, nodes and join tokens.",

@@ -5,6 +5,7 @@ use utoipa::ToSchema;
 
 use crate::domain::openid::client::{ClientType, GrantType, GroupsClaim};
 use crate::domain::openid::key::Algorithm;
+use crate::domain::openid::profile::SecurityProfile;
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -65,6 +66,21 @@ pub(super) enum ReuseRequest {
 pub(super) enum ClaimsRequest {
     All,
     Minimal,
+}
+
+/// A security profile: `fapi2` is that of FAPI 2.0.
+#[derive(Clone, Copy, Deserialize, ToSchema)]
+pub(super) enum SecurityProfileRequest {
+    #[serde(rename = "fapi2")]
+    Fapi2,
+}
+
+impl From<SecurityProfileRequest> for SecurityProfile {
+    fn from(requested: SecurityProfileRequest) -> Self {
+        match requested {
+            SecurityProfileRequest::Fapi2 => Self::Fapi2,
+        }
+    }
 }
 
 /// The names in the claim `groups`: those of the user's roles, or of the user's groups.

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::choices::{
     AlgorithmRequest, AudienceRequest, ClaimsRequest, ConsentRequest, GrantRequest, GroupsClaimRequest,
-    PkceRequest, ReuseRequest, TypeRequest,
+    PkceRequest, ReuseRequest, SecurityProfileRequest, TypeRequest,
 };
 use super::declare::{Bounds, Context, Member, Shape, client_fields};
 use super::values::{
@@ -160,6 +160,10 @@ client_fields! {
         /// requires the same as `claims`.
         subject: SubjectClaim, Bounds::NONE, unchanged
             => |subject| ClientSetting::Option(ClientOption::LegacySubject(subject == Some(SubjectClaim::LegacyId)));
+        /// `fapi2` enforces the FAPI 2.0 Security Profile, and rejects settings that contradict it. It requires `jwks` or
+        /// `jwks_uri`. Setting it revokes the client's secrets, federated credentials and sessions. Default: none.
+        profile: SecurityProfileRequest, Bounds::NONE, unchanged
+            => |profile: Option<SecurityProfileRequest>| ClientSetting::Option(ClientOption::Profile(profile.map(Into::into)));
         /// The `https` URL of the client's JWKS, instead of `jwks`.
         jwks_uri: String;
         /// Who may use the application. Without it, every user may.

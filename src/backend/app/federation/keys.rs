@@ -1,6 +1,6 @@
 //! The signing keys of a provider, and the signature of its ID tokens.
 
-use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode};
+use jsonwebtoken::{Algorithm, DecodingKey};
 use serde_json::Value;
 
 use super::Fault;
@@ -96,7 +96,6 @@ impl KeySet {
 
     /// Verifies the signature only. `Ok(None)` if no key of this set has signed the token.
     pub(super) fn verify(&self, token: &str) -> Result<Option<Signed>, Fault> {
-        crate::auth::keys::install_provider();
         let Signing { scheme, key_id } = Signing::of(token)
             .ok_or_else(|| Fault::new("The ID token is not a JWT with an asymmetric signature."))?;
 
@@ -136,13 +135,7 @@ impl PublicKey {
     /// The claims, if this key has signed the token.
     fn verify(&self, token: &str, scheme: Scheme) -> Option<Value> {
         match (self, scheme) {
-            (Self::Common(key), Scheme::Common(algorithm)) => {
-                let mut rules = Validation::new(algorithm);
-                rules.required_spec_claims.clear();
-                rules.validate_exp = false;
-                rules.validate_aud = false;
-                Some(decode::<Value>(token, key, &rules).ok()?.claims)
-            }
+            (Self::Common(key), Scheme::Common(algorithm)) => jose::verify(token, key, algorithm),
             (Self::P521(key), Scheme::Es512) => key.verify(token),
             (Self::Common(_), Scheme::Es512) | (Self::P521(_), Scheme::Common(_)) => None,
         }
@@ -178,6 +171,9 @@ impl Key {
 
 #[cfg(test)]
 mod tests {
+    use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
+    use base64::Engine;
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD;
     use jsonwebtoken::{EncodingKey, Header, encode};
     use serde_json::json;
 
@@ -204,6 +200,21 @@ mod tests {
         }
         for document in [json!(null), json!({"keys": []}), json!({"keys": [shared]})] {
             assert!(KeySet::parse(&document).is_err(), "{document}");
+        }
+    }
+
+    #[test]
+    fn providers_and_workloads_may_use_both_names_of_ed25519() {
+        let pair = Ed25519KeyPair::generate().unwrap();
+        let x = URL_SAFE_NO_PAD.encode(pair.public_key());
+        let set =
+            KeySet::parse(&json!({"keys": [{"kty": "OKP", "crv": "Ed25519", "alg": "Ed25519", "x": x}]}))
+                .unwrap();
+
+        for (name, is_valid) in [("EdDSA", true), ("Ed25519", true), ("Ed448", false), ("ES256", false)] {
+            let message = format!("{}.e30", URL_SAFE_NO_PAD.encode(json!({"alg": name}).to_string()));
+            let signature = URL_SAFE_NO_PAD.encode(pair.sign(message.as_bytes()));
+            assert_eq!(set.has_signed(&format!("{message}.{signature}")), is_valid, "{name}");
         }
     }
 

@@ -12,8 +12,10 @@ use super::keycloak::{self, Keycloak};
 use super::keys::AccountKeys;
 use super::lists::Lists;
 use super::mapped::Subject;
+use super::profile::unpack_session;
 use super::realm::is_realm_issuer;
 use super::refresh_token::session_of_refresh;
+use super::requested_claims::release;
 use super::token::{AccessClaims, still_granted};
 use super::{api_scope, claims};
 use crate::app::terms::scopes_of;
@@ -24,7 +26,7 @@ use crate::auth::signer::ACCESS_TOKEN_TYP;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::mapping::Destination;
 use crate::domain::openid::session as client_session;
-use crate::domain::openid::{OpenIdCommand, access, legacy_id};
+use crate::domain::openid::{OpenIdCommand, access, legacy_id, requested_claims};
 use crate::domain::session::{self, Live, TokenProfile};
 use crate::domain::{AccountId, Action, Label, Permission, Principal, Rejection, SessionId, Timestamp};
 
@@ -275,7 +277,8 @@ impl App {
         token: &str,
     ) -> Result<Option<IdHint>, Failure> {
         let Some(issuer) = self.openid_issuer(view, account)? else { return Ok(None) };
-        let hint: Option<IdHint> = self.openid_keys(view, account)?.verify("JWT", token);
+        let signed = self.openid_keys(view, account)?.verify("JWT", token).map(unpack_session);
+        let hint: Option<IdHint> = signed.and_then(|claims| serde_json::from_value(claims).ok());
         let Some(mut hint) = hint.filter(|hint| hint.client_id.is_none()) else { return Ok(None) };
         if hint.iss != issuer && !is_realm_issuer(view, account, &hint.iss)? {
             return Ok(None);
@@ -315,6 +318,8 @@ pub(super) fn userinfo_of(
     access: &AccessClaims,
 ) -> Result<Value, Failure> {
     let mut told = claims::of(view, account, &client.row.id, principal, &access.scope)?;
+    let names = requested_claims::of(view, account, access.sid)?.userinfo;
+    told.extend(release(view, account, client, principal, &names)?);
     let subject = Subject { view, account, principal };
     let of_id_token = subject.mapped(&client.row.id, Destination::IdToken, access)?;
     let may_be_omitted = of_id_token.may_exceed_id_token(&told, access);

@@ -1,24 +1,24 @@
 //! Authenticates clients by a signed assertion (`private_key_jwt`, RFC 7523).
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use conclave_cluster::state::View;
-use jsonwebtoken::jwk::JwkSet;
-use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode};
+use jsonwebtoken::Algorithm;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+use serde_json::Value;
 
 use super::clients::{KnownClient, Validity};
 use super::jose::{self, milliseconds};
+use super::profile::algorithm_of;
 use super::programs::session_of_assertion;
 use super::seen::id_of;
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::domain::openid::assertion::AssertionId;
-use crate::domain::openid::client::ClientKeys;
+use crate::domain::openid::client::{ClientKeys, REGISTERED};
 use crate::domain::openid::realm;
-use crate::domain::openid::{OpenIdCommand, assertion};
+use crate::domain::openid::{OpenIdCommand, assertion, profile};
 use crate::domain::{AccountId, Action, Lifetime, Rejection, Timestamp, level, session};
+use crate::leader::Gate;
 
 #[derive(Deserialize)]
 struct Assertion {
@@ -40,7 +40,7 @@ enum OneOrMore {
 }
 
 /// The signature algorithms of assertions.
-pub const SIGNED_WITH: [&str; 4] = ["RS256", "PS256", "ES256", "EdDSA"];
+pub const SIGNED_WITH: [&str; 5] = ["RS256", "PS256", "ES256", "EdDSA", "Ed25519"];
 const ALGORITHMS: [Algorithm; 4] = [Algorithm::RS256, Algorithm::PS256, Algorithm::ES256, Algorithm::EdDSA];
 
 /// The maximum lifetime of an assertion, whatever it says.
@@ -74,8 +74,12 @@ impl App {
         let Some((jti, until)) = self.check_assertion_claims(view, account, client, token)? else {
             return Ok(None);
         };
-        if !self.is_signed_with_known_keys(account, client, token)
-            && !self.is_signed_with_new_keys(account, client, token).await
+        // Anybody can register such a client, and its assertion costs a write and perhaps an outbound request.
+        if client.name.starts_with(REGISTERED) && client.is_self_made() {
+            self.admit(Gate::Service, None, request).await?;
+        }
+        if !self.is_signed_with_known_keys(view, account, client, token)
+            && !self.is_signed_with_new_keys(view, account, client, token).await
         {
             return Ok(None);
         }
@@ -125,7 +129,7 @@ impl App {
         let Some((jti, until)) = self.check_assertion_claims(view, account, client, token)? else {
             return Ok(None);
         };
-        if !self.is_signed_with_known_keys(account, client, token) {
+        if !self.is_signed_with_known_keys(view, account, client, token) {
             return Ok(None);
         }
         if client.row.repeats_assertions {
@@ -139,19 +143,33 @@ impl App {
         Ok((!is_used).then_some(Validity { expires_at: Some(until), assertion: Some((id, until)) }))
     }
 
-    fn is_signed_with_known_keys(&self, account: AccountId, client: &KnownClient, token: &str) -> bool {
+    fn is_signed_with_known_keys(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        token: &str,
+    ) -> bool {
+        let is_fapi = profile::is_fapi(view, account, &client.row);
         match &client.row.keys {
             ClientKeys::None => false,
-            ClientKeys::Inline(keys) => is_signed_with(token, keys),
-            ClientKeys::At(uri) => {
-                self.cached_keys_at(account, uri.as_str()).is_some_and(|keys| is_signed_with(token, &keys))
-            }
+            ClientKeys::Inline(keys) => is_signed_with(token, keys, is_fapi),
+            ClientKeys::At(uri) => self
+                .cached_keys_at(account, client, uri.as_str())
+                .is_some_and(|keys| is_signed_with(token, &keys, is_fapi)),
         }
     }
 
-    async fn is_signed_with_new_keys(&self, account: AccountId, client: &KnownClient, token: &str) -> bool {
+    async fn is_signed_with_new_keys(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        token: &str,
+    ) -> bool {
         let ClientKeys::At(uri) = &client.row.keys else { return false };
-        self.fetch_keys_at(account, uri.as_str()).await.is_some_and(|keys| is_signed_with(token, &keys))
+        let keys = self.fetch_keys_at(account, client, uri.as_str()).await;
+        keys.is_some_and(|keys| is_signed_with(token, &keys, profile::is_fapi(view, account, &client.row)))
     }
 
     /// The `jti` and the expiry of an assertion whose claims are valid. Does not verify the signature.
@@ -163,7 +181,7 @@ impl App {
         token: &str,
     ) -> Result<Option<(String, Timestamp)>, Failure> {
         let Some(place) = self.openid_place(view, account)? else { return Ok(None) };
-        let Some(said) = claims_of(token) else { return Ok(None) };
+        let Some(said) = jose::read_unverified::<Assertion>(token) else { return Ok(None) };
         let now = self.now(view);
         let realm = realm::issuer_of(view, account)?;
         let is_for = |audience: &str| {
@@ -172,14 +190,22 @@ impl App {
                 || (client.row.names_endpoint
                     && place.has_endpoint(realm.as_ref(), "token", |url| url == audience))
         };
+        let is_fapi = profile::is_fapi(view, account, &client.row);
         let is_for_us = match &said.aud {
             OneOrMore::One(one) => is_for(one),
-            OneOrMore::More(more) => matches!(more.as_slice(), [one] if is_for(one)),
+            OneOrMore::More(_) if is_fapi => false,
+            OneOrMore::More(more) => match more.as_slice() {
+                [one] => is_for(one),
+                // Auth.js names both the issuer and the token endpoint.
+                [one, other] => client.row.names_endpoint && is_for(one) && is_for(other),
+                _ => false,
+            },
         };
         let Some(until) = said.until() else { return Ok(None) };
         let until = self.ahead(view).time(until).plus(Lifetime(SKEW_MS));
         let Some(from) = said.nbf.map_or(Some(0), milliseconds) else { return Ok(None) };
-        let has_begun = Timestamp(from) <= self.ahead(view).date(now).plus(Lifetime(SKEW_MS));
+        let issued = said.iat.filter(|_| is_fapi).and_then(milliseconds).unwrap_or_default();
+        let has_begun = Timestamp(from.max(issued)) <= self.ahead(view).date(now).plus(Lifetime(SKEW_MS));
         let is_in_time = has_begun && now < until && until <= now.plus(Lifetime(LONGEST_MS + 2 * SKEW_MS));
         if !is_for_us || !is_in_time || said.iss != client.name || said.sub != client.name {
             return Ok(None);
@@ -188,34 +214,21 @@ impl App {
     }
 }
 
-/// The claims of a token, before anything is verified.
-fn claims_of(token: &str) -> Option<Assertion> {
-    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?).ok()
-}
-
-fn parse_keys(text: &str) -> Option<JwkSet> {
-    let mut document = jose::parse_json(text.as_bytes())?;
-    for key in document.get_mut("keys")?.as_array_mut()? {
-        jose::normalize_key(key);
-    }
-    JwkSet::deserialize(&document).ok()
-}
-
 /// Whether one of the keys has signed the token. The caller checks the times, by the clock of the cluster.
-fn is_signed_with(token: &str, keys: &str) -> bool {
-    crate::auth::keys::install_provider();
+fn is_signed_with(token: &str, keys: &str, is_fapi: bool) -> bool {
     let Some(header) = jose::header(token).filter(|header| ALGORITHMS.contains(&header.alg)) else {
         return false;
     };
-    let Some(keys) = parse_keys(keys) else { return false };
-    let is_named = |kid: &Option<String>| header.kid.is_none() || kid.is_none() || *kid == header.kid;
-    let mut rules = Validation::new(header.alg);
-    rules.required_spec_claims.clear();
-    rules.validate_exp = false;
-    rules.validate_aud = false;
-    keys.keys.iter().filter(|key| is_named(&key.common.key_id)).any(|key| {
-        DecodingKey::from_jwk(key).is_ok_and(|key| decode::<IgnoredAny>(token, &key, &rules).is_ok())
-    })
+    let is_meant = |key: &&Value| {
+        let ids = header.kid.as_deref().zip(key.get("kid").and_then(Value::as_str));
+        ids.is_none_or(|(named, own)| named == own) && (!is_fapi || algorithm_of(key) == Some(header.alg))
+    };
+
+    let keys = jose::list_keys(keys);
+    keys.iter()
+        .filter(is_meant)
+        .filter_map(jose::parse_key)
+        .any(|key| jose::verify::<IgnoredAny>(token, &key, header.alg).is_some())
 }
 
 #[cfg(test)]
@@ -235,8 +248,11 @@ mod tests {
             let key = JwsKey::new(kid, Own::Es256, &pairs[pair].private).unwrap();
             key.sign("JWT", &claims).unwrap()
         };
-        assert!(is_signed_with(&sign(0, "a"), &set));
-        assert_eq!(claims_of(&sign(0, "a")).and_then(|said| said.until()), Some(Timestamp(12_500)));
+        assert!(is_signed_with(&sign(0, "a"), &set, false));
+        assert_eq!(
+            jose::read_unverified::<Assertion>(&sign(0, "a")).and_then(|said| said.until()),
+            Some(Timestamp(12_500))
+        );
         for (token, keys) in [
             (sign(1, "a"), set.as_str()),
             (sign(0, "b"), &set),
@@ -244,7 +260,7 @@ mod tests {
             (sign(0, "a"), r#"{"keys": []}"#),
             ("a.b.c".to_owned(), &set),
         ] {
-            assert!(!is_signed_with(&token, keys), "{token}");
+            assert!(!is_signed_with(&token, keys, false), "{token}");
         }
         assert_eq!(milliseconds(-1.0), None);
         assert_eq!(milliseconds(f64::NAN), None);

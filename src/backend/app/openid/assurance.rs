@@ -25,13 +25,17 @@ pub(super) fn within_reach(
 
 /// The lowest level that satisfies a request: from its essential `acr`, or otherwise from its `acr_values`.
 pub(super) fn asked(acr_values: Option<&str>, claims: Option<&str>) -> Option<Assurance> {
-    let claims: Option<Value> = claims.and_then(|text| serde_json::from_str(text).ok());
-    let acr = claims.as_ref().and_then(|claims| claims.pointer("/id_token/acr"));
-    let acr = acr.filter(|acr| acr.get("essential") == Some(&Value::Bool(true)));
-    let several = acr.and_then(|acr| acr.get("values")?.as_array()).into_iter().flatten();
-    let essential = several.chain(acr.and_then(|acr| acr.get("value"))).filter_map(Value::as_str);
+    let claims: Value = claims.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+    let essential = list_essential(&claims).into_iter().filter_map(Assurance::named).min();
     let voluntary = acr_values.unwrap_or_default().split(' ');
-    essential.filter_map(Assurance::named).min().or_else(|| voluntary.filter_map(Assurance::named).min())
+    essential.or_else(|| voluntary.filter_map(Assurance::named).min())
+}
+
+/// The values of an essential `acr` in the parameter `claims`.
+pub(super) fn list_essential(claims: &Value) -> Vec<&str> {
+    let acr = claims.pointer("/id_token/acr").filter(|acr| acr.get("essential") == Some(&Value::Bool(true)));
+    let several = acr.and_then(|acr| acr.get("values")?.as_array()).into_iter().flatten();
+    several.chain(acr.and_then(|acr| acr.get("value"))).filter_map(Value::as_str).collect()
 }
 
 /// The factors that were used, by the names of RFC 8176.

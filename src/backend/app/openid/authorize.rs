@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use super::assurance::Assurance;
 use super::by_browser;
 use super::clients::KnownClient;
-use super::request::AuthorizationRequest;
+use super::demands::{Demands, SPENT};
+use super::request::{AuthorizationRequest, OAuthError};
 use crate::app::{App, Done, Failure, Request};
 use crate::auth::sealed_value::{self, Purpose};
 use crate::auth::token;
@@ -37,6 +38,16 @@ pub struct Code {
     pub scopes: Vec<Label>,
     pub resources: Vec<Label>,
     pub issued_at: Timestamp,
+    #[serde(deserialize_with = "sealed_value::appended")]
+    pub demands: Option<Demands>,
+}
+
+/// A request as the pages carry it.
+#[derive(Serialize, Deserialize)]
+struct SealedRequest {
+    authorization: AuthorizationRequest,
+    #[serde(deserialize_with = "sealed_value::appended")]
+    demands: Option<Demands>,
 }
 
 /// A browser that is signed in.
@@ -144,7 +155,9 @@ impl App {
             return Ok(true);
         }
         let consent = consent::find(view, account, user, &client.row.id)?;
-        Ok(consent.is_some_and(|consent| consent.covers(&authorization.scopes, &authorization.resources)))
+        Ok(consent.is_some_and(|consent| {
+            consent.covers(&authorization.list_consent_scopes(), &authorization.resources)
+        }))
     }
 
     /// Stores the consent of a browser's user to the request of an application.
@@ -159,7 +172,7 @@ impl App {
         let command = OpenIdCommand::GiveConsent {
             client: client.row.id.clone(),
             client_name: client.row.name.clone(),
-            scopes: authorization.scopes.clone(),
+            scopes: authorization.list_consent_scopes(),
             resources: authorization.resources.clone(),
         };
         self.execute(&by_browser(account, browser, Action::OpenId(command), request), request).await
@@ -174,7 +187,11 @@ impl App {
         account: AccountId,
         authorization: &AuthorizationRequest,
     ) -> Result<String, Failure> {
-        Ok(sealed_value::seal(self.sealing_key()?, Purpose::Request, account.as_str(), authorization)?)
+        let sealed = SealedRequest {
+            authorization: authorization.clone(),
+            demands: authorization.demands.unless_empty(),
+        };
+        Ok(sealed_value::seal(self.sealing_key()?, Purpose::Request, account.as_str(), &sealed)?)
     }
 
     /// Opens the request that a page sends back, and says whether it is still in time; `None` for an invalid text.
@@ -187,7 +204,7 @@ impl App {
         account: AccountId,
         text: &str,
     ) -> Result<Option<(AuthorizationRequest, bool)>, Failure> {
-        let opened = sealed_value::open::<AuthorizationRequest>(
+        let opened = sealed_value::open::<SealedRequest>(
             self.sealing_key()?,
             Purpose::Request,
             account.as_str(),
@@ -195,7 +212,8 @@ impl App {
         );
         let age =
             |authorization: &AuthorizationRequest| self.now(view).0.saturating_sub(authorization.asked_at.0);
-        Ok(opened.ok().map(|authorization| {
+        Ok(opened.ok().map(|SealedRequest { mut authorization, demands }| {
+            authorization.demands = demands.unwrap_or_default();
             let is_in_time = age(&authorization) <= REQUEST_LIFETIME_MS;
             (authorization, is_in_time)
         }))
@@ -211,12 +229,21 @@ impl App {
         account: AccountId,
         client: &KnownClient,
         authorization: AuthorizationRequest,
-        browser: &Session,
-    ) -> Result<String, Failure> {
-        let session = SessionId::new(crate::auth::mint::Mint::random().session_id()?);
+        browser: &Browser,
+    ) -> Result<Result<String, OAuthError>, Failure> {
+        if authorization.demands.is_spent(view, account, client, self.now(view))? {
+            return Ok(Err(SPENT));
+        }
+        if let Some(error) = authorization.demands.find_unmet(view, account, client, browser)? {
+            return Ok(Err(error));
+        }
+
+        let random = SessionId::new(crate::auth::mint::Mint::random().session_id()?);
+        let session = authorization.demands.session.unwrap_or(random);
+        let demands = authorization.demands.unless_empty();
         let AuthorizationRequest { client_type, to, nonce, scopes, resources, challenge, key, .. } =
             authorization;
-        let (browser, redirect_uri, issued_at) = (browser.id, to.uri, self.now(view));
+        let (browser, redirect_uri, issued_at) = (browser.session.id, to.uri, self.now(view));
         let code = Code {
             session,
             browser,
@@ -229,8 +256,9 @@ impl App {
             scopes,
             resources,
             issued_at,
+            demands,
         };
-        Ok(sealed_value::seal(self.sealing_key()?, Purpose::Code, account.as_str(), &code)?)
+        Ok(Ok(sealed_value::seal(self.sealing_key()?, Purpose::Code, account.as_str(), &code)?))
     }
 
     /// Opens a code; `None` if it is invalid or too old.
@@ -334,7 +362,19 @@ mod tests {
             browser: None,
             asked_at: Timestamp(0),
             provider_hint: None,
+            demands: Demands::default(),
         }
+    }
+
+    #[test]
+    fn releases_with_and_without_demands_read_the_requests_of_each_other() {
+        let old = postcard::to_stdvec(&asked()).unwrap();
+        assert_eq!(postcard::from_bytes::<SealedRequest>(&old).unwrap().authorization, asked());
+
+        let new =
+            postcard::to_stdvec(&SealedRequest { authorization: asked(), demands: Some(Demands::default()) })
+                .unwrap();
+        assert_eq!(postcard::from_bytes::<AuthorizationRequest>(&new).unwrap(), asked());
     }
 
     #[test]

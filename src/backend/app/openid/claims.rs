@@ -6,9 +6,9 @@ use serde_json::{Map, Value};
 use super::mapped::Subject;
 use crate::app::Failure;
 use crate::domain::openid::client::ClientId;
-use crate::domain::openid::email;
+use crate::domain::openid::{email, keycloak};
 use crate::domain::user::{self, User};
-use crate::domain::{AccountId, Label, Principal, Rejection};
+use crate::domain::{AccountId, Label, Principal, Rejection, language};
 
 /// The claims of these scopes according to the rows, without `roles` and `groups`.
 pub(super) fn of(
@@ -36,6 +36,12 @@ pub(super) fn of(
             if let Some(text) = text {
                 tell(name, text.into());
             }
+        }
+        // In Keycloak's format, a mapper decides about it.
+        if let Some(tag) = language::of(view, account, *id)?
+            && keycloak::of(view, account, client)?.is_none()
+        {
+            tell("locale", tag.as_str().into());
         }
         tell("updated_at", user.updated_at.seconds().into());
     }

@@ -2,6 +2,7 @@
 
 use conclave_cluster::state::View;
 
+use super::profile::check_profile_keys;
 use super::request::{Fault, SCOPES};
 use super::weak_secret::has_weak_secret;
 use crate::app::users::unused_api_key;
@@ -13,7 +14,7 @@ use crate::domain::openid::federated::Workload;
 use crate::domain::openid::prefix::{self, Prefixes};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, NewClientSecret, SecretTerms};
-use crate::domain::openid::{OpenIdCommand, keycloak, options, resource};
+use crate::domain::openid::{OpenIdCommand, keycloak, options, profile, resource};
 use crate::domain::service::NewServiceAccount;
 use crate::domain::{
     AccountId, Action, Label, Permission, Rejection, RoleName, ServiceId, Timestamp, UserName,
@@ -164,13 +165,16 @@ impl App {
         chosen: Option<Secret<String>>,
         request: &Request,
     ) -> Result<(Option<MintedSecret>, Done), Failure> {
+        check_profile_keys(&self.cluster.view(), caller.account(), &new.id, &new.settings)?;
         let minted = match (chosen, new.client_type) {
             (Some(secret), _) => {
                 check_chosen(secret.expose())?;
                 Some(MintedSecret { secret, ..self.mint_client_secret(request)? })
             }
-            (None, ClientType::Confidential) => Some(self.mint_client_secret(request)?),
-            (None, ClientType::Public) => None,
+            (None, ClientType::Confidential) if !profile::is_set_by(&new.settings) => {
+                Some(self.mint_client_secret(request)?)
+            }
+            (None, _) => None,
         };
         new.secret = minted.as_ref().map(NewClientSecret::from);
         self.make_openid_keys(caller.account(), request).await?;
@@ -287,6 +291,9 @@ impl App {
         request: &Request,
     ) -> Result<KnownClient, Failure> {
         let mut client = self.find_client(view, account, &proof.id)?.ok_or(Rejection::BadCredentials)?;
+        if proof.secret.is_some() && profile::is_fapi(view, account, &client.row) {
+            return Err(Rejection::BadCredentials.into());
+        }
         if let (Some(assertion), None) = (&proof.assertion, &proof.secret) {
             client.workload =
                 self.prove_workload(view, account, &client.row.id, assertion.expose(), request).await?;

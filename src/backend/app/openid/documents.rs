@@ -342,17 +342,38 @@ impl App {
     }
 
     /// The key set at that address, if it need not be fetched.
-    pub(super) fn cached_keys_at(&self, account: AccountId, url: &str) -> Option<String> {
-        self.openid.key_sets.get(&(account, url.to_owned()))
+    pub(super) fn cached_keys_at(
+        &self,
+        account: AccountId,
+        client: &KnownClient,
+        url: &str,
+    ) -> Option<String> {
+        self.key_sets_of(client).get(&(account, url.to_owned()))
     }
 
-    /// Reads the key set at an address that an administrator has entered, but at most once a minute.
-    pub(super) async fn fetch_keys_at(&self, account: AccountId, url: &str) -> Option<String> {
-        let (sets, place) = (&self.openid.key_sets, (account, url.to_owned()));
+    fn key_sets_of(&self, client: &KnownClient) -> &Documents {
+        if client.is_self_made() { &self.openid.registered_key_sets } else { &self.openid.key_sets }
+    }
+
+    /// Reads the key set of a client, but at most once a minute.
+    pub(super) async fn fetch_keys_at(
+        &self,
+        account: AccountId,
+        client: &KnownClient,
+        url: &str,
+    ) -> Option<String> {
+        let sets = self.key_sets_of(client);
+        let place = (account, url.to_owned());
+        let (by, max_bytes) = if client.is_self_made() {
+            (NamedBy::Stranger, MAX_DOCUMENT_BYTES)
+        } else {
+            (NamedBy::Administrator, MAX_KEY_BYTES)
+        };
+
         if !sets.may_ask(&place) {
             return sets.awaited(&place).await;
         }
-        let why = match self.outbound.get(account, url, NamedBy::Administrator, MAX_KEY_BYTES).await {
+        let why = match self.outbound.get(account, url, by, max_bytes).await {
             Ok(answer) if answer.status == 200 => self
                 .reserve_text(account, &answer)
                 .map(|text| sets.keep(place.clone(), text, answer.max_age))

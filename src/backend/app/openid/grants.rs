@@ -18,7 +18,9 @@ use crate::auth::mint::{Mint, RequestName};
 use crate::auth::token;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{ClientType, GrantType};
+use crate::domain::openid::profile;
 use crate::domain::openid::redirect::RedirectUri;
+use crate::domain::openid::requested_claims::RequestedClaims;
 use crate::domain::openid::resource::resource_key;
 use crate::domain::openid::session::{CODE_LIFETIME, ClientSession, Redemption};
 use crate::domain::session::{self, NewRefresh, Refresh, Session};
@@ -76,6 +78,7 @@ struct Answered {
     nonce: Option<String>,
     narrower: Option<Narrower>,
     key: Option<Label>,
+    claims: RequestedClaims,
 }
 
 /// Fewer scopes and resources than a session has.
@@ -200,6 +203,11 @@ impl App {
         let Some(code) = self.open_code(view, account, shown.code)?.filter(is_own) else {
             return Ok(Err(BAD_CODE));
         };
+        let demands = code.demands.unwrap_or_default();
+        // The code is older than the client's profile.
+        if demands.session.is_none() && profile::is_fapi(view, account, &client.row) {
+            return Ok(Err(BAD_CODE));
+        }
         let is_back = match shown.redirect_uri {
             Some(uri) => uri == code.redirect_uri,
             None => code.challenge.is_some(),
@@ -219,7 +227,7 @@ impl App {
                 if verify_slices_are_equal(challenge.as_bytes(), s256(verifier).as_bytes()).is_ok() => {}
             (None, None) => {}
             (Some(_), None) => {
-                return Ok(Err(OAuthError("invalid_request", "`code_verifier` is missing.")));
+                return Ok(Err(OAuthError("invalid_grant", "`code_verifier` is missing.")));
             }
             (Some(_) | None, Some(_)) => {
                 let description =
@@ -246,7 +254,14 @@ impl App {
         };
         let refresh = may_refresh(client).then(|| Mint::random().refresh_token()).transpose()?;
         let redirect_uri = RedirectUri::try_from(code.redirect_uri).ok();
-        let answered = Answered { redirect_uri, refresh, nonce: code.nonce, narrower, key: sought.key };
+        let answered = Answered {
+            redirect_uri,
+            refresh,
+            nonce: code.nonce,
+            narrower,
+            key: sought.key,
+            claims: demands.claims,
+        };
         self.open_allowed(view, account, client, allowed, answered, request).await
     }
 
@@ -260,7 +275,7 @@ impl App {
         answered: Answered,
         request: &Request,
     ) -> Outcome {
-        let Answered { redirect_uri, refresh: token, nonce, narrower, key } = answered;
+        let Answered { redirect_uri, refresh: token, nonce, narrower, key, claims } = answered;
         if key.is_some() && api_scope::is_granted(view, account, client, &allowed.scopes)? {
             return Ok(Err(NO_DPOP));
         }
@@ -285,6 +300,7 @@ impl App {
             access,
         };
         Box::pin(self.note_issuer(view, account, client, &redemption, request)).await?;
+        Box::pin(self.note_claims(account, claims, &redemption, request)).await?;
         let action = Action::OpenId(OpenIdCommand::RedeemCode(redemption));
         let done = self.execute_as_system_for(account, action, request).await;
         let opened = done.and_then(|done| opened(&done, account).map(|session| (done, session)));
@@ -407,7 +423,14 @@ impl App {
         // A device that lost the response polls again, and must get the same one.
         let mut mint = self.repeatable(account, code)?;
         let refresh = may_refresh(client).then(|| mint.refresh_token()).transpose()?;
-        let answered = Answered { redirect_uri: None, refresh, nonce: None, narrower: None, key: sought.key };
+        let answered = Answered {
+            redirect_uri: None,
+            refresh,
+            nonce: None,
+            narrower: None,
+            key: sought.key,
+            claims: RequestedClaims::default(),
+        };
         self.open_allowed(view, account, client, allowed, answered, request).await
     }
 }

@@ -2,8 +2,14 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use jsonwebtoken::Header;
+use jsonwebtoken::jwk::Jwk;
+use jsonwebtoken::{Algorithm, DecodingKey, Header};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
+
+/// The name of `EdDSA` with its curve (RFC 9864), which `jsonwebtoken` does not know.
+const ED25519: &str = "Ed25519";
 
 /// The members of private and symmetric keys (RFC 7518, section 6).
 const PRIVATE_MEMBERS: [&str; 8] = ["d", "p", "q", "dp", "dq", "qi", "oth", "k"];
@@ -11,11 +17,39 @@ const PRIVATE_MEMBERS: [&str; 8] = ["d", "p", "q", "dp", "dq", "qi", "oth", "k"]
 /// The header of a JWT. `None` if it has `crit`, because we support no extension (RFC 7515, section 4.1.11), or a private key
 /// (RFC 9449, section 4.3).
 pub(in crate::app) fn header(token: &str) -> Option<Header> {
-    header_members(token)?;
-    jsonwebtoken::decode_header(token).ok()
+    let mut members = header_members(token)?;
+    let algorithm = members.get_mut("alg")?;
+    if algorithm.as_str() != Some(ED25519) {
+        return jsonwebtoken::decode_header(token).ok();
+    }
+
+    *algorithm = Value::from("EdDSA");
+    serde_json::from_value(Value::Object(members)).ok()
 }
 
-/// The same as JSON, also with an algorithm that `jsonwebtoken` does not know.
+/// The algorithm that a header or a JWK names.
+pub(super) fn parse_algorithm(name: &str) -> Option<Algorithm> {
+    if name == ED25519 { Some(Algorithm::EdDSA) } else { name.parse().ok() }
+}
+
+/// The claims of a JWT, if the key has signed it with this algorithm. The caller checks the header and the claims.
+pub(in crate::app) fn verify<T: DeserializeOwned>(
+    token: &str,
+    key: &DecodingKey,
+    algorithm: Algorithm,
+) -> Option<T> {
+    crate::auth::keys::install_provider();
+    let (message, signature) = token.rsplit_once('.').filter(|_| token.split('.').count() == 3)?;
+    let is_signed = jsonwebtoken::crypto::verify(signature, message.as_bytes(), key, algorithm).ok()?;
+    if is_signed { read_unverified(token) } else { None }
+}
+
+/// The claims of a JWT, before anything is verified.
+pub(super) fn read_unverified<T: DeserializeOwned>(token: &str) -> Option<T> {
+    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?).ok()
+}
+
+/// The [`header`] as JSON, also with an algorithm that `jsonwebtoken` does not know.
 pub(in crate::app) fn header_members(token: &str) -> Option<Map<String, Value>> {
     let json = URL_SAFE_NO_PAD.decode(token.split('.').next()?).ok()?;
     let members: Map<String, Value> = serde_json::from_slice(&json).ok()?;
@@ -35,6 +69,21 @@ pub(super) fn is_type(typ: &str, subtype: &str) -> bool {
 /// Reads a JSON document of another party. Some servers put a BOM before it.
 pub(in crate::app) fn parse_json(bytes: &[u8]) -> Option<Value> {
     serde_json::from_slice(bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes)).ok()
+}
+
+/// The normalized keys of a JWKS. Any other text has none.
+pub(super) fn list_keys(jwks: &str) -> Vec<Value> {
+    let document = parse_json(jwks.as_bytes()).unwrap_or_default();
+    let mut keys = document.get("keys").and_then(Value::as_array).cloned().unwrap_or_default();
+    for key in &mut keys {
+        normalize_key(key);
+    }
+    keys
+}
+
+/// The key of a JWK, if its type is known.
+pub(super) fn parse_key(jwk: &Value) -> Option<DecodingKey> {
+    DecodingKey::from_jwk(&Jwk::deserialize(jwk).ok()?).ok()
 }
 
 /// Respells the numbers of a JWK as RFC 7518 requires: in base64url without padding, and those of RSA without leading zeros.

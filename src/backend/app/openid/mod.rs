@@ -11,6 +11,7 @@ pub mod assurance;
 pub mod authorize;
 pub mod claims;
 pub mod clients;
+pub mod demands;
 pub mod device;
 mod documents;
 mod dynamic_id;
@@ -24,6 +25,7 @@ pub(super) mod mapped;
 mod notices;
 mod optimistic;
 pub mod preview;
+pub mod profile;
 mod programs;
 pub mod proof;
 pub mod proxy;
@@ -33,6 +35,7 @@ pub mod realm;
 mod refresh_token;
 pub mod registration;
 pub mod request;
+mod requested_claims;
 mod seen;
 pub mod token;
 mod weak_secret;
@@ -68,6 +71,8 @@ pub(super) struct Memory {
     documents: documents::Documents,
     /// The key sets of clients that sign assertions. Separate, so that documents cannot take their room.
     key_sets: documents::Documents,
+    /// Those of self-registered clients, which anybody can name.
+    registered_key_sets: documents::Documents,
 }
 
 /// Access tokens whose signature was valid.

@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use conclave_cluster::state::View;
 use jsonwebtoken::jwk::ThumbprintHash;
-use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode};
+use jsonwebtoken::{Algorithm, DecodingKey};
 use serde::Deserialize;
 
 use super::jose::{self, milliseconds};
@@ -37,7 +37,7 @@ pub(super) struct VerifiedProof {
 }
 
 /// The signature algorithms of these keys.
-pub const PROVEN_WITH: [&str; 2] = ["ES256", "EdDSA"];
+pub const PROVEN_WITH: [&str; 4] = ["ES256", "EdDSA", "Ed25519", "PS256"];
 
 /// The maximum difference between the time of a proof and the time of the cluster, in both directions.
 const WITHIN_MS: u64 = 60_000;
@@ -47,8 +47,8 @@ const NONCE_MS: u64 = 300_000;
 
 const BAD_PROOF: OAuthError = OAuthError(
     "invalid_dpop_proof",
-    "The DPoP header must be a fresh proof for this method and URL, signed with ES256 or EdDSA by the public key \
-     in its header, without `crit`.",
+    "The DPoP header must be a fresh proof for this method and URL, signed with ES256, PS256 or EdDSA by the \
+     public key in its header, without `crit`.",
 );
 
 /// The error for a client that has no nonce yet, or whose nonce is too old.
@@ -160,17 +160,12 @@ fn is_nonce(key: &MintKey, account: AccountId, text: &str, now: Timestamp) -> bo
 
 /// The claims of a proof, and the thumbprint of the key that signed it.
 fn opened(proof: &str) -> Option<(Proof, String)> {
-    crate::auth::keys::install_provider();
     let header = jose::header(proof)?;
     let is_kind = header.typ.as_deref().is_some_and(|typ| jose::is_type(typ, "dpop+jwt"))
-        && matches!(header.alg, Algorithm::ES256 | Algorithm::EdDSA);
+        && matches!(header.alg, Algorithm::ES256 | Algorithm::PS256 | Algorithm::EdDSA);
     let key = header.jwk.filter(|_| is_kind)?;
-    let mut rules = Validation::new(header.alg);
-    rules.required_spec_claims.clear();
-    rules.validate_exp = false;
-    rules.validate_aud = false;
-    let decoded = decode::<Proof>(proof, &DecodingKey::from_jwk(&key).ok()?, &rules).ok()?;
-    Some((decoded.claims, key.thumbprint(ThumbprintHash::SHA256).ok()?))
+    let claims: Proof = jose::verify(proof, &DecodingKey::from_jwk(&key).ok()?, header.alg)?;
+    Some((claims, key.thumbprint(ThumbprintHash::SHA256).ok()?))
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::authorize::Code;
 use super::claims::unclaimed_email;
 use super::clients::KnownClient;
+use super::demands::Demands;
 use super::request::{AuthorizationRequest, Fault, ResponseMode, Return};
 use super::token::s256;
 use crate::app::tokens::opened;
@@ -209,6 +210,7 @@ impl App {
             key: None,
             login_hint: None,
             provider_hint: None,
+            demands: Demands::default(),
             subject: None,
             locales: None,
             wants_sign_in: false,

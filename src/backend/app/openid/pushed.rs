@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::authorize::REQUEST_LIFETIME_MS;
 use super::clients::ClientProof;
+use super::demands::Demands;
 use super::request::{AuthorizationRequest, Fault, OAuthError, Parameters, Refused};
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::{MintKey, NoRandomness};
@@ -27,6 +28,8 @@ struct Pushed {
     until: Timestamp,
     #[serde(deserialize_with = "sealed_value::appended")]
     provider_hint: Option<String>,
+    #[serde(deserialize_with = "sealed_value::appended")]
+    demands: Option<Demands>,
 }
 
 /// The `request_uri` of a request. It is valid for `lifetime` after the application has sent the request.
@@ -37,7 +40,8 @@ fn address(
     lifetime: Lifetime,
 ) -> Result<String, NoRandomness> {
     let until = authorization.asked_at.plus(lifetime);
-    let pushed = Pushed { provider_hint: authorization.provider_hint.clone(), authorization, until };
+    let demands = authorization.demands.unless_empty();
+    let pushed = Pushed { provider_hint: authorization.provider_hint.clone(), authorization, until, demands };
     let sealed = sealed_value::seal(key, Purpose::Pushed, account.as_str(), &pushed)?;
     Ok(format!("{URN}{sealed}"))
 }
@@ -46,8 +50,12 @@ fn address(
 fn opened(key: &MintKey, account: AccountId, uri: &str, now: Timestamp) -> Option<AuthorizationRequest> {
     let sealed = uri.strip_prefix(URN)?;
     let pushed = sealed_value::open::<Pushed>(key, Purpose::Pushed, account.as_str(), sealed).ok()?;
-    (now <= pushed.until)
-        .then_some(AuthorizationRequest { provider_hint: pushed.provider_hint, ..pushed.authorization })
+    let demands = pushed.demands.unwrap_or_default();
+    (now <= pushed.until).then_some(AuthorizationRequest {
+        provider_hint: pushed.provider_hint,
+        demands,
+        ..pushed.authorization
+    })
 }
 
 impl App {

@@ -11,13 +11,15 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use super::clients::KnownClient;
+use super::jose;
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::MintKey;
 use crate::auth::sealed_value::{self, Purpose};
-use crate::auth::token::CLIENT_SECRET_PREFIX;
-use crate::domain::openid::client::{self, Client, ClientId, ClientType, GrantType, REGISTERED};
+use crate::auth::token::{CLIENT_SECRET_PREFIX, is_same_secret};
+use crate::domain::openid::client::{self, Client, ClientId, ClientKeys, ClientType, GrantType, REGISTERED};
 use crate::domain::openid::prefix::Prefixes;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::settings;
@@ -32,12 +34,26 @@ pub struct Registration {
     pub redirect_uris: Vec<RedirectUri>,
     pub grants: Vec<GrantType>,
     pub is_public: bool,
+    #[serde(deserialize_with = "sealed_value::appended", skip_serializing_if = "Option::is_none")]
+    pub details: Option<RegistrationDetails>,
+}
+
+/// What the IDs of earlier releases lack.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RegistrationDetails {
+    /// With keys, the client has no secret.
+    pub keys: ClientKeys,
+    /// Whether it has registered `client_secret_post`. Both ways to send a secret work.
+    pub posts_secret: bool,
+    pub initiate_login_uri: Option<String>,
 }
 
 /// A client that has just registered itself.
 pub struct Registered {
     pub id: String,
     pub secret: Option<Secret<String>>,
+    /// The `registration_access_token`, which only reads the registration.
+    pub access_token: Secret<String>,
     /// The date of the registration.
     pub at: Timestamp,
 }
@@ -71,12 +87,37 @@ impl App {
         if id.len() > MAX_ID_BYTES {
             return Err(Rejection::invalid(
                 "redirect_uris",
-                "the client metadata is too large: use fewer or shorter redirect URIs",
+                "the client metadata is too large: use fewer or shorter redirect URIs, or `jwks_uri` instead of `jwks`",
             )
             .into());
         }
-        let secret = (!registration.is_public).then(|| secret_of(key, &id));
-        Ok(Registered { id, secret, at: self.ahead(view).date(self.now(view)) })
+        let has_keys = registration.details.as_ref().is_some_and(|details| details.keys != ClientKeys::None);
+        let secret = (!registration.is_public && !has_keys).then(|| secret_of(key, &id));
+        let access_token = access_token_of(key, &id);
+        Ok(Registered { id, secret, access_token, at: self.ahead(view).date(self.now(view)) })
+    }
+
+    /// The registration of an enabled client, for the holder of its `registration_access_token`.
+    pub fn read_registration(
+        &self,
+        view: &View,
+        account: AccountId,
+        name: &str,
+        token: &str,
+    ) -> Result<Option<Registration>, Failure> {
+        let (Some(sealed), Some(_)) =
+            (name.strip_prefix(REGISTERED), self.registered_client(view, account, name)?)
+        else {
+            return Ok(None);
+        };
+
+        let keys = self.openid_keys(view, account)?;
+        let is_right =
+            |key: &MintKey| is_same_secret(access_token_of(key, name).expose().as_bytes(), token.as_bytes());
+        let found = keys.registration().iter().find(|(_, key)| is_right(key));
+        Ok(found.and_then(|(_, key)| {
+            sealed_value::open(key, Purpose::Registration, account.as_str(), sealed).ok()
+        }))
     }
 
     /// The short id and the registration that is sealed in this id.
@@ -114,8 +155,12 @@ impl App {
             Err(Rejection::BadCredentials) => return Ok(None),
             Err(other) => return Err(other.into()),
         }
-        let Registration { name: label, redirect_uris, grants, is_public } = registration;
-        let row = Client { grants, ..self_made(id, label, redirect_uris, is_public) };
+        let Registration { name: label, redirect_uris, grants, is_public, details } = registration;
+        let row = Client {
+            grants,
+            keys: details.unwrap_or_default().keys,
+            ..self_made(id, label, redirect_uris, is_public)
+        };
         Ok(Some(KnownClient {
             name: name.to_owned(),
             row,
@@ -134,7 +179,7 @@ impl App {
         client: &KnownClient,
         secret: &Secret<String>,
     ) -> Result<bool, Failure> {
-        if !client.name.starts_with(REGISTERED) {
+        if !client.name.starts_with(REGISTERED) || client.row.keys != ClientKeys::None {
             return Ok(false);
         }
         let keys = self.openid_keys(view, account)?;
@@ -158,12 +203,32 @@ pub(super) fn self_made(
     Client { redirect_uris, asks_consent: true, ..Client::new(id, name, client_type, Timestamp(0)) }
 }
 
+/// The public signing keys of a JWKS, without certificates and other members that would not fit into an ID. `None` if it has none.
+pub fn compact_keys(jwks: &Value) -> Option<ClientKeys> {
+    let mut keys = jose::list_keys(&jwks.to_string());
+    keys.retain(|key| key.get("use").is_none_or(|purpose| purpose == "sig"));
+    for members in keys.iter_mut().filter_map(Value::as_object_mut) {
+        members.retain(|name, _| ["kty", "kid", "alg", "n", "e", "crv", "x", "y"].contains(&name.as_str()));
+    }
+
+    keys.retain(|key| jose::parse_key(key).is_some());
+    (!keys.is_empty()).then(|| ClientKeys::Inline(json!({"keys": keys}).to_string()))
+}
+
 fn secret_of(key: &MintKey, id: &str) -> Secret<String> {
+    Secret::new(format!("{CLIENT_SECRET_PREFIX}{}", derive(key, b"conclave client secret 1 ", id)))
+}
+
+fn access_token_of(key: &MintKey, id: &str) -> Secret<String> {
+    Secret::new(derive(key, b"conclave registration access token 1 ", id))
+}
+
+fn derive(key: &MintKey, purpose: &[u8], id: &str) -> String {
     let key = hmac::Key::new(hmac::HMAC_SHA256, key.expose());
     let mut context = hmac::Context::with_key(&key);
-    context.update(b"conclave client secret 1 ");
+    context.update(purpose);
     context.update(id.as_bytes());
-    Secret::new(format!("{CLIENT_SECRET_PREFIX}{}", URL_SAFE_NO_PAD.encode(context.sign())))
+    URL_SAFE_NO_PAD.encode(context.sign())
 }
 
 #[cfg(test)]
@@ -178,8 +243,10 @@ mod tests {
             redirect_uris: vec![RedirectUri::parse("https://a.example/cb").unwrap()],
             grants: vec![GrantType::AuthorizationCode, GrantType::DeviceCode],
             is_public: true,
+            details: None,
         };
         let bytes = postcard::to_stdvec(&registration).unwrap();
         assert_eq!(bytes, b"\x03App\x01\x14https://a.example/cb\x02\x00\x02\x01");
+        assert_eq!(postcard::from_bytes::<Registration>(&bytes).unwrap(), registration);
     }
 }

@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 use super::api_scope::{self, ScopeRequest};
 use super::assurance::Assurance;
 use super::clients::{KnownClient, with_always_scopes};
+use super::demands::{Demands, SPENT};
+use super::jose;
 use super::keycloak::list_optional_scopes;
 use super::pushed;
 use super::realm::is_realm_issuer;
@@ -106,6 +108,9 @@ pub struct AuthorizationRequest {
     /// The identity provider that replaces the sign-in form. The pages do not carry it, so a failure there leads to the form.
     #[serde(skip)]
     pub provider_hint: Option<String>,
+    /// Sealed after the request, because other sealed values have fields behind it.
+    #[serde(skip)]
+    pub demands: Demands,
 }
 
 /// Why a request is refused.
@@ -190,9 +195,11 @@ impl App {
                 && client.row.client_type != ClientType::Public;
             authorization.client_type = client.row.client_type;
             authorization.wants_consent |= client.always_needs_consent(&authorization.to.uri);
+            let is_spent = authorization.demands.is_spent(view, account, &client, self.now(view))?;
             return Ok(match authorization.unregistered(view, account, &client)? {
                 Some(fault) => Err(Refused::Page(fault)),
                 None if is_unsigned => Err(Refused::Application(authorization.to, UNSIGNED)),
+                None if is_spent => Err(Refused::Application(authorization.to, SPENT)),
                 None => Ok((authorization, client)),
             });
         }
@@ -204,7 +211,8 @@ impl App {
         if let Some(fault) = client.unregistered(&uri).filter(|_| !is_unread) {
             return Ok(Err(Refused::Page(fault)));
         }
-        let mode = response_mode(authorization.response_mode.as_deref());
+        let of_object = authorization.request.as_deref().and_then(mode_of_request_object);
+        let mode = of_object.or_else(|| response_mode(authorization.response_mode.as_deref()));
         let is_known_mode = mode.is_some();
         let is_trusted = !client.is_self_made();
         let to =
@@ -232,8 +240,11 @@ impl App {
             },
             None => (None, false),
         };
+        let demands =
+            Demands::read(view, account, &client, authorization.claims.as_deref(), &granted.scopes)?;
         match read_rest(authorization, &client, to.clone(), granted, subject, self.now(view)) {
             Ok(mut authorization) => {
+                authorization.demands = demands;
                 authorization.wants_sign_in |= is_unknown;
                 authorization.wants_consent |= client.always_needs_consent(&authorization.to.uri);
                 Ok(Ok((authorization, client)))
@@ -417,6 +428,12 @@ fn response_mode(text: Option<&str>) -> Option<ResponseMode> {
     }
 }
 
+/// A request object is rejected, but in the way in which its client expects the response.
+fn mode_of_request_object(token: &str) -> Option<ResponseMode> {
+    let object: serde_json::Value = jose::read_unverified(token)?;
+    response_mode(Some(object.get("response_mode")?.as_str()?))
+}
+
 fn read_rest(
     authorization: Parameters,
     client: &KnownClient,
@@ -498,6 +515,7 @@ fn read_rest(
         browser: None,
         asked_at: now,
         provider_hint: authorization.idp_hint.or(authorization.kc_idp_hint),
+        demands: Demands::default(),
     })
 }
 

@@ -16,7 +16,9 @@ use super::jwt_refresh::KeycloakResponse;
 use super::keycloak::{self, Keycloak};
 use super::lists::{Lists, MAX_ROLES_IN_TOKEN};
 use super::mapped::Subject;
+use super::profile::pack_session;
 use super::request::{SCOPES, are_foreign, are_known};
+use super::requested_claims::release;
 use super::{api_scope, claims};
 use crate::app::{App, Failure, status_lists};
 use crate::auth::claims::{Status, dated_id, made_at};
@@ -26,7 +28,9 @@ use crate::domain::openid::key::Algorithm;
 use crate::domain::openid::keycloak::mapper::ClaimPlace;
 use crate::domain::openid::mapping::Destination;
 use crate::domain::openid::session::{self as client_session, ClientSession};
-use crate::domain::openid::{api_access, client, idle, legacy_id, resource, settings};
+use crate::domain::openid::{
+    api_access, client, idle, legacy_id, profile, requested_claims, resource, settings,
+};
 use crate::domain::session::Session;
 use crate::domain::status_list::Issuer;
 use crate::domain::{
@@ -203,7 +207,10 @@ impl App {
         let keys = self.openid_keys(view, account)?;
         let unsigned = |_| Failure::Internal("a token could not be signed");
         let own_algorithm = given.client.row.algorithm;
-        let algorithm = algorithm_of(view, account, &draft.resources)?.unwrap_or(own_algorithm);
+        // An API may have RS256, which the profile forbids.
+        let is_fapi = profile::is_fapi(view, account, &given.client.row);
+        let algorithm =
+            algorithm_of(view, account, &draft.resources)?.filter(|_| !is_fapi).unwrap_or(own_algorithm);
         let typ = if draft.access.is_of_keycloak() { keycloak::HEADER_TYP } else { ACCESS_TOKEN_TYP };
         let signed = keys.signing(algorithm, at)?.sign(typ, &draft.access).map_err(unsigned)?;
         let id = if draft.has_id_token {
@@ -309,6 +316,10 @@ pub(super) fn id_claims(
     // A client with small ID tokens reads the other claims from `userinfo`.
     let scope = if client.row.has_small_id_tokens { "" } else { access.scope.as_str() };
     let mut told = claims::of(view, account, &client.row.id, &session.principal, scope)?;
+    if !client.row.has_small_id_tokens {
+        let names = requested_claims::of(view, account, session.id)?.id_token;
+        told.extend(release(view, account, client, &session.principal, &names)?);
+    }
     let of_token = json!({
         "iss": access.iss, "aud": client.name, "exp": access.exp, "iat": access.iat,
         "auth_time": access.auth_time, "amr": access.amr, "acr": access.acr,
@@ -323,6 +334,9 @@ pub(super) fn id_claims(
         if !client.row.has_small_id_tokens {
             keycloak.adjust_built_in(&mut told, ClaimPlace::IdToken);
         }
+    }
+    if profile::is_fapi(view, account, &client.row) {
+        pack_session(&client.row, access.jti, &mut told);
     }
     let mapped = subject.mapped(&client.row.id, Destination::IdToken, access)?;
     draft.omitted.extend(mapped.add_to_id_token(&mut told));

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{ServiceProvider, format_uri};
 use crate::app::App;
 use crate::app::openid::assurance::Assurance;
+use crate::app::openid::demands::Demands;
 use crate::app::openid::proxy::SCOPES;
 use crate::app::openid::request::{AuthorizationRequest, ResponseMode, Return};
 use crate::domain::Label;
@@ -146,6 +147,7 @@ impl App {
             key: None,
             login_hint: None,
             provider_hint: None,
+            demands: Demands::default(),
             subject: None,
             locales: None,
             wants_sign_in: false,

@@ -3,7 +3,7 @@
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use crate::applications::fields::{ALLOW_HTTP, AUTHENTICATION, CLIENT_SECRET, ID};
+use crate::applications::fields::{ALLOW_HTTP, AUTHENTICATION, CLIENT_SECRET, ID, JWKS, JWKS_URI, PROFILE};
 use crate::applications::{first_rule, proxy};
 use crate::controls::{Controls, Field, Rejected, Values};
 use crate::domain::level;
@@ -27,8 +27,8 @@ pub(in crate::applications) struct NewControls {
 impl HtmlSafe for NewControls {}
 
 /// The fields that most forms fold away.
-pub(in crate::applications) const RARE: [Field; 5] =
-    [ID, CLIENT_SECRET, ALLOW_HTTP, proxy::PUBLIC_PATHS, proxy::SESSION_SECONDS];
+pub(in crate::applications) const RARE: [Field; 8] =
+    [ID, CLIENT_SECRET, ALLOW_HTTP, PROFILE, JWKS_URI, JWKS, proxy::PUBLIC_PATHS, proxy::SESSION_SECONDS];
 
 impl NewControls {
     pub(in crate::applications) fn new(
@@ -40,9 +40,11 @@ impl NewControls {
     ) -> Result<Self, Problem> {
         let has_rules = level::of(page.view)? >= level::CLIENT_OPTIONS;
         let has_workloads = level::of(page.view)? >= level::WORKLOADS;
+        let has_profiles = level::of(page.view)? >= level::CLIENT_PROFILES;
         let offered = fields
             .iter()
             .filter(|field| has_rules || !first_rule::is_field(field))
+            .filter(|field| has_profiles || field.name != PROFILE.name)
             .filter(|field| has_workloads || field.name != AUTHENTICATION.name);
         let (more, main): (Vec<Field>, Vec<Field>) =
             offered.partition(|field| folded.iter().any(|one| one.name == field.name));

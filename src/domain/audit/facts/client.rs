@@ -12,6 +12,7 @@ use crate::openid::launcher::Launcher;
 use crate::openid::mapping::{Destination, Mapping, Source};
 use crate::openid::options::{Integration, Options, SharedGroups};
 use crate::openid::prefix::Prefixes;
+use crate::openid::profile::SecurityProfile;
 use crate::openid::proxy::Proxy;
 use crate::provisioning::Provisioning;
 use crate::saml::application::{Attribute, Binding, NameIdFormat, Saml, SignedPart};
@@ -154,6 +155,7 @@ fn of_options(options: &Options) -> Facts {
         has_legacy_subject,
         keycloak,
         keycloak_extras,
+        profile,
     } = options;
     let no_rule = Access { everyone: true, ..Access::default() };
     let shared_groups = match shared_groups {
@@ -181,6 +183,7 @@ fn of_options(options: &Options) -> Facts {
         .with_list("always_scopes", always_scopes)
         .with_optional("refresh_idle_seconds", refresh_idle.map(Lifetime::seconds))
         .with_flag("allow_http", *allows_http)
+        .with_optional("profile", profile.map(SecurityProfile::name))
         .with_optional("recipe", recipe.as_ref())
         .with_values("redirect_prefixes", redirect.iter().map(Value::public_url))
         .with_values("logout_prefixes", logout.iter().map(Value::public_url))

@@ -141,6 +141,7 @@ fn access_lines(text: &mut String) {
     variants_of("NameIdFormat", &saml::FORMATS, text);
     variants_of("SignedPart", &saml::PARTS, text);
     variants_of("SamlKeyOwner", &saml::owners(), text);
+    variants_of("SecurityProfile", &[crate::openid::profile::SecurityProfile::Fapi2], text);
     variants_of("SharedGroups", &access::shared_groups(), text);
     variants_of("LauncherSetting", &access::launcher_settings(), text);
     variants_of("LdapCommand", &ldap::commands(), text);

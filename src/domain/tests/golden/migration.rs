@@ -10,6 +10,7 @@ use crate::openid::keycloak::{ExtraSetting, KeycloakExtras, KeycloakFormat, Keyc
 use crate::openid::mapping::{Destination, Source};
 use crate::openid::options::ClientOption;
 use crate::openid::prefix::Prefixes;
+use crate::openid::profile::SecurityProfile;
 use crate::openid::redirect::RedirectUri;
 use crate::openid::secret::ClientSecretId;
 use crate::{RoleName, ServiceId};
@@ -106,6 +107,7 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::Keycloak(KeycloakSetting::ResolvesAudiences(true)),
         ClientOption::AllowsPreflights(true),
         ClientOption::KeycloakExtra(ExtraSetting::HasCompleteClaims(true)),
+        ClientOption::Profile(Some(SecurityProfile::Fapi2)),
     ]
 }
 

@@ -16,6 +16,7 @@ use crate::openid::logout::{Logout, Scope, Sweep, Target, TargetKey};
 use crate::openid::notice::NoticeKey;
 use crate::openid::optimistic::OptimisticProgram;
 use crate::openid::redirect::RedirectUri;
+use crate::openid::requested_claims::{RequestedClaims, SessionClaims};
 use crate::openid::resource::ResourceOwner;
 use crate::openid::secret::{ClientSecret, ClientSecretId, NewClientSecret, SecretTerms};
 use crate::openid::session::{ClientSession, Factor, Program, Redemption, SessionProof};
@@ -76,7 +77,17 @@ pub(super) fn commands() -> Vec<OpenIdCommand> {
             lifetime: Some(Lifetime(300)),
         },
     ];
-    [first_commands(), super::workloads::commands(), of_realms].concat()
+    let note_claims = OpenIdCommand::NoteClaims {
+        session: session(),
+        claims: stored_claims().claims,
+        lifetime: Lifetime(300),
+    };
+    [first_commands(), super::workloads::commands(), of_realms, vec![note_claims]].concat()
+}
+
+pub(super) fn stored_claims() -> SessionClaims {
+    let claims = RequestedClaims { id_token: vec![label()], userinfo: Vec::new() };
+    SessionClaims { claims, expires_at: super::samples::at() }
 }
 
 fn first_commands() -> Vec<OpenIdCommand> {

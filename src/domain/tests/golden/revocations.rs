@@ -59,6 +59,7 @@ fn write_table_of_clients() -> String {
             clients::Cause::FederatedCredentialDeleted => "A federated credential is deleted",
             clients::Cause::ClientDisabled => "The application is disabled",
             clients::Cause::ClientDeleted => "The application is deleted",
+            clients::Cause::ProfileSet => "The application gets the profile `fapi2`",
         };
         let cells = cause.shares().map(|share| match share {
             clients::Share::Keep => "",

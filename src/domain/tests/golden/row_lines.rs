@@ -131,6 +131,7 @@ pub(super) fn lines(text: &mut String) {
         REALM_SIGN_IN(b"key") = crate::openid::realm::RealmSignIn { expires_at: sample::at() };
         LOGOUT_DUE(b"key") = ();
         LOGOUT_SWEEP(b"scope") = openid::stored_sweep();
+        SESSION_CLAIMS(b"id") = openid::stored_claims();
         USED_ASSERTION(b"digest") = openid::stored_assertion();
         CLIENT_CUTOFF(b"id") = openid::stored_cutoff();
         OPENID_EXPIRY(b"key") = ();
@@ -175,6 +176,7 @@ pub(super) fn lines(text: &mut String) {
         SAML_SESSION(b"ids") = saml::stored_session();
         CLIENT_PROXY(b"id") = access::proxy();
         CLIENT_PREFLIGHTS(b"id") = ();
+        CLIENT_PROFILE(b"id") = crate::openid::profile::SecurityProfile::Fapi2;
         CLIENT_LDAP(b"id") = crate::ldap::Ldap { has_posix: true };
         APP_PASSWORD(b"ids") = ldap::app_password();
         POSIX_NUMBERING(b"") = ldap::numbering();

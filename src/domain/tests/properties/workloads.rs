@@ -12,11 +12,13 @@ use super::restores::{backup, execute, restore};
 use super::world::World;
 use crate::credential::clients::{Cause, Kind, Share};
 use crate::openid::OpenIdCommand;
-use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
+use crate::openid::client::{ClientId, ClientKeys, ClientSetting, ClientType, NewClient};
 use crate::openid::federated::{
     self, CredentialRef, FederatedCredentialId, IssuerKeys, NewFederatedCredential, Trust, Workload,
     WorkloadIssuer,
 };
+use crate::openid::options::ClientOption;
+use crate::openid::profile::SecurityProfile;
 use crate::openid::secret::{self as secrets, ClientSecretId, NewClientSecret};
 use crate::openid::session::Program;
 use crate::restore::{Renewal, RestoredRow, renew};
@@ -324,6 +326,13 @@ fn each_event_revokes_what_the_table_says() {
             Cause::FederatedCredentialDeleted => pipeline.make(Move::Delete((0, 0))),
             Cause::ClientDisabled => pipeline.make(Move::SetEnabled(0, false)),
             Cause::ClientDeleted => pipeline.make(Move::Recreate(0)),
+            Cause::ProfileSet => {
+                let settings = vec![
+                    ClientSetting::Keys(ClientKeys::Inline("{}".to_owned())),
+                    ClientSetting::Option(ClientOption::Profile(Some(SecurityProfile::Fapi2))),
+                ];
+                assert!(pipeline.run(OpenIdCommand::UpdateClient { client: client(0), settings }));
+            }
         }
 
         for (kind, share) in Kind::ALL.into_iter().zip(cause.shares()) {

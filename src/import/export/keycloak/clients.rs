@@ -80,7 +80,7 @@ fn is_restrictive(client: Body<'_>) -> bool {
 }
 
 fn convert(client: &Client, body: Body<'_>, has_rule: bool, losses: &mut Losses) -> Map<String, Value> {
-    for key in ["claims", "jwks", "saml", "proxy", "ldap"] {
+    for key in ["claims", "jwks", "saml", "proxy", "ldap", "profile"] {
         losses.keep_if(!body.has(key) || body.get(key).0.as_array().is_some_and(Vec::is_empty), key);
     }
     let logout_uris = list_uris(body, "logout", losses).join("##");

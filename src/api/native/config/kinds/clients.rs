@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
+use crate::app::openid::profile::check_profile_keys;
 use crate::app::saml::check_encryption;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
@@ -15,7 +16,7 @@ use crate::domain::openid::client::{self, Client, ClientId, ClientType, NewClien
 use crate::domain::openid::keycloak::KeycloakFormat;
 use crate::domain::openid::options::{self, Options};
 use crate::domain::openid::proxy::Proxy;
-use crate::domain::openid::{OpenIdCommand, pattern};
+use crate::domain::openid::{OpenIdCommand, pattern, profile};
 use crate::domain::saml::application::Saml;
 use crate::domain::{Action, GroupId, Label, Principal, Rejection, UserId, service};
 use crate::http::json::set;
@@ -123,6 +124,17 @@ impl Kind for Clients {
         pattern::check_settings(&settings, stored.as_ref())?;
         check_encryption(scope.rows, scope.account, &id, &settings)?;
         let hashes = client_secret.map(ClientSecrets::hashes).transpose()?;
+        let has_profile = profile::is_set_by(&settings);
+        if has_profile {
+            check_profile_keys(scope.rows, scope.account, &id, &settings)?;
+            // A credential that is stored already would cause no command that could be rejected.
+            if hashes.is_some() {
+                return Err(profile::reject_credential("client_secret").into());
+            }
+            if federated_credentials.as_ref().is_some_and(|listed| !listed.is_empty()) {
+                return Err(profile::reject_credential("federated_credentials").into());
+            }
+        }
         let is_own =
             stored.as_ref().and_then(|stored| stored.acts_as).map(Principal::Service) == Some(scope.caller);
         let trusts = federated::replace(scope, &id, federated_credentials.unwrap_or_default(), is_own)?;
@@ -148,7 +160,9 @@ impl Kind for Clients {
             }
             let replacement = secrets::replace(scope, &stored.id, hashes)?;
             steps.warnings.extend(secrets::warning(&replacement));
-            [update(scope, &stored, &new)?, replacement, trusts.commands].concat()
+            // The profile revokes them itself.
+            let of_trusts = if has_profile { Vec::new() } else { trusts.commands };
+            [update(scope, &stored, &new)?, replacement, of_trusts].concat()
         } else {
             let has_other_proof = !trusts.commands.is_empty()
                 || ["jwks", "jwks_uri", "saml", "proxy"].iter().any(|field| fields.contains_key(*field));
@@ -189,7 +203,10 @@ impl Kind for Clients {
         let service = service.map(|_| "will get no more tokens for its service account");
         let keys =
             change.new_value("saml").filter(|saml| saml.is_null()).map(|_| "its SAML keys will be deleted");
-        Ok([access, service, keys]
+        let credentials = change.new_value("profile").filter(|name| !name.is_null());
+        let credentials =
+            credentials.map(|_| "its secrets, federated credentials and sessions will be revoked");
+        Ok([access, service, keys, credentials]
             .into_iter()
             .flatten()
             .map(str::to_owned)

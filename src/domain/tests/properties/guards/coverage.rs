@@ -14,7 +14,10 @@ use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
 const REASONS: [(&str, &[&str]); 8] = [
-    ("It chooses the `iss` of tokens, which no guard reads.", &["OpenId SetRealm", "OpenId NoteRealmSignIn"]),
+    (
+        "It chooses the `iss` or other claims of tokens, which no guard reads.",
+        &["OpenId SetRealm", "OpenId NoteRealmSignIn", "OpenId NoteClaims"],
+    ),
     (
         "It runs `CreateProvider` or `UpdateProvider`, and stores settings that no rule reads.",
         &["Federation CreateProviderWithOptions", "Federation UpdateProviderWithOptions"],
