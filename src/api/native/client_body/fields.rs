@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::choices::{
     AlgorithmRequest, AudienceRequest, ClaimsRequest, ConsentRequest, GrantRequest, GroupsClaimRequest,
-    PkceRequest, ReuseRequest, TypeRequest,
+    PkceRequest, ReuseRequest, SecurityProfileRequest, TypeRequest,
 };
 use super::declare::{Bounds, Context, Member, Shape, client_fields};
 use super::values::{
@@ -30,7 +30,8 @@ const MAX_REFRESH_SECS: u64 = 366 * 24 * 3_600;
 client_fields! {
     /// A new OIDC client.
     struct ClientRequest {
-        /// The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one.
+        /// The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one. To block a dynamic client,
+        /// create a disabled public client with its ID.
         pub(in crate::native) id: Option<ClientIdText>,
         /// The name that users see when they sign in: 1 to 200 characters.
         name: Title,
@@ -83,7 +84,8 @@ client_fields! {
         /// The allowed post-logout redirect URIs: at most 50.
         #[serde(alias = "post_logout_redirect_uris")]
         logout_uris, Bounds::list(Shape::Uri), uris => ClientSetting::LogoutUris;
-        /// Permissions that the client may request as scopes. A token gets those that its user holds.
+        /// Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
+        /// requests no tokens itself: those that dynamic clients may request for it.
         scopes, Bounds::list(Shape::Permission), scopes => ClientSetting::Scopes;
         /// The scopes of a request that names none. Default: `openid`.
         default_scopes, Bounds::list(Shape::Permission), scopes => ClientSetting::DefaultScopes;
@@ -158,6 +160,10 @@ client_fields! {
         /// requires the same as `claims`.
         subject: SubjectClaim, Bounds::NONE, unchanged
             => |subject| ClientSetting::Option(ClientOption::LegacySubject(subject == Some(SubjectClaim::LegacyId)));
+        /// `fapi2` enforces the FAPI 2.0 Security Profile, and rejects settings that contradict it. It requires `jwks` or
+        /// `jwks_uri`. Setting it revokes the client's secrets, federated credentials and sessions. Default: none.
+        profile: SecurityProfileRequest, Bounds::NONE, unchanged
+            => |profile: Option<SecurityProfileRequest>| ClientSetting::Option(ClientOption::Profile(profile.map(Into::into)));
         /// The `https` URL of the client's JWKS, instead of `jwks`.
         jwks_uri: String;
         /// Who may use the application. Without it, every user may.

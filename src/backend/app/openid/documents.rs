@@ -342,17 +342,38 @@ impl App {
     }
 
     /// The key set at that address, if it need not be fetched.
-    pub(super) fn cached_keys_at(&self, account: AccountId, url: &str) -> Option<String> {
-        self.openid.key_sets.get(&(account, url.to_owned()))
+    pub(super) fn cached_keys_at(
+        &self,
+        account: AccountId,
+        client: &KnownClient,
+        url: &str,
+    ) -> Option<String> {
+        self.key_sets_of(client).get(&(account, url.to_owned()))
     }
 
-    /// Reads the key set at an address that an administrator has entered, but at most once a minute.
-    pub(super) async fn fetch_keys_at(&self, account: AccountId, url: &str) -> Option<String> {
-        let (sets, place) = (&self.openid.key_sets, (account, url.to_owned()));
+    fn key_sets_of(&self, client: &KnownClient) -> &Documents {
+        if client.is_self_made() { &self.openid.registered_key_sets } else { &self.openid.key_sets }
+    }
+
+    /// Reads the key set of a client, but at most once a minute.
+    pub(super) async fn fetch_keys_at(
+        &self,
+        account: AccountId,
+        client: &KnownClient,
+        url: &str,
+    ) -> Option<String> {
+        let sets = self.key_sets_of(client);
+        let place = (account, url.to_owned());
+        let (by, max_bytes) = if client.is_self_made() {
+            (NamedBy::Stranger, MAX_DOCUMENT_BYTES)
+        } else {
+            (NamedBy::Administrator, MAX_KEY_BYTES)
+        };
+
         if !sets.may_ask(&place) {
             return sets.awaited(&place).await;
         }
-        let why = match self.outbound.get(account, url, NamedBy::Administrator, MAX_KEY_BYTES).await {
+        let why = match self.outbound.get(account, url, by, max_bytes).await {
             Ok(answer) if answer.status == 200 => self
                 .reserve_text(account, &answer)
                 .map(|text| sets.keep(place.clone(), text, answer.max_age))
@@ -369,12 +390,12 @@ impl App {
 }
 
 /// The id, in rows, of the client with that address.
-fn stored_id(address: &str) -> Option<ClientId> {
+pub(super) fn stored_id(address: &str) -> Option<ClientId> {
     ClientId::of_document(&URL_SAFE_NO_PAD.encode(digest::digest(&digest::SHA256, address.as_bytes())))
 }
 
 /// The host of an address that can be a client id: `https`, with a path, and without parts that two programs read differently.
-fn host_of(id: &str) -> Option<&str> {
+pub(super) fn host_of(id: &str) -> Option<&str> {
     let (host, path) = id.strip_prefix("https://")?.split_once('/')?;
     let is_plain = !path.is_empty() && !id.contains('?') && id.len() <= 500 && RedirectUri::parse(id).is_ok();
     let host = host.split(':').next()?;
