@@ -28,6 +28,9 @@ EMAIL = "root@dev.conclave.internal"
 HAPROXY = """
 global
   maxconn 1000
+  # As FAPI 2.0 requires.
+  ssl-default-bind-options ssl-min-ver TLSv1.2
+  ssl-default-bind-ciphers ECDHE-RSA-AES128-GCM-SHA256:ECDHE-RSA-AES256-GCM-SHA384
 defaults
   mode http
   timeout connect 5s

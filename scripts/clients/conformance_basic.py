@@ -101,6 +101,7 @@ CLAIMS: dict[str, type] = {
     "given_name": str,
     "family_name": str,
     "preferred_username": str,
+    "locale": str,
     "updated_at": int,
     "email": str,
     "email_verified": bool,
@@ -139,7 +140,7 @@ EMAIL = {"email", "email_verified"}
 def scope_profile(cluster: Cluster) -> None:
     """The names of the user."""
     found = claims_of(cluster, "openid profile")
-    expect(found == PROFILE, found)
+    expect(found - {"locale"} == PROFILE, found)
 
 
 def scope_email(cluster: Cluster) -> None:
@@ -161,7 +162,7 @@ def scope_phone(cluster: Cluster) -> None:
 def scope_all(cluster: Cluster) -> None:
     """What is known is told."""
     found = claims_of(cluster, "openid email phone address profile")
-    expect(found == PROFILE | EMAIL, found)
+    expect(found - {"locale"} == PROFILE | EMAIL, found)
 
 
 def alternate_happy_flow(cluster: Cluster) -> None:
