@@ -191,6 +191,10 @@ pub const CLIENT_PROFILES: u32 = 8;
 pub const REQUESTED_CLAIMS: u32 = 8;
 /// A refresh token that was replaced a moment ago never ends its session.
 pub const PARALLEL_REFRESHES: u32 = 8;
+/// A change that offers the scopes of a client to dynamic clients requires step-up authentication.
+pub const OFFERED_SCOPES: u32 = 8;
+/// A client can register itself with keys.
+pub const REGISTERED_KEYS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -364,3 +364,34 @@ async fn each_type_has_few_tabs_and_its_rare_settings_under_advanced() {
     let sections = "Flows, Tokens, Scopes and APIs, Conclave API, Client keys, Compatibility, LDAP";
     assert_eq!(links(&page, "Advanced"), sections);
 }
+
+#[tokio::test]
+async fn the_profile_requires_keys_and_revokes_the_secret_for_good() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let body = json!({"id": "orders", "name": "Orders", "redirect_uris": [CALLBACK]});
+    let secret = account.send(&world, 0, "POST", "/clients", body).await.is(201).text("client_secret");
+    let jwks = json!({"keys": [support::proofs::Key::new().jwk]}).to_string();
+
+    let form = form_of(&mut ada, "orders", "keys").await.with(&[("profile", "fapi2")]);
+    form.submit(&mut ada).await.answers(422, "is required");
+    assert!(is_known(&world, &account, "orders", &secret).await);
+
+    let saved = form.with(&[("jwks", &jwks)]).submit(&mut ada).await.says("were revoked");
+    assert!(!saved.text.contains("/orders/restore"));
+    assert_eq!(stored(&world, &account, "orders").await["profile"], "fapi2");
+    form_of(&mut ada, "orders", "keys").await.submit(&mut ada).await.says("no changes");
+
+    form_of(&mut ada, "orders", "keys")
+        .await
+        .with(&[("profile", "")])
+        .submit(&mut ada)
+        .await
+        .says("was saved");
+    assert_eq!(stored(&world, &account, "orders").await["profile"], Value::Null);
+    assert!(!is_known(&world, &account, "orders", &secret).await);
+
+    let typed = [("name", "Bank"), ("redirect_uris", CALLBACK), ("profile", "fapi2"), ("jwks", &jwks)];
+    create(&mut ada, "web", &typed).await.says("authenticates with its keys");
+}

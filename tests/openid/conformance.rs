@@ -1,17 +1,23 @@
 //! What the OpenID Foundation's plans demand of all clients: errors, single claims, and dynamic registration.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
 use support::browser::{Browser, hidden};
 use support::client::Reply;
-use support::harness::{Account, OPENID_BASE, PASSWORD, World, unique};
+use support::harness::{Account, OPENID_BASE, Own, PASSWORD, World, unique};
 use support::openid::{Application, CALLBACK, account_with, code_in};
 use support::proofs::Key;
 use support::tokens::claims;
+use tokio::net::TcpListener;
 
 use crate::fapi::SigningClient;
 use crate::pages::filled;
+use crate::providers::set_base;
+use crate::strictness::registered;
 
 /// An application, and a browser in which Ann is signed in.
 async fn sign_in_ann(world: &World) -> (Account, Application, Browser) {
@@ -186,5 +192,34 @@ async fn a_client_reads_only_its_own_registration() {
     world.get(2, &path).await.is(401);
     for token in [other.text("registration_access_token"), made.text("client_secret")] {
         world.get(2, &path).by(&token).await.is(401);
+    }
+}
+
+#[tokio::test]
+async fn only_the_jwks_uri_of_an_administrator_reaches_an_internal_host() {
+    let cluster = Own::start(3, "outbound_allow = ['127.0.0.1']\n").await;
+    set_base(&cluster.nodes[0], OPENID_BASE).await;
+    let account = Account::open(&cluster).await;
+
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("https://{}/keys", listener.local_addr().unwrap());
+    let connections = Arc::new(AtomicUsize::new(0));
+    let counter = Arc::clone(&connections);
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            counter.fetch_add(1, Ordering::SeqCst);
+            drop(stream);
+        }
+    });
+
+    let vetted = Application::of(&cluster, &account, json!({"jwks_uri": url})).await;
+    account.send(&cluster, 0, "PATCH", "/openid", json!({"registration": "open"})).await.is(200);
+    let metadata = json!({"redirect_uris": [CALLBACK], "token_endpoint_auth_method": "private_key_jwt", "jwks_uri": url});
+    let stranger = registered(&vetted, &metadata).await;
+
+    // In this order, because the stranger must not use up the URL's one request of this minute.
+    for (application, is_fetched) in [(stranger, false), (vetted, true)] {
+        SigningClient::new(application, Key::new()).redeem(0, "none").await.is(401);
+        assert_eq!(connections.load(Ordering::SeqCst) > 0, is_fetched);
     }
 }

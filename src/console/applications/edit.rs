@@ -15,7 +15,7 @@ use crate::app::permit::ReadClients;
 use crate::app::{Done, Failure};
 use crate::controls::{Field, ON, Rejected, Values};
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting};
-use crate::domain::openid::{OpenIdCommand, access, pattern};
+use crate::domain::openid::{OpenIdCommand, access, pattern, profile};
 use crate::domain::{Action, Noun, Rejection, Reply, Resource, Stored};
 use crate::forms::{Change, undo_of};
 use crate::frame::Section;
@@ -151,6 +151,17 @@ pub(super) fn done(page: &Page<'_>, client: &ClientId, tab: Tab, saved: &Done, e
     if saved.reply == Reply::Changed(false) {
         return page.done(&back, "There were no changes to save.", None);
     }
+    // No undo brings back what the profile has revoked.
+    if profile::of(earlier, page.account, client)?.is_none()
+        && profile::of(&saved.view, page.account, client)?.is_some()
+    {
+        return page.done(
+            &back,
+            "The application was saved. Its secrets, federated credentials and sessions were revoked.",
+            None,
+        );
+    }
+
     let mut undo = undo_of(saved, format!("{here}/restore"));
     undo.fields.push(("tab".to_owned(), tab.name().to_owned()));
     // The change is saved, even if it cannot be undone.

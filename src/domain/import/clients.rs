@@ -15,6 +15,7 @@ use crate::openid::imported::{self, ImportMark, ImportedClient};
 use crate::openid::keycloak::subject;
 use crate::openid::mapping::Source;
 use crate::openid::options::{self, ClientOption, Options};
+use crate::openid::resource::starts_offer;
 use crate::openid::secret::{self, NewClientSecret};
 use crate::rows::tables;
 use crate::saml::application::{self as saml, Saml, SamlSetting};
@@ -285,7 +286,15 @@ impl Step<'_> {
             if service::find(self.context.rows, self.context.account, id)?
                 .is_some_and(|row| row.value.is_active)
             {
-                let detach = change_setting(&here.id, ClientSetting::ActsAs(None));
+                let options = options::of(self.context.rows, self.context.account, &here.id)?;
+                let mut settings = vec![ClientSetting::ActsAs(None)];
+                // A revocation must not give dynamic clients anything.
+                if starts_offer(here, &options, &settings) {
+                    settings.push(ClientSetting::Scopes(Vec::new()));
+                }
+
+                let detach =
+                    Action::OpenId(OpenIdCommand::UpdateClient { client: here.id.clone(), settings });
                 if self.follow(login, Lost::ServiceAccount, prunes, &detach)? {
                     known.service = None;
                 }

@@ -417,7 +417,7 @@ impl Client {
         }
     }
 
-    fn set(&mut self, setting: &ClientSetting) {
+    pub(super) fn set(&mut self, setting: &ClientSetting) {
         match setting.clone() {
             ClientSetting::Name(name) => self.name = name,
             ClientSetting::RedirectUris(uris) => self.redirect_uris = uris,

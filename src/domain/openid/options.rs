@@ -159,7 +159,7 @@ impl Options {
     }
 
     /// The field of a protocol beside OpenID Connect that the client uses, if any.
-    fn other_protocol(&self) -> Option<&'static str> {
+    pub(super) fn other_protocol(&self) -> Option<&'static str> {
         let protocols =
             [("saml", self.saml.is_some()), ("proxy", self.proxy.is_some()), ("ldap", self.ldap.is_some())];
         protocols.into_iter().find_map(|(field, is_used)| is_used.then_some(field))

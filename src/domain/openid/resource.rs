@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::client::{self, Client, ClientId, GrantType};
-use super::{api_access, prefix, proxy};
+use super::client::{self, Client, ClientId, ClientSetting, GrantType};
+use super::options::{self, Options};
 use crate::authority::permission;
 use crate::rows::{self, tables};
 use crate::{AccountId, Context, Label, Permission, Read, Rejection};
@@ -56,22 +56,34 @@ pub fn offered_scopes(
     resources: &[Label],
 ) -> Result<Vec<Permission>, Rejection> {
     let mut scopes = list_common_scopes(rows, account, resources, |api| {
-        Ok(if is_only_api(rows, account, &api)? { api.scopes } else { Vec::new() })
+        let is_offered = !api.scopes.is_empty() && has_offer(&api, &options::of(rows, account, &api.id)?);
+        Ok(if is_offered { api.scopes } else { Vec::new() })
     })?;
     scopes.retain(|scope| !permission::is_administrative(scope.as_str()) && !scope.as_str().ends_with('*'));
     Ok(scopes)
 }
 
-/// Whether the client requests no tokens itself. Otherwise its `scopes` are meant for those, and offer nothing to other clients.
-fn is_only_api(rows: &dyn Read, account: AccountId, client: &Client) -> Result<bool, Rejection> {
-    Ok(client.redirect_uris.is_empty()
+/// Whether these settings turn the `scopes` of a client into an offer to dynamic clients.
+pub(crate) fn starts_offer(client: &Client, options: &Options, settings: &[ClientSetting]) -> bool {
+    let mut after = client.clone();
+    for setting in settings {
+        after.set(setting);
+    }
+    !has_offer(client, options) && has_offer(&after, &options.with(settings))
+}
+
+/// Whether the client has `scopes`, and is only an API. Otherwise they are meant for its own tokens.
+fn has_offer(client: &Client, options: &Options) -> bool {
+    !client.scopes.is_empty()
+        && !client.resources.is_empty()
+        && client.redirect_uris.is_empty()
         && client.exchanges_for.is_empty()
         && client.acts_as.is_none()
         && !client.grants.contains(&GrantType::DeviceCode)
-        && prefix::of(rows, account, &client.id)?.redirect.is_empty()
-        && proxy::of(rows, account, &client.id)?.is_none()
+        && options.prefixes.redirect.is_empty()
+        && options.other_protocol().is_none()
         // A review of credentials can remove the redirect URIs of such a client.
-        && api_access::of(rows, account, &client.id)?.is_none())
+        && options.api_access.is_none()
 }
 
 /// The scopes that each of these resources has in one of its enabled clients.

@@ -493,9 +493,16 @@ pub(super) fn refresh_with_key(
     succession: &Succession,
     key: &Label,
 ) -> Result<Reply, Rejection> {
+    // With a replaced token, a thief could lock out the holder of the current one, and no reuse would ever show.
+    let may_bind = context.level < level::PARALLEL_REFRESHES
+        || session::find_by_refresh(context.rows, context.account, &succession.presented, context.at).is_ok();
+
     let reply = session::succeed(context, succession)?;
     if let Reply::SessionOpened { session: id, .. } = reply {
         let mut own = find(context.rows, context.account, id)?.ok_or(Rejection::BadRefreshToken)?;
+        if own.key.is_none() && !may_bind {
+            return Ok(reply);
+        }
         if own.key.get_or_insert_with(|| key.clone()) != key {
             return Err(Rejection::BadRefreshToken);
         }

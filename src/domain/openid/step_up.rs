@@ -1,7 +1,7 @@
 //! Decides which changes of a client require step-up authentication.
 
 use super::client::{self, Client, ClientId, ClientSetting};
-use super::options;
+use super::{options, resource};
 use crate::{Context, Rejection, level};
 
 /// Whether any of the settings changes the client so that it can get more than before.
@@ -15,6 +15,12 @@ pub(super) fn is_needed(
         return Ok(true);
     }
     let found = client::find(context.rows, context.account, client)?;
+    if context.level >= level::OFFERED_SCOPES
+        && found.as_ref().is_some_and(|row| resource::starts_offer(&row.value, &before, settings))
+    {
+        return Ok(true);
+    }
+
     let counts = |client: &Client, setting: &ClientSetting| {
         widens(client, setting)
             || (context.level >= level::STEP_UP && loosens(client, setting))
@@ -143,6 +149,35 @@ mod tests {
             assert!(loosens(&strict, &setting) && !loosens(&loose, &setting), "{setting:?}");
         }
         assert!(!loosens(&loose, &ClientSetting::AsksConsent(true)));
+    }
+
+    #[test]
+    fn a_client_that_becomes_only_an_api_starts_to_offer_its_scopes() {
+        let id = ClientId::parse("orders").unwrap();
+        let api = Client {
+            resources: vec![Label::parse("https://api.example.com").unwrap()],
+            scopes: vec![Permission::parse("orders:read").unwrap()],
+            ..Client::new(id, Label::parse("Orders").unwrap(), ClientType::Confidential, Timestamp(1))
+        };
+        let uri = RedirectUri::parse("https://app.example.com/").unwrap();
+        let service = ServiceId::new(uuid::Uuid::from_u128(1));
+        let usual = options::Options::default();
+
+        for (addition, removal) in [
+            (ClientSetting::RedirectUris(vec![uri]), ClientSetting::RedirectUris(Vec::new())),
+            (ClientSetting::ActsAs(Some(service)), ClientSetting::ActsAs(None)),
+            (ClientSetting::ExchangesFor(api.resources.clone()), ClientSetting::ExchangesFor(Vec::new())),
+            (ClientSetting::Grants(vec![client::GrantType::DeviceCode]), ClientSetting::Grants(Vec::new())),
+        ] {
+            let mut client = api.clone();
+            client.set(&addition);
+            let mut settings = vec![removal];
+            assert!(resource::starts_offer(&client, &usual, &settings), "{addition:?}");
+            assert!(!resource::starts_offer(&api, &usual, &settings), "{addition:?}");
+
+            settings.push(ClientSetting::Scopes(Vec::new()));
+            assert!(!resource::starts_offer(&client, &usual, &settings), "{addition:?}");
+        }
     }
 
     #[test]

@@ -335,6 +335,15 @@ impl Sides<'_> {
         })?;
         self.list_lost_provisioning(left_out)?;
         self.list_removed_factors(left_out)?;
+        self.each(&tables::CLIENT_PROFILE, self.before, |key, _| {
+            if let Some(row) = tables::OPENID_CLIENT.get(after, account, key)?
+                && !tables::CLIENT_PROFILE.has(after, account, key)
+            {
+                let item = Item::new("application_profile", &row.value.id, row.value.name.as_str());
+                left_out.add(item.with("FAPI 2.0 is no longer enforced; set `profile` again"));
+            }
+            Ok(())
+        })?;
         self.each(&tables::OPENID_CLIENT, self.before, |key, known| {
             if tables::OPENID_CLIENT.get(after, account, key)?.is_some_and(|row| row.value.keys != known.keys)
             {

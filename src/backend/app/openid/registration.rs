@@ -23,7 +23,7 @@ use crate::domain::openid::client::{self, Client, ClientId, ClientKeys, ClientTy
 use crate::domain::openid::prefix::Prefixes;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::settings;
-use crate::domain::{AccountId, Label, Rejection, Timestamp};
+use crate::domain::{AccountId, Label, Rejection, Timestamp, level};
 use crate::leader::Gate;
 use crate::secret::Secret;
 
@@ -80,6 +80,14 @@ impl App {
             )
             .into());
         }
+
+        let has_keys = registration.details.as_ref().is_some_and(|details| details.keys != ClientKeys::None);
+        // Nodes of an earlier release would not see the keys, and reject the client.
+        if has_keys && level::of(view)? < level::REGISTERED_KEYS {
+            let rule = "`private_key_jwt` requires that all nodes are upgraded";
+            return Err(Rejection::invalid("token_endpoint_auth_method", rule).into());
+        }
+
         let keys = self.openid_keys(view, account)?;
         let (_, key) = keys.registration().last().ok_or(Failure::NotReady)?;
         let sealed = sealed_value::seal(key, Purpose::Registration, account.as_str(), registration)?;
@@ -91,7 +99,6 @@ impl App {
             )
             .into());
         }
-        let has_keys = registration.details.as_ref().is_some_and(|details| details.keys != ClientKeys::None);
         let secret = (!registration.is_public && !has_keys).then(|| secret_of(key, &id));
         let access_token = access_token_of(key, &id);
         Ok(Registered { id, secret, access_token, at: self.ahead(view).date(self.now(view)) })

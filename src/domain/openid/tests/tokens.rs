@@ -73,6 +73,21 @@ fn the_first_key_in_the_log_binds_a_refresh_token() {
 }
 
 #[test]
+fn a_replaced_refresh_token_binds_no_key() {
+    let mut world = World::new(Vec::new());
+    world.sign_in(2, 1);
+    world.redeem(&world.code(10, 1, &["openid"])).unwrap();
+    let succession = Succession { presented: token(10), next: hash(20) };
+
+    for (presented, next) in [(10, 20), (20, 30)] {
+        assert!(is_opened(&world.refresh(0, presented, next)));
+        let late = OpenIdCommand::RefreshWithKey { succession, key: Label::parse("thief").unwrap() };
+        assert!(is_opened(&world.system(late)));
+        assert_eq!(session::find(&world.rows, account(), session(10)).unwrap().unwrap().key, None);
+    }
+}
+
+#[test]
 fn only_a_client_with_group_names_requires_the_new_level() {
     for (claim, is_old) in [(GroupsClaim::Roles, true), (GroupsClaim::Groups, false)] {
         let settings = vec![ClientSetting::GroupsClaim(claim)];

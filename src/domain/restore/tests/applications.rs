@@ -164,3 +164,40 @@ fn a_restore_releases_no_subject_and_no_name_id() {
     let is_own = |user| subject::is_own(&merged, id, user, &Source::Login, "ann").unwrap();
     assert_eq!([ann, bob].map(is_own), [true, false]);
 }
+
+#[test]
+fn a_restore_reports_a_lost_profile_and_brings_back_no_secret() {
+    use crate::openid::profile::{self, SecurityProfile};
+    use crate::openid::secret::{ClientSecret, ClientSecretId};
+
+    let id = account(1);
+    let mut lax = rows_of(id, Owner::KeyHolder);
+    put_client(&mut lax, id, "orders", "", true);
+
+    let mut strict = lax.clone();
+    let mut client = tables::OPENID_CLIENT.get(&strict, id, b"orders").unwrap().unwrap().value;
+    client.is_key_bound = true;
+    tables::OPENID_CLIENT.put(&mut strict, id, b"orders", &client).unwrap();
+    tables::CLIENT_PROFILE.put(&mut strict, id, b"orders", &SecurityProfile::Fapi2).unwrap();
+
+    let secret = ClientSecret {
+        id: ClientSecretId(uuid::Uuid::nil()),
+        hash: SecretHash::new([1; 32]),
+        created_at: AT,
+        label: None,
+        expires_at: None,
+    };
+    let key = [b"orders\0".as_slice(), secret.id.0.as_bytes()].concat();
+    tables::CLIENT_SECRET.put(&mut lax, id, &key, &secret).unwrap();
+
+    for (now, saved, has_profile) in [(&lax, &strict, true), (&strict, &lax, false)] {
+        let backup = backup_of(saved.clone());
+        let merged = Merge { now, at: AT, account: id, backup: &backup }.merged().unwrap();
+        let restored = tables::OPENID_CLIENT.get(&merged, id, b"orders").unwrap().unwrap().value;
+        assert_eq!(profile::is_fapi(&merged, id, &restored), has_profile);
+        assert!(!tables::CLIENT_SECRET.has(&merged, id, &key));
+
+        let left_out = crate::restore::report::compare(now, &merged, &backup, id, AT).unwrap().left_out;
+        assert_eq!(left_out.items.iter().any(|item| item.kind == "application_profile"), !has_profile);
+    }
+}
