@@ -55,6 +55,16 @@ from_conda() {
 # use_conda COMMAND PACKAGE=VERSION: the same, unless the command exists.
 use_conda() { command -v "$1" > /dev/null || from_conda "$2"; }
 
+use_node() { node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2> /dev/null || from_conda nodejs=20; }
+
+# install_npm_project DIRECTORY: sets $npm_project to a copy with its locked packages, so that suites can run side by side.
+install_npm_project() {
+  use_node
+  npm_project=$(mktemp -d -p "$work")
+  tar -c -C "$here/$1" --exclude node_modules --exclude dist --exclude '*.tgz' . | tar -x -C "$npm_project"
+  (cd "$npm_project" && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel error >&2)
+}
+
 # Sets $bin and $BIN to the binary under test. Unless BIN names one, cargo brings the development build up to date.
 use_binary() {
   [ -n "${BIN:-}" ] || BIN=$("$here/tests/run" --binary)

@@ -12,7 +12,7 @@
 #   COMPRESSION=1..9   the level of gzip [9]
 #   MAINTAINER=TEXT    of the Debian package, as `Name <email>`
 #
-# `deb` needs dpkg-deb, `image` Docker, `wheel` pip, `npm` apt, and `chart` Helm or micromamba.
+# `deb` needs dpkg-deb, `image` Docker, `wheel` pip, `npm` Node 20, and `chart` Helm or micromamba.
 set -euo pipefail
 case ${1:-} in -h | --help) sed -n '2,15s/^# \{0,1\}//p' "$0"; exit ;; esac
 source "$(dirname "$0")/lib.sh"
@@ -120,7 +120,11 @@ package_wheel() {
   python3 -m pip wheel --quiet --disable-pip-version-check --no-deps --wheel-dir "$built" "$here/src/sdk/python"
 }
 
-package_npm() { "$here/scripts/sdk/typescript.sh" pack "$built" > /dev/null; }
+package_npm() {
+  install_npm_project src/sdk/typescript
+  (cd "$npm_project" && npm pack --loglevel error --pack-destination "$built" >&2)
+  [ -f "$built/conclave-iam-$version.tgz" ] || die "run 'npm version $version' in src/sdk/typescript"
+}
 
 package_chart() {
   use_helm

@@ -101,10 +101,9 @@ test_wheel() { use_python_sdk "$packages"/*.whl; }
 test_git() { use_python_sdk "git+file://${here// /%20}#subdirectory=src/sdk/python"; }
 
 test_npm() {
-  use_conda npm nodejs=20
+  use_node
   echo '{}' > package.json
-  npm install --offline --no-audit --no-fund --loglevel error "$packages"/conclave-iam-*.tgz > /dev/null
-  cp -r "$("$here/scripts/sdk/typescript.sh" modules)/jose" node_modules
+  npm install --no-audit --no-fund --loglevel error "$packages"/conclave-iam-*.tgz jose@6.3.1 > /dev/null
   start_node_for_sdk
   node --input-type=module << 'END'
 import assert from "node:assert/strict";

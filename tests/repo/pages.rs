@@ -15,7 +15,7 @@ fn files(paths: &[&str]) -> Vec<PathBuf> {
     while let Some(path) = waiting.pop() {
         if !path.is_dir() {
             files.push(path);
-        } else if !path.ends_with("target") {
+        } else if !path.ends_with("target") && !path.ends_with("node_modules") {
             waiting.extend(fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
         }
     }

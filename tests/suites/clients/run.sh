@@ -5,7 +5,7 @@
 #   tests/run clients -- [NAME ...]    all by default; `quick` is one library and one browser walk, for .ci/run
 #
 # NAME is that of a script in scripts/clients/, without its end: apache, authlib, conformance, django, forward_auth, mcp ...
-# Its libraries are in requirements-NAME.txt there, or else in requirements.txt.
+# Its libraries are in requirements-NAME.txt there, or else in requirements.txt; those from npm in NAME/package-lock.json.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
 use_binary
@@ -25,6 +25,10 @@ for name in "${names[@]}"; do
   file=$scripts/$name.py
   [ -f "$file" ] || file=$scripts/${name}_client.py
   [ -f "$file" ] || die "there is no client $name"
+  if [ -f "$scripts/$name/package.json" ]; then
+    install_npm_project "scripts/clients/$name"
+    export NPM_PROJECT=$npm_project
+  fi
   wanted=$scripts/requirements-$name.txt
   [ -f "$wanted" ] || wanted=$scripts/requirements.txt
   install_python_packages -r "$wanted"

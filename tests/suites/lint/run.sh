@@ -22,3 +22,7 @@ for files in "${files_in[@]}"; do
   printf '%s' "$files" | xargs -d '\n' "$venv/bin/mypy"
 done
 "$venv/bin/mypy" tests/run
+
+# The suite `sdk` does the same for the TypeScript SDK.
+install_npm_project scripts/clients/mcp_typescript
+(cd "$npm_project" && npm run lint && npm run typecheck)

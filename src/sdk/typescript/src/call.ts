@@ -41,7 +41,7 @@ export interface Call<T> extends Promise<T> {
 }
 
 /** A file, or a form with several files. */
-export type Upload = string | Blob | BufferSource | FormData;
+export type Upload = string | Blob | ArrayBuffer | ArrayBufferView | FormData;
 
 /** One call of the API, as a generated method describes it. */
 export interface Operation {

@@ -1,5 +1,6 @@
 // Sends a request to one node after another, until one serves it or the deadline has passed.
 
+import type { Upload } from "./call.js";
 import { nodeUrls, path } from "./encoding.js";
 import { ApiError, UnavailableError } from "./errors.js";
 import { type Fetch, type FetchResponse, sleep, TIMED_OUT, throwIfAborted, within } from "./platform.js";
@@ -22,9 +23,9 @@ export interface Request<T> {
   /** The path and query. */
   target: string;
   headers?: Record<string, string>;
-  body?: BodyInit | undefined;
+  body?: Upload | undefined;
   /** Replaces the body after an attempt that may have been applied. */
-  renewBody?(): Promise<BodyInit>;
+  renewBody?(): Promise<Upload>;
   /** An `ApiError` from it ends the call, unless it is temporary. After other errors, the next node is tried. */
   read(response: FetchResponse): Promise<T>;
   /** False if a second attempt could take effect twice. */
@@ -137,7 +138,9 @@ export class Transport {
 
   private async attempt<T>(node: Node, request: Request<T>, deadline: number): Promise<T> {
     throwIfAborted(request.signal);
-    const { method, headers = {}, body = null } = request;
+    const { method, headers = {} } = request;
+    // `BodyInit` excludes views of shared memory, which `Upload` cannot express before TypeScript 5.7.
+    const body = (request.body ?? null) as BodyInit | null;
     const limitMs = request.transferMs ?? Math.min(this.attemptTimeoutMs, deadline - Date.now());
     const controller = new AbortController();
     const { signal } = controller;

@@ -10,7 +10,7 @@ interface Jwks {
 
 interface Key {
   alg: string;
-  material: object;
+  material: CryptoKey | Uint8Array;
 }
 
 /** Verifies the JWTs of one issuer with its cached public keys. The key determines the algorithm, never the token. */

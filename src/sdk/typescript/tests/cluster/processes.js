@@ -1,9 +1,22 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { Client } from "conclave-iam";
 
 export const PASSWORD = "correct horse on a quiet meadow";
+
+const {
+  BIN = "../../../target/debug/conclave",
+  CERTIFICATES = "../../../scripts/sdk/certificates.sh",
+  PORT = "18780",
+} = process.env;
+
+export function createDirectory() {
+  const directory = mkdtempSync(`${tmpdir()}/conclave-`);
+  process.once("exit", () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
+  return directory;
+}
 
 /** Runs a process until the test ends. Returns its output once that matches `ready`. */
 export function start(t, [command, ...args], env, ready) {
@@ -24,8 +37,7 @@ export function start(t, [command, ...args], env, ready) {
 
 /** Starts a node that serves HTTPS with a private certificate authority. */
 export async function startTlsNode(t) {
-  const { BIN, PORT, CERTIFICATES } = process.env;
-  const directory = mkdtempSync(`${process.cwd()}/tls-`);
+  const directory = createDirectory();
   execFileSync(CERTIFICATES, [directory]);
   const env = {
     CONCLAVE_DATA_DIR: `${directory}/data`,
@@ -40,8 +52,7 @@ export async function startTlsNode(t) {
 
 /** Starts three nodes with an account. The leader is first in `options.url`, so clients use it until it is killed. */
 export async function startCluster(t, env = {}) {
-  const { BIN, PORT } = process.env;
-  const directory = `${mkdtempSync("cluster-")}/dev`;
+  const directory = `${createDirectory()}/dev`;
   const limits = ["LOGIN", "REFRESH", "SERVICE", "API"].map((name) => [`CONCLAVE_RATE_LIMIT_${name}`, "off"]);
   const command = [BIN, "dev", "--port", PORT, "--data-dir", directory];
   const output = await start(t, command, { ...Object.fromEntries(limits), ...env }, /Ctrl-C/);

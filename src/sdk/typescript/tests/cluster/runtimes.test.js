@@ -1,12 +1,11 @@
 import { deepEqual } from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { test } from "node:test";
 import WebSocket from "ws";
 import { importBare } from "../bare.js";
-import { PASSWORD, start, startCluster } from "./processes.js";
+import { createDirectory, PASSWORD, start, startCluster } from "./processes.js";
 import { EXPECTED, story } from "./story.js";
 
 // Not the script in /usr/bin, which does not forward signals.
@@ -32,7 +31,7 @@ test("in Chromium", async (t) => {
 
   async function visit(t, url, options) {
     page = `<script type="module">
-      import * as sdk from "/node_modules/conclave-iam/dist/index.js";
+      import * as sdk from "/dist/index.js";
       import { story } from "/tests/cluster/story.js";
       const told = story(sdk, ${JSON.stringify(options)}, "${PASSWORD}", () => fetch("/kill"));
       console.log("RESULT", JSON.stringify(await told.catch(String)), "END");
@@ -41,7 +40,7 @@ test("in Chromium", async (t) => {
       "--no-sandbox",
       "--disable-background-networking",
       "--enable-logging=stderr",
-      `--user-data-dir=${mkdtempSync("chromium-")}`,
+      `--user-data-dir=${createDirectory()}`,
     ];
     const result = /RESULT (.*) END/;
     return JSON.parse(result.exec(await start(t, [CHROMIUM, ...flags, url], {}, result))[1]);
