@@ -8,12 +8,16 @@ import subprocess
 import time
 from collections.abc import Callable, Mapping
 from contextlib import ExitStack, suppress
-from urllib.parse import urljoin
+from urllib.parse import parse_qsl, urljoin, urlsplit
 
 import requests
 from clients.cluster import Cluster, Failed, Person, expect
 
 PASSWORD = "KettleOnShelf9"
+
+# The environment before the cluster replaces the trusted CAs.
+MACHINE = dict(os.environ)
+NPM = {"npm_config_audit": "false", "npm_config_update_notifier": "false", "npm_config_ignore_scripts": "true"}
 
 HAPROXY = """
 global
@@ -27,6 +31,7 @@ defaults
 listen product
   bind 127.0.0.1:{port} ssl crt {certificate}
   http-request set-header X-Forwarded-Proto https
+  http-request set-header X-Forwarded-Port {port}
   server product 127.0.0.1:{backend}
 """
 
@@ -57,7 +62,7 @@ class Browser(requests.Session):
 
 
 class Rig(ExitStack):
-    """One product at `url`, where HAProxy terminates TLS for `port`. The five ports after that one are free too."""
+    """One product at `url`, where HAProxy terminates TLS for `port`. The six ports after that one are free too."""
 
     def __init__(self, cluster: Cluster, recipe: str) -> None:
         super().__init__()
@@ -103,12 +108,19 @@ class Rig(ExitStack):
         expect("signed out" in page.text, page.text)
 
     def write(self, name: str, *parts: str) -> None:
-        (self.directory / name).write_text("\n".join(parts) + "\n")
+        path = self.directory / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("\n".join(parts) + "\n")
 
-    def shell(self, script: str) -> str:
+    def install(self, script: str) -> None:
+        """Runs a package manager, with the registries and caches of this machine."""
+        self.shell(script, MACHINE | NPM)
+
+    def shell(self, script: str, environment: Mapping[str, str] | None = None) -> str:
         """Runs commands to their end, and returns their output."""
         command = ["bash", "-ec", script]
-        done = subprocess.run(command, cwd=self.directory, env=self.environment, capture_output=True, text=True, check=False)
+        environment = environment or self.environment
+        done = subprocess.run(command, cwd=self.directory, env=environment, capture_output=True, text=True, check=False)
         expect(done.returncode == 0, f"{script}\n{done.stdout}{done.stderr}")
         return done.stdout
 
@@ -156,6 +168,11 @@ def find(pattern: str, text: str) -> str:
     if not found:
         raise Failed(f"no {pattern} in {text}")
     return found[1]
+
+
+def query_of(redirect: requests.Response) -> dict[str, str]:
+    expect(redirect.is_redirect, f"{redirect.url}: {redirect.status_code} {redirect.text[:2000]}")
+    return dict(parse_qsl(urlsplit(redirect.headers["Location"]).query))
 
 
 def expect_status(response: requests.Response, status: int) -> requests.Response:
