@@ -35,6 +35,7 @@ use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
 use crate::level::KEYCLOAK_MAPPERS;
+use crate::level::PARALLEL_REFRESHES;
 use crate::level::PROVISIONING;
 use crate::level::REALM_ISSUERS;
 use crate::level::{
