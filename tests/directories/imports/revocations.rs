@@ -270,3 +270,17 @@ async fn only_a_client_with_complete_claims_keeps_the_id_of_its_service_account(
         second.ask(&world, 0, "GET", &format!("/service-accounts/{id}")).await.is(status);
     }
 }
+
+#[tokio::test]
+async fn a_list_with_addresses_reports_one_that_stays() {
+    let world = World::new();
+    let account = world.account().await;
+    let list = "username,email\nann,ann@example.com\nbob,\n";
+    account.import(&world, "").file("users.csv", list).run().await;
+    account.send(&world, 0, "PATCH", "/users/bob", json!({"email": "bob@example.org"})).await.is(200);
+
+    for (file, count) in [(list, json!(1)), ("username,first_name\nann,Ann\nbob,Bob\n", Value::Null)] {
+        let update = account.import(&world, "update=true").file("users.csv", file).run().await;
+        assert_eq!(update["codes"]["protection_lost"], count, "{update}");
+    }
+}

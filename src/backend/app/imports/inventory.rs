@@ -208,7 +208,7 @@ impl Screen<'_> {
         format: Format,
         has_emails: bool,
     ) -> Result<(), Failure> {
-        let states_emails = format == Format::Keycloak || (!inventory.emails.is_empty() && !is_list(format));
+        let states_emails = format == Format::Keycloak || !inventory.emails.is_empty();
         if !states_emails {
             return Ok(());
         }
