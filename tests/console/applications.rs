@@ -395,3 +395,31 @@ async fn the_profile_requires_keys_and_revokes_the_secret_for_good() {
     let typed = [("name", "Bank"), ("redirect_uris", CALLBACK), ("profile", "fapi2"), ("jwks", &jwks)];
     create(&mut ada, "web", &typed).await.says("authenticates with its keys");
 }
+
+#[tokio::test]
+async fn the_profile_hides_what_it_forbids_and_a_save_keeps_that() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let jwks = json!({"keys": [support::proofs::Key::new().jwk]});
+    let body =
+        json!({"id": "bank", "name": "Bank", "redirect_uris": [CALLBACK], "profile": "fapi2", "jwks": jwks});
+    account.send(&world, 0, "POST", "/clients", body).await.is(201);
+    let before = stored(&world, &account, "bank").await;
+
+    for (tab, hidden) in [
+        ("settings", "New secret, Federated credentials, Require PKCE, Add SAML"),
+        ("flows", "Device flow, Allow HTTP, Require PAR, bank?tab=ldap, bank?tab=api-access"),
+        ("tokens", "Require DPoP, Signing algorithm"),
+        ("keys", "assertion_audience, assertion_reuse"),
+        ("compatibility", "redirect_prefixes"),
+    ] {
+        let page = ada.get(&format!("/applications/bank?tab={tab}")).await;
+        assert!(page.text.contains(">FAPI 2.0</span>"), "{tab}");
+        for text in hidden.split(", ") {
+            assert!(!page.text.contains(text), "{tab}: {text}");
+        }
+        page.form("/settings").submit(&mut ada).await.says("no changes");
+    }
+    assert_eq!(stored(&world, &account, "bank").await, before);
+}

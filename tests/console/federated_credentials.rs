@@ -55,7 +55,7 @@ async fn a_workload_signs_in_without_a_secret_until_its_credential_is_deleted() 
         ("audience", AUDIENCE),
     ]);
     let added = form.submit(&mut ada).await.says("was added").says("system:serviceaccount:ci:job");
-    added.says("It gets tokens without one");
+    added.says("It authenticates with a key or a federated credential");
     form.with(&[("namespace", "other")]).submit(&mut ada).await.answers(422, "has this label");
     assert!(!ada.get("/applications").await.text.contains("Setup incomplete"));
 

@@ -23,7 +23,7 @@ use crate::app::permit::ReadClients;
 use crate::controls::Rejected;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::Client;
-use crate::domain::openid::prefix;
+use crate::domain::openid::{prefix, profile};
 use crate::domain::{Stored, level};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
@@ -52,6 +52,7 @@ struct ApplicationPage<'c> {
     here: String,
     client: &'c Client,
     kind: Kind,
+    is_fapi: bool,
     tabs: Tabs,
     content: Content,
     saml_status: saml::Status,
@@ -103,6 +104,10 @@ impl Context<'_> {
         page_of(self.page.account, &self.client.id)
     }
 
+    pub(super) fn is_fapi(&self) -> bool {
+        profile::is_fapi(self.rows, self.page.account, self.client)
+    }
+
     /// The idempotency key of the page's forms.
     pub(super) fn once(&self) -> Result<String, Problem> {
         Ok(self.page.app.draw_id(&self.page.call.request_once())?.to_string())
@@ -142,6 +147,7 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
         here: context.here(),
         client: &client,
         kind,
+        is_fapi: context.is_fapi(),
         tabs,
         content,
         saml_status: saml::Status::of(page, rows, &client)?,
@@ -154,7 +160,7 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
 impl Content {
     async fn new(context: &Context<'_>) -> Result<Self, Problem> {
         let Context { page, rows, client, revision, kind, tab, may_edit, .. } = *context;
-        let fields = fields::of_tab(tab, kind, client, level::of(rows)?);
+        let fields = fields::of_tab(tab, kind, client, level::of(rows)?, context.is_fapi());
 
         Ok(match tab {
             Tab::Settings => Self::Settings(Box::new(SettingsTab::new(context, &fields).await?)),

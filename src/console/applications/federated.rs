@@ -67,6 +67,7 @@ impl FederatedPanel {
         let credentials = federated::list(rows, page.account, &client.id)?;
         let is_offered = client.client_type == ClientType::Confidential
             && kind != Kind::Ldap
+            && !context.is_fapi()
             && level::of(rows)? >= level::WORKLOADS;
         if credentials.is_empty() && !is_offered {
             return Ok(None);

@@ -16,7 +16,7 @@ use crate::page::Page;
 
 /// Each setting is on one tab: the first if the type of the application needs it, else that of its topic. Settings that this
 /// client or a cluster of this level cannot have are left out.
-pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32) -> Vec<Field> {
+pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32, is_fapi: bool) -> Vec<Field> {
     let main = kind.main_fields();
     let is_here =
         |(own, field): &&(Tab, Field)| *own == tab && !main.iter().any(|one| one.name == field.name);
@@ -43,6 +43,13 @@ pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32) -> Vec<F
     fields.retain(|_| tab != Tab::Compatibility || level >= level::IMPORTS);
     fields.retain(|field| field.name != proxy::ALLOW_PREFLIGHT.name || level >= level::GUARDS);
     fields.retain(|field| field.name != PROFILE.name || level >= level::CLIENT_PROFILES);
+
+    if is_fapi {
+        fields.retain(|field| tab != Tab::ApiAccess && !FIXED_BY_FAPI.contains(&field.name));
+        if let Some(field) = fields.iter_mut().find(|field| field.name == GRANT_TYPES.name) {
+            field.input = Checks(&[CODE_GRANT, REFRESH_GRANT]);
+        }
+    }
     fields
 }
 
@@ -76,6 +83,18 @@ pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result
     }
     Ok(values)
 }
+
+/// The profile allows only one value for each of these.
+const FIXED_BY_FAPI: [&str; 8] = [
+    PKCE.name,
+    REQUIRE_PAR.name,
+    REQUIRE_DPOP.name,
+    ALLOW_HTTP.name,
+    ALGORITHM.name,
+    ASSERTION_AUDIENCE.name,
+    ASSERTION_REUSE.name,
+    compatibility::REDIRECT_PREFIXES.name,
+];
 
 const ALL: [(Tab, Field); 55] = [
     (Tab::Settings, NAME),
@@ -214,14 +233,12 @@ pub(super) const ALLOW_HTTP: Field = Field::new(
     FLAG,
     "Accept http URIs on any host. Only for a private network: authorization codes then travel unencrypted.",
 );
+const CODE_GRANT: (&str, &str) = (GrantType::AuthorizationCode.name(), "Authorization code");
+const REFRESH_GRANT: (&str, &str) = (GrantType::RefreshToken.name(), "Refresh token");
 const GRANT_TYPES: Field = Field::new(
     "grant_types",
     "Grant types",
-    Checks(&[
-        (GrantType::AuthorizationCode.name(), "Authorization code"),
-        (GrantType::RefreshToken.name(), "Refresh token"),
-        (GrantType::DeviceCode.name(), "Device flow"),
-    ]),
+    Checks(&[CODE_GRANT, REFRESH_GRANT, (GrantType::DeviceCode.name(), "Device flow")]),
     "The flows in which a user signs in.",
 );
 const REQUIRE_PAR: Field = Field::new(

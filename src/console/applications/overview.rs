@@ -37,7 +37,7 @@ pub(super) struct SettingsTab {
     service: Option<(String, Vec<String>)>,
     risks: Risks,
     may_write: bool,
-    may_edit: bool,
+    may_add_secret: bool,
 }
 
 impl HtmlSafe for SettingsTab {}
@@ -69,17 +69,19 @@ impl SettingsTab {
             tile: TileForms::new(context)?,
             saml,
             secrets: secrets.transpose()?,
-            no_secrets: if needs_secret(rows, page.account, client) {
+            no_secrets: if context.is_fapi() {
+                "FAPI 2.0 allows no secrets. It needs its client keys (private_key_jwt) to get tokens."
+            } else if needs_secret(rows, page.account, client) {
                 "No secrets. It needs a secret, a key or a federated credential to get tokens."
             } else {
-                "No secrets. It gets tokens without one."
+                "No secrets. It authenticates with a key or a federated credential."
             },
             federated: FederatedPanel::new(context)?,
             endpoints: kind.endpoints(page.issuer),
             service: find_service(context)?,
             risks: Risks::new(context)?,
             may_write: page.holds(permission::WRITE_CLIENTS)?,
-            may_edit,
+            may_add_secret: may_edit && is_confidential && !context.is_fapi(),
         })
     }
 }

@@ -108,7 +108,11 @@ impl Status {
         Ok(match application::of(rows, page.account, &client.id)? {
             Some(saml) if saml.entity_id.is_none() || saml.acs_urls.is_empty() => Self::Incomplete,
             Some(_) => Self::Ready,
-            None if keeps_grants && !client.id.is_self_made() && level::of(rows)? >= level::SAML => {
+            None if keeps_grants
+                && !openid::profile::is_fapi(rows, page.account, client)
+                && !client.id.is_self_made()
+                && level::of(rows)? >= level::SAML =>
+            {
                 Self::Available
             }
             None => Self::Unavailable,

@@ -6,7 +6,7 @@ use super::kind::Kind;
 use super::{fields, provisioning, recipes, saml};
 use crate::domain::level;
 use crate::domain::openid::client::{Client, ClientType};
-use crate::domain::openid::options;
+use crate::domain::openid::{options, profile};
 use crate::http::problem::Problem;
 use crate::page::Page;
 
@@ -160,6 +160,7 @@ fn list_tabs(
 ) -> Result<Vec<Tab>, Problem> {
     let level = level::of(rows)?;
     let options = options::of(rows, page.account, &client.id)?;
+    let is_fapi = profile::is_fapi(rows, page.account, client);
     let saml = saml::Status::of(page, rows, client)?;
     let recipe = recipes::of(page, rows, client)?;
     let can_provision = provisioning::is_offered(page, rows, client)?;
@@ -168,6 +169,7 @@ fn list_tabs(
     let has_tokens = kind != Kind::Saml && kind != Kind::Ldap;
     let can_add_ldap = matches!(kind, Kind::Web | Kind::Proxy)
         && client.client_type == ClientType::Confidential
+        && !is_fapi
         && level >= level::LDAP;
 
     let exists = |tab: &Tab| match tab {
@@ -179,7 +181,7 @@ fn list_tabs(
         Tab::Consents => !client.grants.is_empty(),
         Tab::Compatibility if kind == Kind::Saml => options.keycloak.is_some(),
         Tab::Tokens | Tab::Scopes | Tab::ApiAccess | Tab::Keys | Tab::Compatibility => {
-            has_tokens && !fields::of_tab(*tab, kind, client, level).is_empty()
+            has_tokens && !fields::of_tab(*tab, kind, client, level, is_fapi).is_empty()
         }
         Tab::Proxy => kind == Kind::Proxy || options.proxy.is_some(),
         Tab::Ldap => options.ldap.is_some() || can_add_ldap,
