@@ -160,6 +160,21 @@ async fn contradicting_settings_are_rejected_by_name() {
 }
 
 #[tokio::test]
+async fn the_checklist_for_assertions_does_not_reveal_the_client() {
+    let world = World::new();
+    let (_, client, _) = prepare(&world, Key::new()).await;
+    let endpoint = json!(format!("{}/par", client.issuer()));
+
+    let mut texts = Vec::new();
+    for id in [client.application.id.as_str(), "nobody"] {
+        let signed = assertion(&client.key, id, &endpoint);
+        texts.push(client.post(0, "par", &signed, &REQUEST).await.is(401).text("error_description"));
+    }
+    assert_eq!(texts[0], texts[1]);
+    assert!(texts[0].contains("ES256, PS256 or EdDSA"), "{texts:?}");
+}
+
+#[tokio::test]
 async fn only_the_profile_rejects_lax_assertions() {
     let world = World::new();
     let mut key = Key::of("PS256");

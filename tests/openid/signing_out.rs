@@ -62,7 +62,10 @@ async fn an_old_id_token_leads_back_and_to_registered_addresses_alone() {
         application.sign_in(&mut browser, &account.email).await;
         let page = browser.go("GET", &leaving(&application, other, &hint), &[]).await.unwrap();
         assert!(page.contains("You are signed out") && !page.contains("Back to Orders"), "{other}: {page}");
-        assert!(page.contains("a URL that is not registered"), "{other}: {page}");
+        assert!(
+            page.contains("post-logout redirect URI") && page.contains("is not registered"),
+            "{other}: {page}"
+        );
         assert!(!is_signed_in(&application, &mut browser).await, "{other}");
     }
 }

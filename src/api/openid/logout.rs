@@ -227,9 +227,9 @@ fn signed_out_page(visit: &Visit<'_>, logout_request: &LogoutRequest, client: &s
         return page(visit, StatusCode::OK, (t.signed_out, t.close_page), None);
     };
 
-    let title = fill(t.unknown_redirect, &[("app", client.row.name.as_str())]);
-    let hint = fill(t.unknown_redirect_hint, &[("uri", uri), ("client", client.row.id.as_str())]);
-    let text = format!("{}. {hint} (`logout_uris`)", t.signed_out);
+    let title = fill(t.unknown_logout_uri, &[("app", client.row.name.as_str())]);
+    let hint = fill(t.unknown_logout_uri_hint, &[("uri", uri), ("client", client.row.id.as_str())]);
+    let text = format!("{hint} (`logout_uris`)");
     // The sign-out itself has succeeded, and servers of applications read that from the status.
     page(visit, StatusCode::OK, (title.as_str(), text.as_str()), None)
 }

@@ -447,10 +447,11 @@ const NO_ID: &str =
     "Send `client_id` in the form, or the client ID and secret in the header Authorization: Basic.";
 const BAD_SECRET: &str = "The client is unknown or disabled, or its secret is wrong or has expired.";
 const BAD_ASSERTION: &str = "The client is unknown or disabled, or `client_assertion` is not valid: `iss` and \
-    `sub` are the client ID, `aud` is the issuer (the token endpoint, if the client's `assertion_audience` says \
-    so), it has not expired (at `exp`, or 10 minutes after `iat`; without `iat`, `exp` is at most 10 minutes \
-    ahead), `nbf` is not in the future, the header has no `crit`, and `jti` is new (unless the client's \
-    `assertion_reuse` is `until_expiry`). With the profile `fapi2`, `aud` is no list, and RS256 is rejected.";
+    `sub` are the client ID, `aud` is the issuer, a key of the client has signed it, it has not expired (at `exp`, \
+    or 10 minutes after `iat`; without `iat`, `exp` is at most 10 minutes ahead), `nbf` is not in the future, the \
+    header has no `crit`, and `jti` is new. With the profile `fapi2`, `alg` is ES256, PS256 or EdDSA (Ed25519), \
+    `aud` is no list, and `iat` is at most 60 seconds ahead. Only without it, `assertion_audience` can allow the \
+    token endpoint as `aud`, and `assertion_reuse` a used `jti`.";
 const BAD_WORKLOAD_TOKEN: &str = "The client is unknown or disabled, or none of its federated credentials accepts \
     `client_assertion`: an administrator can test the token. An assertion that the client signs itself must be a JWT \
     with the client ID in `iss` and `sub`.";

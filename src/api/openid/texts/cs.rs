@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Pro vývojáře: odešlete `redirect_uri`.",
     unknown_redirect: "Aplikace {app} vás chce přesměrovat na neregistrovanou adresu",
     unknown_redirect_hint: "Pro vývojáře: požadavek obsahuje identifikátor URI pro přesměrování `{uri}`. Zaregistrujte pro klienta `{client}` přesně tento identifikátor, nebo opravte aplikaci.",
+    unknown_logout_uri: "Odhlásili jste se, ale návrat do aplikace {app} se nezdařil",
+    unknown_logout_uri_hint: "Pro vývojáře: požadavek obsahuje identifikátor URI pro přesměrování po odhlášení `{uri}`. Zaregistrujte pro klienta `{client}` přesně tento identifikátor, nebo opravte aplikaci.",
     long_request: "Pro vývojáře: požadavek je delší než 5 KB. Nejprve zkraťte `state`.",
     page_expired: "Platnost této stránky vypršela",
     open_again: "Chcete-li se přihlásit, otevřete aplikaci znovu.",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Til udviklere: Send `redirect_uri` med.",
     unknown_redirect: "{app} vil sende dig videre til en adresse, der ikke er registreret",
     unknown_redirect_hint: "Til udviklere: Anmodningen indeholder omdirigeringsadressen `{uri}`. Registrer præcis denne for klienten `{client}`, eller ret appen.",
+    unknown_logout_uri: "Du er logget ud, men kan ikke sendes tilbage til {app}",
+    unknown_logout_uri_hint: "Til udviklere: Anmodningen indeholder omdirigeringsadressen `{uri}` til brug efter udlogning. Registrer præcis denne for klienten `{client}`, eller ret appen.",
     long_request: "Til udviklere: Anmodningen er længere end 5 KB. Forkort først `state`.",
     page_expired: "Siden er udløbet",
     open_again: "Åbn appen igen for at logge ind.",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Für Entwickler: Senden Sie `redirect_uri` mit.",
     unknown_redirect: "{app} möchte Sie zu einer nicht registrierten Adresse weiterleiten",
     unknown_redirect_hint: "Für Entwickler: Die Anfrage enthält den Redirect-URI `{uri}`. Registrieren Sie genau diesen für den Client `{client}` oder korrigieren Sie die App.",
+    unknown_logout_uri: "Sie sind abgemeldet, aber die Rückkehr zu {app} ist fehlgeschlagen",
+    unknown_logout_uri_hint: "Für Entwickler: Die Anfrage enthält den Post-Logout-Redirect-URI `{uri}`. Registrieren Sie genau diesen für den Client `{client}` oder korrigieren Sie die App.",
     long_request: "Für Entwickler: Die Anfrage ist länger als 5 KB. Kürzen Sie zuerst `state`.",
     page_expired: "Diese Seite ist abgelaufen",
     open_again: "Öffnen Sie die App erneut, um sich anzumelden.",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "For its developer: send `redirect_uri`.",
     unknown_redirect: "{app} wants to send you to a URL that is not registered",
     unknown_redirect_hint: "For its developer: the request has the redirect URI `{uri}`. Register exactly this one for the client `{client}`, or correct the application.",
+    unknown_logout_uri: "You are signed out, but the return to {app} failed",
+    unknown_logout_uri_hint: "For its developer: the post-logout redirect URI `{uri}` is not registered. Register exactly this one for the client `{client}`, or correct the application.",
     long_request: "For the developer of the application: the request is longer than 5 KB. Shorten `state` first.",
     page_expired: "This page has expired",
     open_again: "Open the application again to sign in.",

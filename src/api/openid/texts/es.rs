@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Para desarrolladores: envía `redirect_uri`.",
     unknown_redirect: "{app} quiere redirigirte a una dirección no registrada",
     unknown_redirect_hint: "Para desarrolladores: la solicitud contiene el URI de redirección `{uri}`. Registra exactamente ese URI para el cliente `{client}` o corrige la aplicación.",
+    unknown_logout_uri: "Has cerrado sesión, pero no se ha podido volver a {app}",
+    unknown_logout_uri_hint: "Para desarrolladores: la solicitud contiene el URI de redirección tras el cierre de sesión `{uri}`. Registra exactamente ese URI para el cliente `{client}` o corrige la aplicación.",
     long_request: "Para desarrolladores: la solicitud supera los 5 KB. Acorta primero `state`.",
     page_expired: "Esta página ha caducado",
     open_again: "Vuelve a abrir la aplicación para iniciar sesión.",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Kehittäjälle: lähetä `redirect_uri`.",
     unknown_redirect: "Sovelluksen {app} paluuosoitetta ei ole rekisteröity",
     unknown_redirect_hint: "Kehittäjälle: pyynnön paluuosoite on `{uri}`. Rekisteröi täsmälleen tämä osoite asiakassovellukselle `{client}` tai korjaa sovellus.",
+    unknown_logout_uri: "Olet kirjautunut ulos, mutta paluu sovellukseen {app} epäonnistui",
+    unknown_logout_uri_hint: "Kehittäjälle: pyynnön uloskirjautumisen jälkeinen paluuosoite on `{uri}`. Rekisteröi täsmälleen tämä osoite asiakassovellukselle `{client}` tai korjaa sovellus.",
     long_request: "Kehittäjälle: pyyntö on pidempi kuin 5 kt. Lyhennä ensin `state`-arvoa.",
     page_expired: "Sivu on vanhentunut",
     open_again: "Kirjaudu sisään avaamalla sovellus uudelleen.",

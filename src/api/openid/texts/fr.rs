@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Pour les développeurs : envoyez `redirect_uri`.",
     unknown_redirect: "{app} souhaite vous rediriger vers une adresse non enregistrée",
     unknown_redirect_hint: "Pour les développeurs : la demande contient l’URI de redirection `{uri}`. Enregistrez exactement cet URI pour le client `{client}` ou corrigez l’application.",
+    unknown_logout_uri: "Vous êtes déconnecté, mais le retour vers {app} a échoué",
+    unknown_logout_uri_hint: "Pour les développeurs : la demande contient l’URI de redirection après déconnexion `{uri}`. Enregistrez exactement cet URI pour le client `{client}` ou corrigez l’application.",
     long_request: "Pour les développeurs : la requête dépasse 5 Ko. Raccourcissez d’abord `state`.",
     page_expired: "Cette page a expiré",
     open_again: "Ouvrez à nouveau l’application pour vous connecter.",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Untuk developer: kirim `redirect_uri`.",
     unknown_redirect: "{app} ingin mengarahkan Anda ke alamat yang tidak terdaftar",
     unknown_redirect_hint: "Untuk developer: permintaan ini berisi URI pengalihan `{uri}`. Daftarkan persis URI ini untuk klien `{client}`, atau perbaiki aplikasinya.",
+    unknown_logout_uri: "Anda telah keluar, tetapi gagal kembali ke {app}",
+    unknown_logout_uri_hint: "Untuk developer: permintaan ini berisi URI pengalihan setelah keluar `{uri}`. Daftarkan persis URI ini untuk klien `{client}`, atau perbaiki aplikasinya.",
     long_request: "Untuk developer: permintaan lebih panjang dari 5 KB. Persingkat `state` terlebih dahulu.",
     page_expired: "Halaman ini sudah kedaluwarsa",
     open_again: "Buka kembali aplikasi untuk masuk.",

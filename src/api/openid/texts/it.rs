@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Per chi sviluppa l’app: invia `redirect_uri`.",
     unknown_redirect: "{app} vuole reindirizzarti a un indirizzo non registrato",
     unknown_redirect_hint: "Per chi sviluppa l’app: la richiesta contiene l’URI di reindirizzamento `{uri}`. Registra esattamente questo URI per il client `{client}` o correggi l’app.",
+    unknown_logout_uri: "Hai effettuato la disconnessione, ma non è stato possibile tornare a {app}",
+    unknown_logout_uri_hint: "Per chi sviluppa l’app: la richiesta contiene l’URI di reindirizzamento dopo la disconnessione `{uri}`. Registra esattamente questo URI per il client `{client}` o correggi l’app.",
     long_request: "Per chi sviluppa l’app: la richiesta supera i 5 KB. Abbrevia prima `state`.",
     page_expired: "Questa pagina è scaduta",
     open_again: "Apri di nuovo l’app per accedere.",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "開発者の方へ: `redirect_uri` を送信してください。",
     unknown_redirect: "{app} が未登録のアドレスに移動しようとしています",
     unknown_redirect_hint: "開発者の方へ: リクエストのリダイレクト URI は `{uri}` です。この URI をそのままクライアント `{client}` に登録するか、アプリを修正してください。",
+    unknown_logout_uri: "ログアウトしましたが、{app} に戻れませんでした",
+    unknown_logout_uri_hint: "開発者の方へ: リクエストのログアウト後のリダイレクト URI は `{uri}` です。この URI をそのままクライアント `{client}` に登録するか、アプリを修正してください。",
     long_request: "開発者の方へ: リクエストが 5 KB を超えています。まず `state` を短くしてください。",
     page_expired: "このページの有効期限が切れました",
     open_again: "ログインするには、アプリをもう一度開いてください。",

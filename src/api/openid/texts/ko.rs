@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "개발자 안내: `redirect_uri` 값을 전송하세요.",
     unknown_redirect: "{app}에서 등록되지 않은 주소로 이동하려고 합니다",
     unknown_redirect_hint: "개발자 안내: 요청의 리디렉션 URI는 `{uri}`입니다. 이 URI를 그대로 클라이언트 `{client}`에 등록하거나 앱을 수정하세요.",
+    unknown_logout_uri: "로그아웃되었습니다. 하지만 {app} 앱으로 돌아갈 수 없습니다",
+    unknown_logout_uri_hint: "개발자 안내: 요청의 로그아웃 후 리디렉션 URI는 `{uri}`입니다. 이 URI를 그대로 클라이언트 `{client}`에 등록하거나 앱을 수정하세요.",
     long_request: "개발자 안내: 요청이 5KB를 초과합니다. 먼저 `state` 값을 줄이세요.",
     page_expired: "페이지가 만료되었습니다",
     open_again: "로그인하려면 앱을 다시 여세요.",

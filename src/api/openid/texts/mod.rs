@@ -279,6 +279,8 @@ pub struct Texts {
     pub(crate) no_redirect_hint: &'static str,
     pub(crate) unknown_redirect: &'static str,
     pub(crate) unknown_redirect_hint: &'static str,
+    pub(crate) unknown_logout_uri: &'static str,
+    pub(crate) unknown_logout_uri_hint: &'static str,
     pub(crate) long_request: &'static str,
     pub(crate) page_expired: &'static str,
     pub(crate) open_again: &'static str,

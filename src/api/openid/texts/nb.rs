@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "For utviklere: Send med `redirect_uri`.",
     unknown_redirect: "{app} vil sende deg videre til en adresse som ikke er registrert",
     unknown_redirect_hint: "For utviklere: Forespørselen inneholder omdirigeringsadressen `{uri}`. Registrer nøyaktig denne for klienten `{client}`, eller rett appen.",
+    unknown_logout_uri: "Du er logget av, men kan ikke sendes tilbake til {app}",
+    unknown_logout_uri_hint: "For utviklere: Forespørselen inneholder omdirigeringsadressen `{uri}` til bruk etter avlogging. Registrer nøyaktig denne for klienten `{client}`, eller rett appen.",
     long_request: "For utviklere: Forespørselen er lengre enn 5 KB. Forkort først `state`.",
     page_expired: "Siden er utløpt",
     open_again: "Åpne appen igjen for å logge på.",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Voor ontwikkelaars: stuur `redirect_uri` mee.",
     unknown_redirect: "{app} wil je doorsturen naar een adres dat niet is geregistreerd",
     unknown_redirect_hint: "Voor ontwikkelaars: de aanvraag bevat de redirect-URI `{uri}`. Registreer precies deze URI voor de client `{client}` of corrigeer de app.",
+    unknown_logout_uri: "Je bent uitgelogd, maar teruggaan naar {app} is mislukt",
+    unknown_logout_uri_hint: "Voor ontwikkelaars: de aanvraag bevat de post-logout-redirect-URI `{uri}`. Registreer precies deze URI voor de client `{client}` of corrigeer de app.",
     long_request: "Voor ontwikkelaars: het verzoek is langer dan 5 KB. Maak eerst `state` korter.",
     page_expired: "Deze pagina is verlopen",
     open_again: "Open de app opnieuw om in te loggen.",

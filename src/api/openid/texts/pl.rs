@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Dla programistów: wyślij `redirect_uri`.",
     unknown_redirect: "Aplikacja {app} chce Cię przekierować pod niezarejestrowany adres",
     unknown_redirect_hint: "Dla programistów: żądanie zawiera identyfikator URI przekierowania `{uri}`. Zarejestruj dokładnie ten identyfikator dla klienta `{client}` lub popraw aplikację.",
+    unknown_logout_uri: "Wylogowano Cię, ale powrót do aplikacji {app} się nie powiódł",
+    unknown_logout_uri_hint: "Dla programistów: żądanie zawiera identyfikator URI przekierowania po wylogowaniu `{uri}`. Zarejestruj dokładnie ten identyfikator dla klienta `{client}` lub popraw aplikację.",
     long_request: "Dla programistów: żądanie jest dłuższe niż 5 KB. Najpierw skróć `state`.",
     page_expired: "Ta strona wygasła",
     open_again: "Aby się zalogować, otwórz aplikację ponownie.",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Para desenvolvedores: envie `redirect_uri`.",
     unknown_redirect: "{app} quer redirecionar você para um endereço não registrado",
     unknown_redirect_hint: "Para desenvolvedores: a solicitação contém o URI de redirecionamento `{uri}`. Registre exatamente esse URI para o cliente `{client}` ou corrija o aplicativo.",
+    unknown_logout_uri: "Você saiu da sua conta, mas não foi possível voltar para {app}",
+    unknown_logout_uri_hint: "Para desenvolvedores: a solicitação contém o URI de redirecionamento pós-logout `{uri}`. Registre exatamente esse URI para o cliente `{client}` ou corrija o aplicativo.",
     long_request: "Para desenvolvedores: a solicitação passa de 5 KB. Encurte primeiro `state`.",
     page_expired: "Esta página expirou",
     open_again: "Abra o aplicativo novamente para entrar.",

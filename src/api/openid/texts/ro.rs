@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Pentru dezvoltatori: trimiteți `redirect_uri`.",
     unknown_redirect: "{app} vrea să vă redirecționeze către o adresă neînregistrată",
     unknown_redirect_hint: "Pentru dezvoltatori: solicitarea conține URI-ul de redirecționare `{uri}`. Înregistrați exact acest URI pentru aplicația client `{client}` sau corectați aplicația.",
+    unknown_logout_uri: "V-ați deconectat, dar revenirea la {app} nu a reușit",
+    unknown_logout_uri_hint: "Pentru dezvoltatori: solicitarea conține URI-ul de redirecționare după deconectare `{uri}`. Înregistrați exact acest URI pentru aplicația client `{client}` sau corectați aplicația.",
     long_request: "Pentru dezvoltatori: solicitarea depășește 5 KB. Scurtați mai întâi `state`.",
     page_expired: "Această pagină a expirat",
     open_again: "Deschideți din nou aplicația pentru a vă conecta.",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "För utvecklare: Skicka med `redirect_uri`.",
     unknown_redirect: "{app} vill skicka dig vidare till en adress som inte är registrerad",
     unknown_redirect_hint: "För utvecklare: Begäran innehåller omdirigeringsadressen `{uri}`. Registrera exakt den för klienten `{client}` eller rätta appen.",
+    unknown_logout_uri: "Du är utloggad, men det gick inte att återgå till {app}",
+    unknown_logout_uri_hint: "För utvecklare: Begäran innehåller omdirigeringsadressen `{uri}` för användning efter utloggning. Registrera exakt den för klienten `{client}` eller rätta appen.",
     long_request: "För utvecklare: Begäran är längre än 5 KB. Korta först `state`.",
     page_expired: "Sidan är inte längre giltig",
     open_again: "Öppna appen igen för att logga in.",

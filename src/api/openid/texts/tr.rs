@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Geliştiriciler için: `redirect_uri` gönderin.",
     unknown_redirect: "{app} uygulaması sizi kayıtlı olmayan bir adrese yönlendirmek istiyor",
     unknown_redirect_hint: "Geliştiriciler için: İstekteki yönlendirme URI’si `{uri}`. `{client}` istemcisi için tam olarak bu URI’yi kaydedin veya uygulamayı düzeltin.",
+    unknown_logout_uri: "Oturumunuz kapatıldı, ancak {app} uygulamasına dönülemedi",
+    unknown_logout_uri_hint: "Geliştiriciler için: İstekteki oturum kapatma sonrası yönlendirme URI’si `{uri}`. `{client}` istemcisi için tam olarak bu URI’yi kaydedin veya uygulamayı düzeltin.",
     long_request: "Geliştiriciler için: istek 5 KB’den uzun. Önce `state` değerini kısaltın.",
     page_expired: "Bu sayfanın süresi doldu",
     open_again: "Oturum açmak için uygulamayı yeniden açın.",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "Dành cho nhà phát triển: hãy gửi `redirect_uri`.",
     unknown_redirect: "{app} muốn chuyển bạn đến một địa chỉ chưa đăng ký",
     unknown_redirect_hint: "Dành cho nhà phát triển: yêu cầu chứa URI chuyển hướng `{uri}`. Hãy đăng ký chính xác URI này cho ứng dụng khách `{client}` hoặc sửa ứng dụng.",
+    unknown_logout_uri: "Bạn đã đăng xuất, nhưng không thể quay lại {app}",
+    unknown_logout_uri_hint: "Dành cho nhà phát triển: yêu cầu chứa URI chuyển hướng sau khi đăng xuất `{uri}`. Hãy đăng ký chính xác URI này cho ứng dụng khách `{client}` hoặc sửa ứng dụng.",
     long_request: "Dành cho nhà phát triển: yêu cầu dài hơn 5 KB. Trước tiên hãy rút ngắn `state`.",
     page_expired: "Trang này đã hết hạn",
     open_again: "Hãy mở lại ứng dụng để đăng nhập.",

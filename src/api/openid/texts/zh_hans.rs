@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "开发者须知：请发送 `redirect_uri`。",
     unknown_redirect: "{app} 想将您转到未注册的地址",
     unknown_redirect_hint: "开发者须知：请求中的重定向 URI 为 `{uri}`。请为客户端 `{client}` 注册完全相同的 URI，或修正应用。",
+    unknown_logout_uri: "您已退出登录，但无法返回 {app}",
+    unknown_logout_uri_hint: "开发者须知：请求中的退出登录后重定向 URI 为 `{uri}`。请为客户端 `{client}` 注册完全相同的 URI，或修正应用。",
     long_request: "开发者须知：请求超过 5 KB。请先缩短 `state`。",
     page_expired: "此页面已过期",
     open_again: "请重新打开应用进行登录。",

@@ -235,6 +235,8 @@ pub(super) const TEXTS: Texts = Texts {
     no_redirect_hint: "給開發人員：請傳送 `redirect_uri`。",
     unknown_redirect: "{app} 想將您導向未註冊的網址",
     unknown_redirect_hint: "給開發人員：要求中的重新導向 URI 為 `{uri}`。請為用戶端 `{client}` 註冊完全相同的 URI，或修正應用程式。",
+    unknown_logout_uri: "您已登出，但無法返回 {app}",
+    unknown_logout_uri_hint: "給開發人員：要求中的登出後重新導向 URI 為 `{uri}`。請為用戶端 `{client}` 註冊完全相同的 URI，或修正應用程式。",
     long_request: "給開發人員：要求超過 5 KB。請先縮短 `state`。",
     page_expired: "這個頁面已過期",
     open_again: "請重新開啟應用程式以登入。",
