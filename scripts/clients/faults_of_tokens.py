@@ -88,7 +88,7 @@ def a_code_needs_the_verifier_of_its_challenge(cluster: Cluster) -> None:
     app, person = application(cluster), ada(cluster)
     code = app.code(person)
     refused(app.redeem(code, code_verifier=None), "invalid_grant")
-    refused(app.redeem(code, code_verifier=""), "invalid_request")
+    refused(app.redeem(code, code_verifier=""), "invalid_grant")
     refused(app.redeem(code, code_verifier="w" * 43), "invalid_grant")
     app.tokens(app.redeem(code))
     old = Application(cluster, cluster.client(redirect_uris=[CALLBACK], pkce="optional"))
