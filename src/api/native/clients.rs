@@ -152,7 +152,7 @@ async fn create(
     body: Json<'_, ClientRequest>,
 ) -> Result<Created<CreatedClient<'static>>, Problem> {
     let mut body = body.parse()?;
-    let id = match body.id.as_deref() {
+    let id = match body.id.as_deref().filter(|text| !text.is_empty()) {
         Some(text) => parse_new_id(&by, text, body.client_type()).await?,
         None => ClientId::parse(&by.app.draw_id(&by.request)?.simple().to_string())?,
     };
