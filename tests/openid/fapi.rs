@@ -114,6 +114,20 @@ async fn one_setting_requires_par_and_dpop_and_signs_with_es256() {
 }
 
 #[tokio::test]
+async fn a_proof_for_userinfo_works_once_in_the_cluster() {
+    let world = World::new();
+    let (_, client, mut browser) = prepare(&world, Key::new()).await;
+    let code = code_in(&follow(&mut browser, &client.push(&[("scope", "openid")]).await).await);
+    let token = client.redeem(0, &code).await.is(200).text("access_token");
+    let proof = client.dpop.proof("GET", &format!("{}/userinfo", client.issuer()), Some(&token));
+
+    for (node, status) in [(0, 200), (1, 401), (2, 401)] {
+        let request = world.get(node, format!("{}/userinfo", client.application.issuer));
+        request.header("authorization", &format!("DPoP {token}")).header("dpop", &proof).await.is(status);
+    }
+}
+
+#[tokio::test]
 async fn contradicting_settings_are_rejected_by_name() {
     let world = World::new();
     let (account, client, _) = prepare(&world, Key::new()).await;

@@ -27,12 +27,12 @@ struct TokenInForm {
 
 pub(super) async fn userinfo(api: &Api, call: &Call, account: &str) -> Answer {
     let (view, account, _) = issuer_urls(api, call, account, Consistency::Linearizable).await?;
-    let response = claims(api, call, &view, account)?;
+    let response = claims(api, call, &view, account).await?;
     with_nonce(api, call, account, response)
 }
 
 /// The claims of a user. The token is in the header or in a form, never in the query, because queries are written to logs.
-fn claims(api: &Api, call: &Call, view: &View, account: AccountId) -> Answer {
+async fn claims(api: &Api, call: &Call, view: &View, account: AccountId) -> Answer {
     let (form, _) = call.form_with_resources::<TokenInForm>()?;
     let (shown, is_bound) = match shown(call)? {
         Some(shown) => shown,
@@ -54,16 +54,18 @@ fn claims(api: &Api, call: &Call, view: &View, account: AccountId) -> Answer {
         let challenge = r#"Bearer error="invalid_token""#;
         return Ok(challenged(StatusCode::UNAUTHORIZED, "invalid_token", why, challenge));
     };
-    if let Some(bound) = &token.claims.cnf {
+    if token.claims.cnf.is_some() {
         let proof = call.one(&DPOP)?.filter(|_| is_bound).unwrap_or_default();
         let asked = (method(call), "userinfo");
-        let proven = api.app.proven_key(view, account, proof, asked, Some(shown))?;
+        let request = call.request_once();
+        let proven =
+            api.app.accept_token_proof(view, account, proof, asked, (shown, &token), &request).await?;
         if proven == Err(NEEDS_NONCE) {
             let OAuthError(error, why) = NEEDS_NONCE;
             let challenge = r#"DPoP error="use_dpop_nonce", algs="ES256 EdDSA Ed25519 PS256""#;
             return Ok(challenged(StatusCode::UNAUTHORIZED, error, why, challenge));
         }
-        if !proven.is_ok_and(|key| key.as_str() == bound.jkt) {
+        if proven.is_err() {
             let why = "The access token is DPoP-bound: send it as Authorization: DPoP, with a proof.";
             let challenge = r#"DPoP error="invalid_dpop_proof", algs="ES256 EdDSA Ed25519 PS256""#;
             return Ok(challenged(StatusCode::UNAUTHORIZED, "invalid_dpop_proof", why, challenge));

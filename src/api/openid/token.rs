@@ -401,7 +401,7 @@ pub(super) async fn push(api: &Api, call: &Call, account: &str) -> Answer {
     let mut parameters = client.parameters.clone();
     if let Some(proof) = call.one(&DPOP)? {
         // The code is bound to this key (RFC 9449, section 10.1).
-        match api.app.proven_key(&view, account, proof, ("POST", "par"), None)? {
+        match api.app.proven_key(&view, account, proof, ("POST", "par"))? {
             Ok(key) if parameters.dpop_jkt.as_deref().is_none_or(|asked| asked == key.as_str()) => {
                 parameters.dpop_jkt = Some(key.to_string());
             }

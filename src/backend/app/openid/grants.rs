@@ -124,7 +124,7 @@ impl App {
         let mut client = self.prove_client(view, account, proof, request).await?;
         client.is_at_realm = wanted.is_at_realm;
         let key = match wanted.proof {
-            Some(proof) => match self.proven_key(view, account, proof, ("POST", "token"), None)? {
+            Some(proof) => match self.proven_key(view, account, proof, ("POST", "token"))? {
                 Ok(key) => Some(key),
                 Err(error) => return Ok(Err(error)),
             },

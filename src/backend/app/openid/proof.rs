@@ -9,12 +9,14 @@ use jsonwebtoken::jwk::ThumbprintHash;
 use jsonwebtoken::{Algorithm, DecodingKey};
 use serde::Deserialize;
 
+use super::access::GoodToken;
 use super::jose::{self, milliseconds};
 use super::request::OAuthError;
-use crate::app::{App, Failure};
+use super::seen::id_of;
+use crate::app::{App, Failure, Request};
 use crate::auth::mint::{MintKey, NoRandomness};
 use crate::auth::sealed_value::{self, Purpose};
-use crate::domain::openid::{realm, settings};
+use crate::domain::openid::{profile, realm, settings};
 use crate::domain::{AccountId, Label, Lifetime, Timestamp};
 
 #[derive(Deserialize)]
@@ -58,8 +60,7 @@ pub const NEEDS_NONCE: OAuthError = OAuthError(
 );
 
 impl App {
-    /// The thumbprint of the key that a request proves: by a fresh proof for this endpoint, and for the presented token, if
-    /// there is one.
+    /// The thumbprint of the key that a request proves by a fresh proof for this endpoint.
     ///
     /// # Errors
     /// If this node cannot check the proof.
@@ -69,12 +70,46 @@ impl App {
         account: AccountId,
         proof: &str,
         target: (&str, &str),
-        token: Option<&str>,
     ) -> Result<Result<Label, OAuthError>, Failure> {
-        let verified = self.verify_proof(view, account, proof, target, token)?;
+        let verified = self.verify_proof(view, account, proof, target, None)?;
         Ok(verified.and_then(|proof| {
             if self.consume_proof(account, &proof, self.now(view)) { Ok(proof.key) } else { Err(BAD_PROOF) }
         }))
+    }
+
+    /// Accepts the proof that comes with an access token, which is `shown` as text. With the profile `fapi2`, all nodes
+    /// together accept it once: unlike a token request, this one has no single-use assertion.
+    ///
+    /// # Errors
+    /// If this node cannot check the proof, or cannot mark it as used.
+    pub async fn accept_token_proof(
+        &self,
+        view: &View,
+        account: AccountId,
+        proof: &str,
+        target: (&str, &str),
+        (shown, token): (&str, &GoodToken),
+        request: &Request,
+    ) -> Result<Result<(), OAuthError>, Failure> {
+        let proof = match self.verify_proof(view, account, proof, target, Some(shown))? {
+            Ok(proof) => proof,
+            Err(error) => return Ok(Err(error)),
+        };
+        let thumbprint = proof.key.as_str();
+        let binding = token.claims.cnf.as_ref();
+        let is_of_holder = binding.is_some_and(|bound| bound.jkt == thumbprint);
+        if !is_of_holder || !self.consume_proof(account, &proof, self.now(view)) {
+            return Ok(Err(BAD_PROOF));
+        }
+
+        let client = self.find_client(view, account, &token.claims.client_id)?;
+        if client.is_some_and(|client| profile::is_fapi(view, account, &client.row)) {
+            let id = id_of(&[account.as_str(), "dpop", thumbprint, &proof.jti]);
+            if !self.consume_assertion(account, id, proof.until, request).await? {
+                return Ok(Err(BAD_PROOF));
+            }
+        }
+        Ok(Ok(()))
     }
 
     /// Checks everything about a proof except that it is unused.
