@@ -60,8 +60,7 @@ async fn a_code_is_for_who_asked_for_it() {
             good.iter().map(|pair| if pair.0 == name { (name, value) } else { *pair }).collect();
         form.push(("code", &code));
         let refused = application.token(1, &form).await.is(400);
-        let error = if value.is_empty() { "invalid_request" } else { "invalid_grant" };
-        assert_eq!(refused.json["error"], error, "{name} {value}: {}", refused.json);
+        assert_eq!(refused.json["error"], "invalid_grant", "{name} {value}: {}", refused.json);
         code = code_in(&browser.go("GET", &application.request(&[]), &[]).await.unwrap_err());
     }
     assert_eq!(other.redeem(2, &code).await.is(400).json["error"], "invalid_grant");

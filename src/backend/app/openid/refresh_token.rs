@@ -59,7 +59,7 @@ impl App {
     ) -> Result<Secret<String>, Failure> {
         let Refresh::Family(family) = session.refresh else { return Ok(token) };
         for _ in 0..MAX_MISSED_ROTATIONS {
-            if token::hash(token.expose()) == family.good {
+            if token::is_same(&token::hash(token.expose()), &family.good) {
                 return Ok(token);
             }
             token = self.repeatable(account, token.expose())?.successor(token.expose())?;

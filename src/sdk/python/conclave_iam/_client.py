@@ -5772,8 +5772,8 @@ class Client(BaseClient):
     def refresh_token(self, body: types.RefreshToken, **options: Unpack[WriteOptions]) -> types.Tokens:
         """Exchanges a refresh token for a new access token.
 
-        A `rotating` refresh token works once, even if several nodes get it at the same time. If it is used again,
-        the session ends.
+        A `rotating` refresh token works once, even if several nodes get it at the same time. If it is used again
+        after 30 seconds, the session ends.
         """
         call = Call(
             "POST",

@@ -693,6 +693,8 @@ class Client(TypedDict):
     """How the application appears in My apps."""
     ldap: NotRequired[ClientLdap]
     """A read-only LDAP tree of its users and groups."""
+    profile: NotRequired[str]
+    """`fapi2` if the FAPI 2.0 Security Profile is enforced."""
     proxy: NotRequired[ClientProxy]
     """Forward auth for an application behind a reverse proxy."""
     recipe: NotRequired[str]
@@ -901,6 +903,10 @@ class ClientPatch(TypedDict):
     """Scopes of the client's `resources` that users get without holding a permission."""
     pkce: NotRequired[PkceRequest]
     """`required` (the default), or `optional` for a confidential client whose library does not support PKCE."""
+    profile: NotRequired[SecurityProfileRequest | None]
+    """`fapi2` enforces the FAPI 2.0 Security Profile, and rejects settings that contradict it. It requires `jwks` or
+    `jwks_uri`. Setting it revokes the client's secrets, federated credentials and sessions. Default: none.
+    """
     proxy: NotRequired[ClientProxy | None]
     """Forward auth for an application behind a reverse proxy. It requires `access`."""
     recipe: NotRequired[str | None]
@@ -926,7 +932,9 @@ class ClientPatch(TypedDict):
     SAML keys.
     """
     scopes: NotRequired[list[str] | None]
-    """Permissions that the client may request as scopes. A token gets those that its user holds."""
+    """Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
+    requests no tokens itself: those that dynamic clients may request for it.
+    """
     service_account: NotRequired[str | None]
     """The ID or name of the service account that the client acts as with client credentials."""
     shared_groups: NotRequired[SharedGroups | None]
@@ -1189,7 +1197,7 @@ class ConfigRequest(TypedDict):
 
 class Consent(TypedDict):
     client: str
-    """The client ID (`client_id` in OIDC)."""
+    """The client ID (`client_id` in OIDC). For a dynamic client, a short form of it. Both revoke the consent."""
     given_at: str
     """When the user gave consent or, if the client needs none, signed in (RFC 3339)."""
     name: str
@@ -2924,7 +2932,9 @@ class NewClient(TypedDict):
     home_page: NotRequired[str | None]
     """The application's URL, which hosted pages link back to. Default: the origin of the redirect URI."""
     id: NotRequired[str | None]
-    """The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one."""
+    """The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one. To block a dynamic client,
+    create a disabled public client with its ID.
+    """
     id_token_claims: NotRequired[ClaimsRequest | None]
     """`all` (the default), or `minimal`: ID tokens have no profile, email, roles or groups, which `userinfo` still
     returns.
@@ -2951,6 +2961,10 @@ class NewClient(TypedDict):
     """Scopes of the client's `resources` that users get without holding a permission."""
     pkce: NotRequired[PkceRequest | None]
     """`required` (the default), or `optional` for a confidential client whose library does not support PKCE."""
+    profile: NotRequired[SecurityProfileRequest | None]
+    """`fapi2` enforces the FAPI 2.0 Security Profile, and rejects settings that contradict it. It requires `jwks` or
+    `jwks_uri`. Setting it revokes the client's secrets, federated credentials and sessions. Default: none.
+    """
     proxy: NotRequired[ClientProxy | None]
     """Forward auth for an application behind a reverse proxy. It requires `access`."""
     recipe: NotRequired[str | None]
@@ -2974,7 +2988,9 @@ class NewClient(TypedDict):
     saml: NotRequired[ClientSamlSettings | None]
     """SAML 2.0, for an application that signs its users in that way. It requires `access`."""
     scopes: NotRequired[list[str]]
-    """Permissions that the client may request as scopes. A token gets those that its user holds."""
+    """Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
+    requests no tokens itself: those that dynamic clients may request for it.
+    """
     service_account: NotRequired[str | None]
     """The ID or name of the service account that the client acts as with client credentials."""
     shared_groups: NotRequired[SharedGroups | None]
@@ -3027,6 +3043,8 @@ class NewClientWithSecret(TypedDict):
     """How the application appears in My apps."""
     ldap: NotRequired[ClientLdap]
     """A read-only LDAP tree of its users and groups."""
+    profile: NotRequired[str]
+    """`fapi2` if the FAPI 2.0 Security Profile is enforced."""
     proxy: NotRequired[ClientProxy]
     """Forward auth for an application behind a reverse proxy."""
     recipe: NotRequired[str]
@@ -6169,6 +6187,10 @@ SamlSignedPart: TypeAlias = Literal["both", "assertion", "response"]
 
 SecondFactorKind: TypeAlias = Literal["totp", "passkey", "sms"]
 """A kind of MFA factor."""
+
+
+SecurityProfileRequest: TypeAlias = Literal["fapi2"]
+"""A security profile: `fapi2` is that of FAPI 2.0."""
 
 
 SharedGroups: TypeAlias = str | list[str]

@@ -2779,8 +2779,8 @@ export abstract class Operations {
   /**
    * Exchanges a refresh token for a new access token
    *
-   * A `rotating` refresh token works once, even if several nodes get it at the same time. If it is used again, the
-   * session ends.
+   * A `rotating` refresh token works once, even if several nodes get it at the same time. If it is used again
+   * after 30 seconds, the session ends.
    */
   refreshToken(body: t.RefreshToken, options?: c.WriteOptions): c.Call<t.Tokens> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/tokens/refresh`, json: body, response: "json", anonymous: true, keyed: true }, options);

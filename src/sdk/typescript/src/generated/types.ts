@@ -659,6 +659,8 @@ export interface Client {
   launcher?: Launcher;
   /** A read-only LDAP tree of its users and groups. */
   ldap?: ClientLdap;
+  /** `fapi2` if the FAPI 2.0 Security Profile is enforced. */
+  profile?: string;
   /** Forward auth for an application behind a reverse proxy. */
   proxy?: ClientProxy;
   /** The recipe whose instructions the console shows for this client. */
@@ -871,6 +873,11 @@ export interface ClientPatch {
   open_scopes?: string[] | null;
   /** `required` (the default), or `optional` for a confidential client whose library does not support PKCE. */
   pkce?: PkceRequest;
+  /**
+   * `fapi2` enforces the FAPI 2.0 Security Profile, and rejects settings that contradict it. It requires `jwks` or
+   * `jwks_uri`. Setting it revokes the client's secrets, federated credentials and sessions. Default: none.
+   */
+  profile?: SecurityProfileRequest | null;
   /** Forward auth for an application behind a reverse proxy. It requires `access`. */
   proxy?: ClientProxy | null;
   /** The recipe whose instructions the console shows for this client, such as `gitea`. It changes no setting. */
@@ -898,7 +905,10 @@ export interface ClientPatch {
    * SAML keys.
    */
   saml?: ClientSamlSettings | null;
-  /** Permissions that the client may request as scopes. A token gets those that its user holds. */
+  /**
+   * Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
+   * requests no tokens itself: those that dynamic clients may request for it.
+   */
   scopes?: string[] | null;
   /** The ID or name of the service account that the client acts as with client credentials. */
   service_account?: string | null;
@@ -1164,7 +1174,7 @@ export interface ConfigRequest {
 }
 
 export interface Consent {
-  /** The client ID (`client_id` in OIDC). */
+  /** The client ID (`client_id` in OIDC). For a dynamic client, a short form of it. Both revoke the consent. */
   client: string;
   /** When the user gave consent or, if the client needs none, signed in (RFC 3339). */
   given_at: string;
@@ -2855,7 +2865,10 @@ export interface NewClient {
   groups_claim?: GroupsClaimRequest | null;
   /** The application's URL, which hosted pages link back to. Default: the origin of the redirect URI. */
   home_page?: string | null;
-  /** The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one. */
+  /**
+   * The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one. To block a dynamic client,
+   * create a disabled public client with its ID.
+   */
   id?: string | null;
   /**
    * `all` (the default), or `minimal`: ID tokens have no profile, email, roles or groups, which `userinfo` still
@@ -2885,6 +2898,11 @@ export interface NewClient {
   open_scopes?: string[];
   /** `required` (the default), or `optional` for a confidential client whose library does not support PKCE. */
   pkce?: PkceRequest | null;
+  /**
+   * `fapi2` enforces the FAPI 2.0 Security Profile, and rejects settings that contradict it. It requires `jwks` or
+   * `jwks_uri`. Setting it revokes the client's secrets, federated credentials and sessions. Default: none.
+   */
+  profile?: SecurityProfileRequest | null;
   /** Forward auth for an application behind a reverse proxy. It requires `access`. */
   proxy?: ClientProxy | null;
   /** The recipe whose instructions the console shows for this client, such as `gitea`. It changes no setting. */
@@ -2909,7 +2927,10 @@ export interface NewClient {
   resources?: string[];
   /** SAML 2.0, for an application that signs its users in that way. It requires `access`. */
   saml?: ClientSamlSettings | null;
-  /** Permissions that the client may request as scopes. A token gets those that its user holds. */
+  /**
+   * Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
+   * requests no tokens itself: those that dynamic clients may request for it.
+   */
   scopes?: string[];
   /** The ID or name of the service account that the client acts as with client credentials. */
   service_account?: string | null;
@@ -2965,6 +2986,8 @@ export interface NewClientWithSecret {
   launcher?: Launcher;
   /** A read-only LDAP tree of its users and groups. */
   ldap?: ClientLdap;
+  /** `fapi2` if the FAPI 2.0 Security Profile is enforced. */
+  profile?: string;
   /** Forward auth for an application behind a reverse proxy. */
   proxy?: ClientProxy;
   /** The recipe whose instructions the console shows for this client. */
@@ -4986,6 +5009,9 @@ export interface SecondFactorRule {
   /** Requires MFA only of users with one of these roles. Empty: of everyone. */
   roles?: string[];
 }
+
+/** A security profile: `fapi2` is that of FAPI 2.0. */
+export type SecurityProfileRequest = "fapi2";
 
 export interface SentInvitations {
   /** The invitations that were created. */
