@@ -199,7 +199,7 @@ fn describe(urls: &IssuerUrls, id: &str, registration: &Registration) -> Value {
     match &details.keys {
         ClientKeys::None => {}
         ClientKeys::Inline(keys) => {
-            set(&mut body, "jwks", serde_json::from_str::<Value>(keys).unwrap_or_default())
+            set(&mut body, "jwks", serde_json::from_str::<Value>(keys).unwrap_or_default());
         }
         ClientKeys::At(uri) => set(&mut body, "jwks_uri", uri.as_str()),
     }

@@ -59,8 +59,8 @@ impl Cause {
             Self::SecretRevoked              => [Named,  Keep,     Keep],
             Self::FederatedCredentialDeleted => [Keep,   Named,    Via],
             Self::ClientDisabled             => [Keep,   Keep,     All],
-            Self::ClientDeleted              => [All,    All,      All],
-            Self::ProfileSet                 => [All,    All,      All],
+            Self::ClientDeleted
+            | Self::ProfileSet               => [All,    All,      All],
         }
     }
 }

@@ -35,20 +35,7 @@ pub fn reason(reason: &Reason) -> String {
             "The file has an end date for this user or a membership, but here it is later or missing. Import with `update`, or \
              if that is set, change the date by hand."
         }
-        Reason::Followed(Lost::Email) => {
-            "The source has removed or replaced this email address, so it is removed here. The user has none now."
-        }
-        Reason::Followed(Lost::OnlyLogin(id)) => {
-            return format!(
-                "The source has removed or replaced this email address, so it is removed here. It was the only login: give \
-                 the user {id} a new address or username."
-            );
-        }
-        Reason::Followed(Lost::ClientCredential) => {
-            "The client is disabled, because it has a certificate, key or secret that the source does not have. Replace or \
-             remove that, then enable the client."
-        }
-        Reason::Followed(lost) => return format!("{} The update does the same here.", describe_loss(lost)),
+        Reason::Followed(lost) => return describe_followed(lost),
         Reason::Unfollowed(lost) => {
             let advice = if lost.is_credential() || *lost == Lost::Settings {
                 "Change it by hand"
@@ -109,6 +96,22 @@ pub fn reason(reason: &Reason) -> String {
         }
     };
     sentence.to_owned()
+}
+
+fn describe_followed(lost: &Lost) -> String {
+    const REMOVED: &str = "The source has removed or replaced this email address, so it is removed here.";
+
+    if *lost == Lost::Email {
+        format!("{REMOVED} The user has none now.")
+    } else if let Lost::OnlyLogin(id) = lost {
+        format!("{REMOVED} It was the only login: give the user {id} a new address or username.")
+    } else if *lost == Lost::ClientCredential {
+        "The client is disabled, because it has a certificate, key or secret that the source does not have. Replace or \
+         remove that, then enable the client."
+            .to_owned()
+    } else {
+        format!("{} The update does the same here.", describe_loss(lost))
+    }
 }
 
 fn describe_loss(lost: &Lost) -> String {
