@@ -196,6 +196,7 @@ PRIVILEGES: dict[str, object] = {
     "logout_uris": [CALLBACK],
     "open_scopes": ["iam:users:write"],
     "pkce": "optional",
+    "profile": "fapi2",
     "proxy": {"origins": ["https://rp.example"]},
     "recipe": "argo-cd",
     "redirect_prefixes": ["https://rp.example/"],
