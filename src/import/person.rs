@@ -127,7 +127,11 @@ impl Output<'_> {
         subject: &str,
     ) -> Result<(), Error> {
         let provider = match provider {
-            _ if subject.is_empty() => return Ok(()),
+            _ if subject.is_empty() => {
+                // It may be the imported one.
+                user.carried.identities = false;
+                return Ok(());
+            }
             "google-oauth2" | "google-apps" => "google",
             "signinwithapple" => "apple",
             "microsoft" => "entra",

@@ -97,8 +97,7 @@ pub(super) fn find_carried(
     };
 
     let mut apps = credentials.iter().filter(|one| matches!(one.r#type.as_deref(), Some("otp" | "totp")));
-    // A full export omits an empty list of identities.
-    Carried { password, apps: !apps.any(Credential::is_masked), identities: true, omits_email: false }
+    Carried { password, apps: !apps.any(Credential::is_masked), ..Carried::default() }
 }
 
 impl Credential {

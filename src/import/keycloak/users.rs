@@ -194,12 +194,16 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
 }
 
 fn find_carried(json: Json<'_>, record: &Record, out: &Output<'_>) -> Carried {
+    // Only a full export omits an empty list of identities.
+    let identities = json.get("federatedIdentities").is_some() || !is_partial(json);
     if json.get("credentials").is_none() {
-        return Carried { identities: json.get("federatedIdentities").is_some(), ..Carried::default() };
+        return Carried { identities, ..Carried::default() };
     }
 
     let is_elsewhere = record.federation_link.is_some() || record.attributes.contains_key(PASSWORD_LEFT_OUT);
-    credentials::find_carried(&record.credentials, &record.required_actions, is_elsewhere, out.options)
+    let carried =
+        credentials::find_carried(&record.credentials, &record.required_actions, is_elsewhere, out.options);
+    Carried { identities, ..carried }
 }
 
 /// The list of users that Keycloak's API returns has no groups and roles.

@@ -1,6 +1,6 @@
 //! What Supabase keeps beside the columns of a user: JSON metadata, `auth.identities` and `auth.mfa_factors`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
 
@@ -16,7 +16,8 @@ use crate::{Error, User, json, text};
 pub(super) struct Related {
     users: BTreeMap<String, Vec<Extra>>,
     rows: usize,
-    has_identities: bool,
+    /// Who has a row in `auth.identities`. Nobody can unlink the last one, so the export has left out the others.
+    listed: BTreeSet<String>,
 }
 
 enum Extra {
@@ -44,12 +45,15 @@ impl Related {
         if user.is_none() || provider.and(data).or(factor_type).is_none() {
             return Ok(false);
         }
-        self.has_identities |= factor_type.is_none();
         // Older versions keep the subject in `id`.
         let subject = column(&header, "providerid").or_else(|| column(&header, "id"));
         for row in rows {
             let row = row?;
             let cell = |index: Option<usize>| index.map_or("", |index| row.text(index));
+            if factor_type.is_none() && self.listed.len() < MAX_USERS {
+                self.listed.insert(cell(user).to_owned());
+            }
+
             let extra = match (factor_type, cell(provider)) {
                 (Some(_), _) if cell(status) == "unverified" => continue,
                 (Some(_), _) => Extra::Factor,
@@ -70,7 +74,7 @@ impl Related {
     }
 
     pub(super) fn add_to(&mut self, user: &mut User, out: &mut Output<'_>) -> Result<(), Error> {
-        user.carried.identities = self.has_identities;
+        user.carried.identities = user.id.as_ref().is_some_and(|id| self.listed.contains(id));
         for extra in user.id.as_ref().and_then(|id| self.users.remove(id)).unwrap_or_default() {
             match extra {
                 Extra::Identity { provider, subject } => out.add_identity(user, &provider, &subject)?,

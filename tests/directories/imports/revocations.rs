@@ -208,6 +208,65 @@ async fn an_unverified_address_does_not_succeed_one_that_was_verified_here() {
     }
 }
 
+async fn add_google(world: &World, account: &Account) {
+    let provider = json!({"id": "google", "name": "Google", "kind": "google", "client_id": "conclave", "client_secret": "a secret"});
+    account.send(world, 0, "POST", "/identity-providers", provider).await.is(201);
+}
+
+#[tokio::test]
+async fn an_update_removes_an_identity_that_the_source_has_unlinked() {
+    let world = World::new();
+    let account = world.account().await;
+    add_google(&world, &account).await;
+
+    let partial = realm();
+    let mut unlinked = realm();
+    unlinked["users"][0]["groups"] = json!([]);
+    unlinked["users"][0]["notBefore"] = json!(0);
+    let mut linked = unlinked.clone();
+    linked["users"][0]["federatedIdentities"] = json!([{"identityProvider": "google", "userId": "42"}]);
+
+    for (query, file, count) in [
+        ("", &linked, 1),
+        ("update=true", &linked, 1),
+        ("update=true", &partial, 1),
+        ("update=true&source=other", &unlinked, 1),
+        ("update=true&dry_run=true", &unlinked, 1),
+        ("update=true", &unlinked, 0),
+    ] {
+        let update = import(&world, &account, query, file).await;
+        let found = account.ask(&world, 1, "GET", "/users/ann/identities").await.is(200);
+        assert_eq!(found.items().len(), count, "{query}: {update}");
+    }
+}
+
+#[tokio::test]
+async fn a_partial_or_garbled_table_of_identities_removes_none() {
+    let world = World::new();
+    let account = world.account().await;
+    add_google(&world, &account).await;
+    let users = format!("id,email,encrypted_password\nann,ann@example.com,{HASH}\n");
+
+    for (row, count) in [
+        ("ann,google,100000000000000000001", 1),
+        ("bob,google,7", 1),
+        ("ann,google,", 1),
+        ("ann,google,****", 1),
+        ("ann,google,1E+20", 1),
+        ("ann,email,ann", 0),
+    ] {
+        let identities = format!("user_id,provider,provider_id,identity_data\n{row},{{}}\n");
+        let update = account
+            .import(&world, "format=supabase&update=true")
+            .file("users.csv", &users)
+            .file("identities.csv", identities)
+            .run()
+            .await;
+        let found = account.ask(&world, 1, "GET", "/users/ann@example.com/identities").await.is(200);
+        assert_eq!(found.items().len(), count, "{row}: {update}");
+    }
+}
+
 #[tokio::test]
 async fn a_client_loses_removed_credentials_and_stays_confidential() {
     let world = World::new();

@@ -105,7 +105,9 @@ impl Screen<'_> {
             },
             apps: user.carried.apps,
             // One that was left out may be the imported one.
-            identities: user.carried.identities && new.identities.len() == user.identities.len(),
+            identities: user.carried.identities
+                && new.identities.len() == user.identities.len()
+                && !user.identities.iter().any(|one| is_garbled(&one.subject)),
             email: email.map_or(CarriedEmail::Unstated, |field| {
                 CarriedEmail::of_field(field, |text| digest_text(key, self.account, text))
             }),
@@ -133,6 +135,11 @@ pub(super) fn find_stated_email(user: &User) -> Option<&str> {
     let text = user.email.as_deref().unwrap_or_default().trim();
     let is_masked = text.contains("**") || (text.starts_with(['*', '#']) && !text.contains('@'));
     (!user.carried.omits_email && !is_masked).then_some(text)
+}
+
+/// Whether a subject is masked, or a number that a spreadsheet has rounded.
+fn is_garbled(subject: &str) -> bool {
+    subject.contains("**") || (subject.contains('+') && subject.replace(',', ".").parse::<f64>().is_ok())
 }
 
 /// The client with only these members, and of its SAML settings only the certificates.
