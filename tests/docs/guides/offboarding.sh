@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 varies '[+-]\d\d:\d\d'
+varies 'admin(@example\.com)?'
 skip_in sample 'its applications that allow everyone would be listed too'
 
 prepare() {
