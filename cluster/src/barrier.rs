@@ -148,6 +148,10 @@ async fn round(core: &Arc<Core>, deadline: Instant) -> Result<(), Unavailable> {
             let within = until.saturating_duration_since(Instant::now());
             match core.ask(peer, Channel::Call, &Request::ReadIndex, within, Some(leader)).await {
                 Asked::Answered(Response::ReadIndex(position)) => position?.index,
+                Asked::Answered(Response::SettledReadIndex { position, settled }) => {
+                    core.leases.record_settled(settled);
+                    position.index
+                }
                 Asked::Answered(_) | Asked::NotSent | Asked::Unknown | Asked::TimedOut => {
                     return Err(Unavailable::NoLeader);
                 }

@@ -24,6 +24,7 @@ use crate::error::{Fatal, Unavailable};
 use crate::fence::Fence;
 use crate::handover_state::Handover;
 use crate::identity::{Identity, Member, NodeId};
+use crate::leases::Leases;
 use crate::log::VoteRecord;
 use crate::log_growth::LogGrowth;
 use crate::machine::{Applied, Proposal};
@@ -51,6 +52,7 @@ pub(crate) struct Core {
     pub(crate) disk_waits: DiskWaits,
     pub(crate) log_growth: LogGrowth,
     pub(crate) handover: Handover,
+    pub(crate) leases: Leases,
     pub(crate) store: Store,
     pub(crate) transport: Arc<dyn Transport>,
     pub(crate) clock: Arc<dyn Clock>,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
@@ -18,6 +19,8 @@ use crate::core::Core;
 use crate::error::{Fatal, Unavailable};
 use crate::folder::FolderError;
 use crate::identity::{Identity, Member, NodeId};
+use crate::leases::LeaseStatus;
+use crate::leasing::{holding, settling};
 use crate::machine::{Applied, Proposal};
 use crate::membership::{ChangeError, MembershipChange, ResultingMembership, change, handover, health};
 use crate::node::Node;
@@ -63,11 +66,40 @@ impl Cluster {
     }
 
     /// A view with at least every write that any node acknowledged before this call: a linearizable read, on any node.
+    /// The view has settled, so what it shows also holds under every read lease.
     ///
     /// # Errors
-    /// When no leader with a majority could be asked in time.
+    /// When no leader with a majority could be asked in time, or as [`Cluster::settle`].
     pub async fn read_barrier(&self, deadline: Instant) -> Result<View, Unavailable> {
-        self.node.barrier.pass(deadline).await
+        let view = self.node.barrier.pass(deadline).await?;
+        self.settle(&view, deadline).await?;
+        Ok(view)
+    }
+
+    /// The current rows, while this node holds a valid read lease. They show every waiting command that has settled, but
+    /// may lack other acknowledged writes, and may show commands that have not settled yet.
+    #[must_use]
+    pub fn leased_view(&self) -> Option<View> {
+        holding::find_view(self.core(), &self.node.barrier)
+    }
+
+    /// Waits until every holder of a read lease has applied the waiting commands in a view of this node, or has lost its
+    /// lease. Works on any node, and returns at once while leases are off.
+    ///
+    /// # Errors
+    /// When the deadline passes, or the roster cannot be read. A caller that has written must report an unknown outcome.
+    pub async fn settle(&self, view: &View, deadline: Instant) -> Result<(), Unavailable> {
+        settling::settle(self.core(), view, deadline).await
+    }
+
+    /// The read leases, as this node sees them.
+    #[must_use]
+    pub fn lease_status(&self) -> LeaseStatus {
+        LeaseStatus {
+            roster: self.core().store.lease_roster(),
+            is_valid: self.leased_view().is_some(),
+            expired_waits: self.core().leases.expired_waits.load(Ordering::Relaxed),
+        }
     }
 
     /// A view with every write that was acknowledged more than `max_age` ago. If the last barrier is older than that,
@@ -79,7 +111,7 @@ impl Cluster {
         if self.node.barrier.is_younger_than(max_age) {
             return Ok(self.view());
         }
-        self.read_barrier(deadline).await
+        self.node.barrier.pass(deadline).await
     }
 
     /// The current rows, and how long ago they are known to have had every acknowledged write. `None` if no quorum has

@@ -9,7 +9,7 @@
 //! # The parts
 //!
 //! [`Cluster`] is the handle. Below it: `core` (proposals, requests to peers), `barrier` and `read_index` (linearizable reads), [`call`]
-//! (calls between nodes), [`membership`], `liveness` (heartbeats, elections, sick nodes), [`status`].
+//! (calls between nodes), `leasing` (local reads under leases), [`membership`], `liveness` (heartbeats, elections, sick nodes), [`status`].
 //! `node` connects them to a transport (`network`), a log device
 //! (`log`), a [`state::Store`], files beside it ([`blobs`]) and a [`Clock`]; `start` does so for a real [`folder`].
 //! [`seal`] encrypts what they write to the disk. Nodes authenticate each other by certificates ([`pki`]): a node
@@ -82,6 +82,8 @@ mod gossip;
 mod handle;
 mod handover_state;
 pub mod identity;
+mod leases;
+mod leasing;
 mod liveness;
 mod log;
 mod log_growth;
@@ -121,6 +123,7 @@ pub use fence::{Known, Refused, Roster};
 pub use folder::{DataFolder, FolderError};
 pub use handle::Cluster;
 pub use identity::{ClusterId, Identity, Member, NodeId};
+pub use leases::{LeaseChange, LeaseHolder, LeaseRoster, LeaseStatus};
 pub use log::disk::LogError;
 pub use machine::{Applied, Machine, NewerLevel, Proposal, RequestId, Verdict};
 pub use membership::{ChangeError, MembershipChange, ResultingMembership};

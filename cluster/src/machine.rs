@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::clock::LogTime;
 use crate::fence::Roster;
+use crate::leases::{LeaseChange, LeaseRoster};
 use crate::state::{Transaction, View};
 
 /// A deterministic state machine over rows.
@@ -66,6 +67,23 @@ pub trait Machine: Send + Sync + 'static {
     /// node listens, and at each [`crate::Cluster::follow_roster`].
     fn roster(&self, _rows: &View) -> Option<Roster> {
         Some(Roster::default())
+    }
+
+    /// The holders of read leases; `None` if they cannot be read: then no read is local, and nothing settles. Called for
+    /// each entry and each read.
+    fn lease_roster(&self, _rows: &View) -> Option<LeaseRoster> {
+        Some(LeaseRoster::default())
+    }
+
+    /// The revision of the latest command that must settle before it is acknowledged; 0 if there is none. It is never
+    /// above the revision of the rows.
+    fn waiting_revision(&self, _rows: &View) -> u64 {
+        0
+    }
+
+    /// The command that does [`LeaseRoster::apply`]. It waits, and counts for [`Machine::frees_space`].
+    fn encode_lease_change(&self, _change: LeaseChange) -> Option<Bytes> {
+        None
     }
 }
 

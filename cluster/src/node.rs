@@ -25,6 +25,8 @@ use crate::folder::{DataFolder, FolderError};
 use crate::gossip;
 use crate::handover_state::Handover;
 use crate::identity::{Identity, Member, NodeId};
+use crate::leases::Leases;
+use crate::leasing::{self, holding, settling, upkeep};
 use crate::liveness::{election, heartbeats, monitor, pings};
 use crate::log::LogDevice;
 use crate::log_growth::LogGrowth;
@@ -63,7 +65,7 @@ pub(crate) struct Node {
     pub(crate) core: Arc<Core>,
     /// Answers machines that want to become nodes.
     pub(crate) enrolment: Arc<EnrolmentServer>,
-    pub(crate) barrier: Barrier,
+    pub(crate) barrier: Arc<Barrier>,
     /// The files beside its state.
     pub(crate) blobs: Blobs,
     pub(crate) disk_meter: DiskMeter,
@@ -127,6 +129,7 @@ impl Node {
             disk_waits,
             log_growth: LogGrowth::default(),
             handover: Handover::default(),
+            leases: Leases::default(),
             store: store.clone(),
             transport,
             clock,
@@ -143,7 +146,7 @@ impl Node {
             time,
         });
         let node = Arc::new(Self {
-            barrier: Barrier::start(Arc::clone(&core)),
+            barrier: Arc::new(Barrier::start(Arc::clone(&core))),
             blobs,
             disk_meter: DiskMeter::default(),
             raft: RaftService::new(raft, store),
@@ -167,6 +170,8 @@ impl Node {
         tokio::spawn(timekeeper::watch_clocks(Arc::downgrade(&core)));
         tokio::spawn(maintain_snapshots(Arc::downgrade(&core)));
         tokio::spawn(keep_fresh(Arc::downgrade(&node)));
+        tokio::spawn(leasing::follow_roster(Arc::downgrade(&core), Arc::downgrade(&node.barrier)));
+        tokio::spawn(settling::run_rounds(Arc::downgrade(&core), core.leases.wanted.subscribe()));
         tokio::spawn(recover(core, Arc::clone(&node.is_recovered)));
         Ok(node)
     }
@@ -243,7 +248,7 @@ impl Node {
         self.is_recovered.load(Ordering::Acquire)
     }
 
-    /// Hands leadership over, stops Raft, syncs and closes all files, within [`STOP`].
+    /// Hands leadership over, gives up its read lease, stops Raft, syncs and closes all files, within [`STOP`].
     pub(crate) async fn stop(&self) {
         let deadline = Instant::now() + STOP;
         if self.core.leads() && !self.core.is_stopping() {
@@ -253,6 +258,9 @@ impl Node {
                 Ok(Err(error)) => tracing::info!(%error, "stopping without a leadership transfer"),
                 Err(_) => tracing::warn!("stopping without a leadership transfer: Raft does not respond"),
             }
+        }
+        if !self.core.is_stopping() {
+            holding::resign(&self.core).await;
         }
         self.core.is_stopping.store(true, Ordering::Release);
         let stopping = async {
@@ -295,7 +303,16 @@ impl Node {
             };
         }
         match request {
-            Request::ReadIndex => Response::ReadIndex(self.read_index().await),
+            Request::ReadIndex => match self.read_index().await {
+                Ok(position) if !self.core.store.lease_roster().holders.is_empty() => {
+                    Response::SettledReadIndex { position, settled: self.core.leases.settled() }
+                }
+                result => Response::ReadIndex(result),
+            },
+            Request::AwaitRevision { revision, within } => {
+                Response::Revision(holding::await_revision(&self.core, revision, within).await)
+            }
+            Request::ResignLease => Response::ResignLease(upkeep::dismiss(&self.core, from).await),
             Request::Call { to_leader, request } => {
                 Response::Call(call::answer(&self.core, self.handler(), from, to_leader, request).await)
             }

@@ -103,7 +103,7 @@ impl Cluster {
         transport.listen(listener, tls.clone(), service, node.enrolment.clone());
         node.keep(folder, vault, tls);
         let mut starting = Starting(Some(Self { node, peer_address }));
-        if let Err(error) = starting.settle(join, is_new).await {
+        if let Err(error) = starting.ensure_membership(join, is_new).await {
             if let Some(cluster) = starting.0.take() {
                 cluster.shutdown().await;
             }
@@ -113,7 +113,7 @@ impl Cluster {
     }
 
     /// Ensures that the node is a member, and that the other members know its addresses.
-    pub(crate) async fn settle(&self, join: Vec<String>, is_new: bool) -> Result<(), StartError> {
+    pub(crate) async fn ensure_membership(&self, join: Vec<String>, is_new: bool) -> Result<(), StartError> {
         if is_new && join.is_empty() {
             return membership::found(self.core()).await;
         }
@@ -163,9 +163,9 @@ impl Cluster {
 struct Starting(Option<Cluster>);
 
 impl Starting {
-    async fn settle(&self, join: Vec<String>, is_new: bool) -> Result<(), StartError> {
+    async fn ensure_membership(&self, join: Vec<String>, is_new: bool) -> Result<(), StartError> {
         match &self.0 {
-            Some(cluster) => cluster.settle(join, is_new).await,
+            Some(cluster) => cluster.ensure_membership(join, is_new).await,
             None => Ok(()),
         }
     }

@@ -67,6 +67,13 @@ pub(crate) enum Request {
         node: NodeId,
         besides: RunId,
     },
+    /// Asks for the receiver's revision, once it has reached this one or the time is over. Sent only with read leases.
+    AwaitRevision {
+        revision: u64,
+        within: Duration,
+    },
+    /// The sender is about to stop, and asks the leader to take it off the roster of read leases.
+    ResignLease,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,6 +109,13 @@ pub(crate) enum Response {
     Pong(Trailing<Vitals>),
     Gossip(NodeReport),
     FindRun(Option<RunningNode>),
+    Revision(u64),
+    ResignLease(Result<(), Unavailable>),
+    /// Replaces `ReadIndex` while nodes hold read leases, and adds the highest revision that has settled.
+    SettledReadIndex {
+        position: LogPosition,
+        settled: u64,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -271,6 +285,8 @@ mod tests {
             (Request::Join { member, is_fresh: true }, "010803683a31017501"),
             (Request::Ping, "0109"),
             (Request::Gossip(report()), MET),
+            (Request::AwaitRevision { revision: 300, within: Duration::from_secs(1) }, "010c ac02 0100"),
+            (Request::ResignLease, "010d"),
         ];
         for (request, expected) in golden {
             let bytes = encode(&request).unwrap();
@@ -294,6 +310,9 @@ mod tests {
             (Response::Append(AppendAnswer::Conflict(Trailing(None))), "010002"),
             (Response::Append(AppendAnswer::Conflict(Trailing(Some(vec![position()])))), "010002 010302ac02"),
             (Response::Gossip(report()), MET),
+            (Response::Revision(300), "010c ac02"),
+            (Response::ResignLease(Ok(())), "010d 00"),
+            (Response::SettledReadIndex { position: position(), settled: 7 }, "010e 0302ac02 07"),
         ];
         for (response, expected) in golden {
             let bytes = encode(&response).unwrap();

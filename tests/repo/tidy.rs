@@ -76,9 +76,9 @@ const REPLICATION: [&str; 4] = ["openraft", "openraft_rt", "raft_log", "sled"];
 /// The modules of the crate that replicates, from the inside out: each knows only those before it. A machine is asked about
 /// rows of the state, and the state asks the machine: these two are one layer.
 const CLUSTER_LAYERS: &str = "\
-    files identity usage error seal pki fence machine state log zones conditions config timeouts wire reports network \
+    files identity usage error seal pki fence leases machine state log zones conditions config timeouts wire reports network \
     disk_space disk_waits peers log_growth handover_state raft time blobs core liveness enrol folder call start_error \
-    membership read_index barrier gossip timekeeper node status handle certificates start archive offline";
+    membership read_index barrier leasing gossip timekeeper node status handle certificates start archive offline";
 
 const MAX_LINES: usize = 800;
 

@@ -52,7 +52,8 @@ impl Core {
         self.membership().voter_ids().any(|voter| self.peers.is_distant(NodeId(voter)))
     }
 
-    /// A trip to the leader, and two from there to the slowest voter, because a request may queue behind another.
+    /// A trip to the leader, and two from there to the slowest voter, because a request may queue behind another. With
+    /// read leases, one more to the slowest holder.
     pub(crate) fn find_network_delay(&self) -> Duration {
         let leader = self.leader().unwrap_or(self.node());
         let (to_leader, from_leader) = if leader == self.node() {
@@ -66,7 +67,11 @@ impl Core {
         let membership = self.membership();
         let to_voters =
             membership.voter_ids().filter_map(|voter| from_leader.as_ref()?.get(&NodeId(voter)).copied());
-        to_leader.unwrap_or_default() + to_voters.max().unwrap_or_default() * 2
+        let holders = self.store.lease_roster().holders;
+        let to_holders = holders.keys().filter_map(|holder| from_leader.as_ref()?.get(holder).copied());
+        to_leader.unwrap_or_default()
+            + to_voters.max().unwrap_or_default() * 2
+            + to_holders.max().unwrap_or_default()
     }
 
     pub(crate) fn conditions(&self) -> Conditions {

@@ -110,7 +110,9 @@ impl RaftService {
             | Request::Join { .. }
             | Request::Ping
             | Request::Gossip(_)
-            | Request::FindRun { .. } => Err("not a Raft request".to_owned()),
+            | Request::FindRun { .. }
+            | Request::AwaitRevision { .. }
+            | Request::ResignLease => Err("not a Raft request".to_owned()),
         }
     }
 
@@ -147,7 +149,7 @@ impl RaftService {
     }
 
     fn vote_request(&self, candidacy: Candidacy) -> VoteRequest<Types> {
-        // The message does not say which leader has handed over. No read relies on a lease, so it may end any.
+        // The message does not say which leader has handed over. No read relies on a leader's lease, so it may end any.
         let followed = self.raft.server_metrics().borrow_watched().vote;
         VoteRequest {
             vote: vote(candidacy.vote),

@@ -11,6 +11,7 @@ use tokio::sync::{oneshot, watch};
 
 use crate::clock::LogTime;
 use crate::fence::Roster;
+use crate::leases::LeaseRoster;
 use crate::machine::{Applied, Machine, NewerLevel, Proposal};
 
 use super::fault::{Durability, Fault};
@@ -94,6 +95,7 @@ struct Inner {
     next: Mutex<State>,
     shown: ArcSwap<State>,
     progress: watch::Sender<Progress>,
+    lease_roster: watch::Sender<LeaseRoster>,
     durability: watch::Sender<Durability>,
     snapshots: Mutex<Kept>,
     has_read_failed: Arc<AtomicBool>,
@@ -124,6 +126,7 @@ impl Store {
         let recovered = recover(&*media, &*machine, limits)?;
         let state = recovered.state;
         let progress = Progress { applied: state.applied(), revision: state.revision() };
+        let lease_roster = machine.lease_roster(&View::new(Arc::new(state.clone()))).unwrap_or_default();
         let inner = Inner {
             machine,
             limits,
@@ -131,6 +134,7 @@ impl Store {
             shown: ArcSwap::from_pointee(state.clone()),
             next: Mutex::new(state),
             progress: watch::Sender::new(progress),
+            lease_roster: watch::Sender::new(lease_roster),
             durability,
             snapshots: Mutex::new(recovered.snapshots),
             has_read_failed: Arc::default(),
@@ -187,6 +191,20 @@ impl Store {
     /// The nodes and certificates that the rows record; see [`Machine::roster`].
     pub(crate) fn roster(&self) -> Option<Roster> {
         self.inner.machine.roster(&self.view())
+    }
+
+    pub(crate) fn machine(&self) -> &dyn Machine {
+        &*self.inner.machine
+    }
+
+    /// The holders of read leases; none if they cannot be read. So reads and waits take them from their own view instead.
+    pub(crate) fn lease_roster(&self) -> LeaseRoster {
+        self.inner.lease_roster.borrow().clone()
+    }
+
+    /// Notifies when an entry or a snapshot changes [`Store::lease_roster`].
+    pub(crate) fn watch_lease_roster(&self) -> watch::Receiver<LeaseRoster> {
+        self.inner.lease_roster.subscribe()
     }
 
     /// Notifies when entries are applied.
@@ -482,7 +500,14 @@ impl Inner {
 
     fn show(&self, state: Arc<State>) {
         let progress = Progress { applied: state.applied(), revision: state.revision() };
+        let roster = self.machine.lease_roster(&View::new(Arc::clone(&state))).unwrap_or_default();
+
         self.shown.store(state);
+        self.lease_roster.send_if_modified(|known| {
+            let is_new = *known != roster;
+            *known = roster;
+            is_new
+        });
         self.progress.send_replace(progress);
     }
 

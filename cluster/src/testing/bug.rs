@@ -30,6 +30,18 @@ pub enum Bug {
     UnnoticedCopy,
     /// The leader stamps entries by its own wall clock.
     ClockInStamp,
+    /// A command is acknowledged before it has settled.
+    NoWait,
+    /// A read lease counts from the end of its round.
+    LeaseFromEnd,
+    /// A node reads locally as soon as leases are on.
+    ReadBeforeEntry,
+    /// Commands do not wait for a holder that is leaving.
+    ForgottenHolder,
+    /// A repeated request is acknowledged before it has settled.
+    RetryWithoutWait,
+    /// The steady clock of a holder stops, which read leases assume that it never does.
+    StoppedClock,
 }
 
 /// The prefix of the rows that snapshots lack with [`Bug::SnapshotWithoutRows`].

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use tokio::time::Instant;
 
 use super::bug::{Bug, FORGOTTEN};
+use super::leases::rows::read_waiting_revision;
 use super::machine::number;
 use super::random::Random;
 use super::world::World;
@@ -22,6 +23,8 @@ pub(crate) struct History(Arc<Mutex<Told>>);
 struct Told {
     /// The highest revision that was acknowledged.
     revision: u64,
+    /// The highest revision of a waiting command that was acknowledged, or that a linearizable read has shown.
+    settled: u64,
     /// Keys and values of acknowledged `put`s; each key is written once.
     puts: Vec<(String, String)>,
     /// The acknowledged owner of each name.
@@ -77,6 +80,25 @@ impl History {
         Ok(())
     }
 
+    /// Checks that the leased view of each node has all waiting commands that clients know of.
+    pub(crate) fn check_leases(&self, world: &World) -> Result<(), String> {
+        let told = self.0.lock().unwrap();
+        for node in world.running() {
+            let Some(view) = node.leased_view() else { continue };
+            if view.revision() < told.settled {
+                let node = node.identity().node;
+                let revision = view.revision();
+                return Err(format!(
+                    "node {node} has a lease at {revision}, and {} was acknowledged",
+                    told.settled
+                ));
+            }
+            // A rejected `take` reports an owner too.
+            told.owners.iter().try_for_each(|(name, owner)| expect(&view, name, owner))?;
+        }
+        Ok(())
+    }
+
     fn note(&self, number_of: u64, command: &Command, applied: &Applied) -> Result<(), String> {
         let mut told = self.0.lock().unwrap();
         let Applied::Done { revision, reply, .. } = applied else {
@@ -90,7 +112,10 @@ impl History {
             return Err(format!("requests {other} and {number_of} were both decided at {revision}"));
         }
         match command {
-            Command::Put { key, value } => told.puts.push((key.clone(), value.clone())),
+            Command::Put { key, value } => {
+                told.settled = told.settled.max(*revision);
+                told.puts.push((key.clone(), value.clone()));
+            }
             Command::Take { name, .. } => {
                 let first = told.owners.entry(name.clone()).or_insert_with(|| reply.clone()).clone();
                 if first != reply {
@@ -148,6 +173,7 @@ impl Client {
                 Some(command) => self.write(self.number << 32 | n, &command, end).await?,
                 None => self.read().await?,
             }
+            self.history.check_leases(&self.world)?;
         }
         Ok(())
     }
@@ -230,6 +256,7 @@ impl Client {
         };
         let mut told = history.0.lock().unwrap();
         told.reads += 1;
+        told.settled = told.settled.max(read_waiting_revision(&view));
         if view.revision() < floor {
             let node = node.identity().node;
             return Err(format!("node {node} read {}, and {floor} was acknowledged before", view.revision()));

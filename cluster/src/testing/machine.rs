@@ -1,5 +1,5 @@
 //! The machine of the simulation: `put key value`; `take name owner`, which succeeds only for the first
-//! owner; and `add counter`, which adds one.
+//! owner; and `add counter`, which adds one. With read leases, all but `add` wait.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -11,14 +11,16 @@ use tokio::time::Instant;
 
 use super::bug::Bug;
 use super::layer::Layer;
+use super::leases::rows::{LeaseCommand, mark_waiting, read_roster, read_waiting_revision};
 use crate::call::CallHandler;
 use crate::clock::{Clock, LogTime};
 use crate::error::Unavailable;
 use crate::handle::Cluster;
 use crate::identity::NodeId;
+use crate::leases::{LeaseChange, LeaseRoster};
 use crate::machine::{Applied, Machine, Proposal, Verdict};
 use crate::raft::EntryCommands;
-use crate::state::Transaction;
+use crate::state::{Transaction, View};
 
 /// The correct machine.
 #[derive(Debug)]
@@ -68,8 +70,9 @@ fn add(rows: &mut Transaction<'_>, counter: &str, now: u64, at: LogTime) -> Verd
     Verdict { reply: Bytes::from(now.to_string()), keep: true, is_idempotent: false }
 }
 
-/// The machine with a bug in it.
+/// The machine with read leases, and perhaps a bug.
 struct Faulty {
+    node: NodeId,
     bug: Bug,
     clock: Arc<dyn Clock>,
     counts: Mutex<BTreeMap<String, u64>>,
@@ -77,8 +80,15 @@ struct Faulty {
 
 impl Machine for Faulty {
     fn apply(&self, at: LogTime, revision: u64, rows: &mut Transaction<'_>, command: &[u8]) -> Verdict {
+        if let Some(command) = LeaseCommand::decode(command) {
+            return command.apply(revision, rows);
+        }
+
         let counter =
             command.strip_prefix(b"add ").map(|counter| String::from_utf8_lossy(counter).into_owned());
+        if counter.is_none() {
+            mark_waiting(revision, rows);
+        }
         match (self.bug, counter) {
             (Bug::ClockInApply, _) => Names.apply(self.clock.now(), revision, rows, command),
             (Bug::StateOutsideRows, Some(counter)) => {
@@ -94,6 +104,25 @@ impl Machine for Faulty {
     fn group<'k>(&self, key: &'k [u8]) -> Option<&'k [u8]> {
         Names.group(key)
     }
+
+    fn lease_roster(&self, rows: &View) -> Option<LeaseRoster> {
+        let mut roster = read_roster(rows);
+        if self.bug == Bug::ReadBeforeEntry {
+            roster.apply(LeaseChange::Enter(self.node), rows.revision());
+        }
+        if self.bug == Bug::ForgottenHolder {
+            roster.holders.retain(|_, holder| holder.left_in.is_none());
+        }
+        Some(roster)
+    }
+
+    fn waiting_revision(&self, rows: &View) -> u64 {
+        read_waiting_revision(rows)
+    }
+
+    fn encode_lease_change(&self, change: LeaseChange) -> Option<Bytes> {
+        Some(LeaseCommand::Change(change).encode())
+    }
 }
 
 /// Nodes with this machine, which propose the commands that they are called with.
@@ -102,8 +131,8 @@ pub(crate) struct NamesLayer {
 }
 
 impl Layer for NamesLayer {
-    fn machine(&self, _: NodeId, clock: Arc<dyn Clock>) -> Arc<dyn Machine> {
-        Arc::new(Faulty { bug: self.bug, clock, counts: Mutex::default() })
+    fn machine(&self, node: NodeId, clock: Arc<dyn Clock>) -> Arc<dyn Machine> {
+        Arc::new(Faulty { node, bug: self.bug, clock, counts: Mutex::default() })
     }
 
     fn started(&self, cluster: &Cluster, _: Arc<dyn Clock>) {
@@ -130,6 +159,12 @@ impl CallHandler for Proposer {
             } else {
                 cluster.propose(vec![proposal], deadline).await?
             };
+
+            let is_retry = matches!(applied[0], Applied::Done { replayed: true, .. });
+            let skips_wait = bug == Bug::NoWait || (bug == Bug::RetryWithoutWait && is_retry);
+            if !skips_wait && cluster.settle(&cluster.view(), deadline).await.is_err() {
+                return Err(Unavailable::Timeout { outcome_unknown: true });
+            }
             Ok(postcard::to_stdvec(&applied[0]).unwrap().into())
         })
     }

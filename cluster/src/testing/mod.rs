@@ -17,7 +17,7 @@
 //! tokio_unstable"`, which means building everything again.)
 //!
 //! `CONCLAVE_SIM_SEED=7 cargo test -p conclave-cluster simulation_loses` runs one seed, `CONCLAVE_SIM_SEEDS=1000` runs
-//! 1000 seeds. Tests add twelve known bugs, one at a time, to show that the simulation finds them: [`Bug`].
+//! 1000 seeds. Tests add known bugs, one at a time, to show that the simulation finds them: [`Bug`].
 #![allow(
     clippy::unwrap_used,
     clippy::panic,
@@ -53,6 +53,8 @@ mod copies;
 mod full_disk;
 #[cfg(test)]
 pub(crate) mod keys;
+#[cfg(test)]
+mod leases;
 #[cfg(test)]
 pub(crate) mod machine;
 #[cfg(test)]

@@ -12,6 +12,7 @@ use super::bug::Bug;
 use super::clients::{Client, History};
 use super::distance::Distance;
 use super::layer::Setup;
+use super::leases;
 use super::machine::NamesLayer;
 use super::nemesis::nemesis;
 use super::peace::{agrees, keeps_leader, serves};
@@ -32,10 +33,15 @@ pub(crate) struct Outcome {
 }
 
 pub(crate) fn run(seed: u64, bug: Bug) -> Result<Outcome, String> {
-    super::run(seed, |random| fight(random, bug))
+    let outcome = super::run(seed, |random| fight(random, bug, false))?;
+    if bug == Bug::None && seed.is_multiple_of(SEEDS_PER_LEASED_RUN) {
+        let leased = super::run(seed, |random| fight(random, bug, true));
+        leased.map_err(|reason| format!("with read leases: {reason}"))?;
+    }
+    Ok(outcome)
 }
 
-async fn fight(random: Random, bug: Bug) -> Result<Outcome, String> {
+async fn fight(random: Random, bug: Bug, has_leases: bool) -> Result<Outcome, String> {
     // In some runs members change too; those need more time.
     let spares = if random.per_mille(250) { 3 } else { 0 };
     // While members change, there may be two voters: then one wrong clock is too many after years.
@@ -55,6 +61,9 @@ async fn fight(random: Random, bug: Bug) -> Result<Outcome, String> {
 
     // Steady writes would hide late heartbeats, so the cluster is idle first.
     serves(&world, |_| Ok(())).await?;
+    if has_leases {
+        leases::turn_on(&world, &random).await?;
+    }
     let calm = async {
         time::sleep(CALM * world.pace()).await;
         client(CLIENTS + 2).work(Instant::now() + CALM * world.pace() / 4).await
@@ -65,8 +74,12 @@ async fn fight(random: Random, bug: Bug) -> Result<Outcome, String> {
     let mut tasks: Vec<JoinHandle<Result<(), String>>> = Vec::new();
     tasks.extend((1..=CLIENTS).map(|number| tokio::spawn(client(number).work(end))));
     tasks.push(tokio::spawn(nemesis(world.clone(), random.fork(), end)));
+    if has_leases {
+        tasks.push(tokio::spawn(leases::disturb(world.clone(), random.fork(), end)));
+    }
     while tasks.iter().any(|task| !task.is_finished()) {
         world.compare()?;
+        history.check_leases(&world)?;
         time::sleep(Duration::from_millis(5) * world.pace()).await;
     }
     for task in tasks {
@@ -78,6 +91,11 @@ async fn fight(random: Random, bug: Bug) -> Result<Outcome, String> {
     let healed_ms = began.elapsed().as_millis();
     client(CLIENTS + 1).work(Instant::now() + Duration::from_millis(500)).await?;
     world.tells_time()?;
+    if has_leases {
+        // Otherwise a node could enter the roster while the nodes are compared.
+        leases::turn_off(&world, &random).await?;
+        serves(&world, |view| history.check(view)).await?;
+    }
     let (revision, digest) = agrees(&world, |view| history.check(view)).await?;
     keeps_leader(&world, time::sleep(CALM * world.pace())).await?;
 
@@ -145,6 +163,8 @@ fn simulation_replays_exactly() {
 
 /// The number in an ordinary test run; `scripts/release.sh simulation` runs more.
 const SEEDS: u64 = 12;
+/// One of so many seeds runs a second time, with read leases.
+const SEEDS_PER_LEASED_RUN: u64 = 3;
 const THREADS: u64 = 2;
 const CLIENTS: u64 = 4;
 const FIGHT: Duration = Duration::from_secs(4);

@@ -261,7 +261,7 @@ impl World {
         let node = self.node(id).unwrap();
         // As in [`World::join`].
         node.core().raft.with_raft_state(|_| ()).await.unwrap();
-        node.settle(Vec::new(), false).await
+        node.ensure_membership(Vec::new(), false).await
     }
 
     /// Lets this much time pass at once, on the clocks of all nodes. Call this only while no node runs.
@@ -277,6 +277,12 @@ impl World {
     /// Sets a node's clock wrong.
     pub fn skew(&self, id: NodeId, by_ms: i64) {
         self.sim(id).clock.skew(by_ms);
+    }
+
+    /// A node's steady clock counts so many of 1,000 milliseconds from now on.
+    #[cfg(test)]
+    pub(crate) fn set_clock_rate(&self, id: NodeId, per_mille: u32) {
+        self.sim(id).clock.set_rate(per_mille);
     }
 
     pub(crate) fn log(&self, id: NodeId) -> &SimDisk {

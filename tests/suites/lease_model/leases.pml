@@ -1,8 +1,8 @@
 /*
- * The design of read leases, which nodes do not implement yet: no holder allows what an acknowledged revocation denies.
+ * The design of read leases, which cluster/src/leasing implements: no holder allows what an acknowledged revocation denies.
  *
  * Raft is reduced to its committed log. The leader waits for each holder separately, so one holder stands for all.
- * The length of the lease is constant.
+ * The length of the lease is constant: a holder gets another one only by leaving, being dropped and entering again.
  *
  * A holder leaves the roster in two steps. While it is LEAVING, it must not read, but the leader still waits for it. It is
  * dropped once that entry has settled like a revocation. So a new leader needs only the rows, and no time of the removal.
