@@ -16,7 +16,7 @@ use crate::http::problem::Problem;
 use crate::http::{form, json, query};
 use crate::replica::{Consistency, MAX_STALENESS};
 
-/// How fresh the answer must be: `linearizable` (the default), `bounded` or `bounded=<ms>`,
+/// How fresh the answer must be: `linearizable`, `acknowledged`, `bounded` or `bounded=<ms>`,
 /// `at-least=<revision>` or `as-of=<revision>`.
 pub const CONSISTENCY: HeaderName = HeaderName::from_static("conclave-consistency");
 /// The revision of the data that a reply shows.
@@ -220,13 +220,35 @@ impl Call {
     /// # Errors
     /// When the header has an unknown value.
     pub fn consistency(&self) -> Result<Consistency, Problem> {
-        let Some(text) = self.one(&CONSISTENCY)? else { return Ok(Consistency::Linearizable) };
+        self.consistency_or(Consistency::Linearizable)
+    }
+
+    /// The consistency of OAuth endpoints and forward auth, which a request can only raise: a proxy passes on the headers of
+    /// its visitors.
+    pub(crate) fn protocol_consistency(&self) -> Consistency {
+        let is_raised = self.headers.get_all(CONSISTENCY).iter().any(|value| value == "linearizable");
+        if is_raised { Consistency::Linearizable } else { Consistency::Acknowledged }
+    }
+
+    /// The consistency that decides about permissions: as requested, and the newest if the request asks for the past.
+    /// An invalid header is ignored here, because only authorized callers are told of it.
+    pub(crate) fn authorization_consistency(&self, default: Consistency) -> Consistency {
+        match self.consistency_or(default) {
+            Ok(Consistency::AsOf(_)) | Err(_) => Consistency::Linearizable,
+            Ok(requested) => requested,
+        }
+    }
+
+    /// Like [`Call::consistency`], for a route with another default.
+    pub(crate) fn consistency_or(&self, default: Consistency) -> Result<Consistency, Problem> {
+        let Some(text) = self.one(&CONSISTENCY)? else { return Ok(default) };
         let (mode, number) = match text.split_once('=') {
             Some((mode, number)) => (mode, number.parse::<u64>().ok().map(Some)),
             None => (text, Some(None)),
         };
         match (mode, number) {
             ("linearizable", Some(None)) => Ok(Consistency::Linearizable),
+            ("acknowledged", Some(None)) => Ok(Consistency::Acknowledged),
             ("bounded", Some(None)) => Ok(Consistency::Bounded(MAX_STALENESS)),
             ("bounded", Some(Some(ms))) if u128::from(ms) <= MAX_STALENESS.as_millis() => {
                 Ok(Consistency::Bounded(Duration::from_millis(ms)))
@@ -235,8 +257,8 @@ impl Call {
             ("as-of", Some(Some(revision))) => Ok(Consistency::AsOf(revision)),
             _ => Err(Problem::bad_request(
                 "invalid_consistency",
-                "Conclave-Consistency must be linearizable, bounded, bounded=<ms up to 1000>, at-least=<revision> \
-                 or as-of=<revision>.",
+                "Conclave-Consistency must be linearizable, acknowledged, bounded, bounded=<ms up to 1000>, \
+                 at-least=<revision> or as-of=<revision>.",
             )),
         }
     }

@@ -55,6 +55,7 @@ pub struct ReaderOf<R> {
 }
 
 /// A caller that reads about the principal in the query or the body. About others it needs the permission for that kind of read.
+/// Its views may be leased, so they serve only for decisions about access.
 #[derive(Debug)]
 pub struct Asker<R> {
     pub signed: Signed,
@@ -184,6 +185,13 @@ impl Authorized for Signed {
         let token = call.bearer()?;
         let now = api.view_for_authorization(call).await?;
         let caller = api.authenticate(&now, call, token)?;
+        Self::new(call, caller, now)
+    }
+}
+
+impl Signed {
+    /// For a caller that was authenticated with `now`.
+    pub(crate) fn new(call: &Call, caller: Caller, now: View) -> Result<Self, Problem> {
         call.comes_from(caller.account(), caller.actor());
         must_be_of_path(&caller, call)?;
         let rows = view_for_response(call, &now)?;
@@ -238,7 +246,10 @@ impl<R: Reading + Send + Sync> Authorized for Asker<R> {
     const ACCESS: Access = Access::Bearer(Need::PermissionForOthers(R::PERMISSION));
 
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
-        Ok(Self { signed: Signed::authorize(api, call).await?, reading: PhantomData })
+        let token = call.bearer()?;
+        let (now, caller) =
+            api.read_and_judge(call, |view| api.authenticate(view, call, token), |_| true).await?;
+        Ok(Self { signed: Signed::new(call, caller, now)?, reading: PhantomData })
     }
 }
 
@@ -326,11 +337,25 @@ impl Api {
     /// # Errors
     /// 503 when the view cannot be that fresh in time.
     pub(super) async fn view_for_authorization(&self, call: &Call) -> Result<View, Problem> {
-        let consistency = match call.consistency().unwrap_or(Consistency::Linearizable) {
-            Consistency::AsOf(_) => Consistency::Linearizable,
-            asked @ (Consistency::Linearizable | Consistency::Bounded(_) | Consistency::AtLeast(_)) => asked,
-        };
-        Ok(self.app.view(consistency, call.context.deadline).await?)
+        let consistency = call.authorization_consistency(Consistency::Linearizable);
+        let view = self.app.view(consistency, call.context.deadline).await?;
+
+        // A handler may report from these rows that something is revoked. A linearizable view has settled already.
+        if matches!(consistency, Consistency::Bounded(_) | Consistency::AtLeast(_)) {
+            self.app.cluster.settle(&view, call.context.deadline).await.map_err(Failure::from)?;
+        }
+        Ok(view)
+    }
+
+    /// [`App::read_and_judge`] for checks and introspection, whose default is [`Consistency::Acknowledged`].
+    pub(super) async fn read_and_judge<T>(
+        &self,
+        call: &Call,
+        judge: impl Fn(&View) -> Result<T, Problem> + Send,
+        is_accepted: impl FnOnce(&T) -> bool + Send,
+    ) -> Result<(View, T), Problem> {
+        let consistency = call.authorization_consistency(Consistency::Acknowledged);
+        self.app.read_and_judge(consistency, call.context.deadline, judge, is_accepted).await
     }
 
     /// The caller that the token belongs to, for writes.
@@ -344,15 +369,18 @@ impl Api {
         } else {
             // This node may be behind. And the token of an application can be revoked without its session, which the log
             // would not notice.
-            let view = self.app.view(Consistency::Linearizable, call.context.deadline).await?;
-            self.authenticate(&view, call, token)?
+            let judge = |view: &View| self.authenticate(view, call, token);
+            self.app
+                .read_and_judge(call.protocol_consistency(), call.context.deadline, judge, |_| true)
+                .await?
+                .1
         };
         call.comes_from(caller.account(), caller.actor());
         Ok(caller)
     }
 
     /// The caller behind a native token or, on the routes of an account, behind an application's token for the API.
-    fn authenticate(&self, view: &View, call: &Call, token: &str) -> Result<Caller, Problem> {
+    pub(super) fn authenticate(&self, view: &View, call: &Call, token: &str) -> Result<Caller, Problem> {
         let judged = self.app.judge(view, TokenProfile::Native, token)?;
         if matches!(judged, Err(BadToken::NotOurs))
             && call.route.contains(" /v1/accounts/{account}")
@@ -383,7 +411,10 @@ fn of_token(bad: BadToken) -> Problem {
 pub(super) fn view_for_response(call: &Call, now: &View) -> Result<View, Problem> {
     match call.consistency()? {
         Consistency::AsOf(revision) => Ok(now.as_of(revision).map_err(Failure::from)?),
-        Consistency::Linearizable | Consistency::Bounded(_) | Consistency::AtLeast(_) => Ok(now.clone()),
+        Consistency::Linearizable
+        | Consistency::Acknowledged
+        | Consistency::Bounded(_)
+        | Consistency::AtLeast(_) => Ok(now.clone()),
     }
 }
 

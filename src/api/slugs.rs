@@ -25,7 +25,7 @@ pub(super) async fn resolve(api: &Api, call: &mut Call) -> Result<Option<Respons
     };
     let account = match known {
         Some(account) => Some(account),
-        None => slug::resolve(&api.view_for_authorization(call).await?, &name)?,
+        None => api.read_and_judge(call, |view| Ok(slug::resolve(view, &name)?), Option::is_some).await?.1,
     };
     let Some(account) = account else { return Ok(None) };
     call.set_parameter("account", account.as_str());

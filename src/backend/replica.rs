@@ -5,12 +5,16 @@
 //! A log entry may be read by a newer program than wrote it. A command that this version does not know is
 //! answered with [`Rejection::UnknownCommand`] on every node alike; it is never skipped in silence.
 
+mod leases;
+
 use std::time::Duration;
 
 use bytes::Bytes;
 use conclave_cluster::pki::signed_at;
 use conclave_cluster::state::{AsOfError, Transaction, View};
-use conclave_cluster::{Cluster, Known, LogTime, Machine, NodeId, Roster, Unavailable, Verdict};
+use conclave_cluster::{
+    Cluster, Known, LeaseChange, LeaseRoster, LogTime, Machine, NodeId, Roster, Unavailable, Verdict,
+};
 use tokio::time::Instant;
 
 use crate::domain::level::{self, FORGETTING, HISTORY, LEVEL};
@@ -74,6 +78,18 @@ impl Machine for Rules {
 
     fn roster(&self, rows: &View) -> Option<Roster> {
         roster(rows).ok()
+    }
+
+    fn lease_roster(&self, rows: &View) -> Option<LeaseRoster> {
+        leases::read_roster(rows)
+    }
+
+    fn waiting_revision(&self, rows: &View) -> u64 {
+        domain::lease::waiting_revision(rows)
+    }
+
+    fn encode_lease_change(&self, change: LeaseChange) -> Option<Bytes> {
+        encode_command(&leases::command_for(change)).ok()
     }
 }
 
@@ -147,6 +163,8 @@ pub(crate) fn decode_command(command: &[u8]) -> Result<Command, Rejection> {
 pub enum Consistency {
     /// Includes every write that any node acknowledged before the request. The default.
     Linearizable,
+    /// Includes every acknowledged change of access. Only `App::read_and_judge` uses a read lease for it; [`read`] is linearizable.
+    Acknowledged,
     /// At most this old; see [`MAX_STALENESS`].
     Bounded(Duration),
     /// At least this revision, and at most [`MAX_STALENESS`] old.
@@ -173,7 +191,7 @@ pub enum ReadError {
 /// When the rows cannot be that fresh by the deadline, or the revision is no longer kept or does not exist yet.
 pub async fn read(cluster: &Cluster, consistency: Consistency, deadline: Instant) -> Result<View, ReadError> {
     Ok(match consistency {
-        Consistency::Linearizable => cluster.read_barrier(deadline).await?,
+        Consistency::Linearizable | Consistency::Acknowledged => cluster.read_barrier(deadline).await?,
         Consistency::Bounded(age) => cluster.bounded_view(age.min(MAX_STALENESS), deadline).await?,
         Consistency::AtLeast(revision) => {
             // A partitioned node must not go on granting permissions, however old the requested revision is.

@@ -214,7 +214,8 @@ impl<T> Call<T, Read> {
         Self::new(client, proof, method, target, read)
     }
 
-    /// Sets the consistency; the default is [`Consistency::Linearizable`].
+    /// Sets the consistency; the default is [`Consistency::Linearizable`]. Without one, checks and introspection may use
+    /// a read lease.
     pub fn consistency(self, consistency: Consistency) -> Self {
         self.header(CONSISTENCY, &consistency.to_string(), "no consistency")
     }

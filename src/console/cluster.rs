@@ -60,6 +60,7 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/cluster/settings", operator => settings::show),
         page!(POST "/console/cluster/settings/sign-up", operator => settings::set_sign_up),
         page!(POST "/console/cluster/settings/url", operator => settings::set_url),
+        page!(POST "/console/cluster/settings/read-lease", operator => settings::set_read_lease),
         page!(POST "/console/cluster/settings/add-realm", operator => settings::add_realm),
         page!(POST "/console/cluster/settings/remove-realm", operator => settings::remove_realm),
         page!(GET "/console/cluster/backups", operator => lists::backups),
@@ -95,7 +96,7 @@ impl Authorized for Operator {
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let is_read = call.route.starts_with("GET ");
         let deadline = call.context.deadline;
-        let timeout = LEADER_TIMEOUT + api.app.cluster.network_delay();
+        let timeout = LEADER_TIMEOUT + api.app.cluster.network_delay() + api.app.longest_lease_wait();
         let soon = if is_read { deadline.min(Instant::now() + timeout) } else { deadline };
         let (view, has_leader) = match api.app.view(Consistency::Linearizable, soon).await {
             Ok(view) => (view, true),

@@ -21,6 +21,7 @@ mod keys;
 mod nodes;
 mod old_records;
 mod purges;
+mod read_leases;
 mod release;
 mod simulation;
 mod stopping;

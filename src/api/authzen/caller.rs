@@ -31,18 +31,19 @@ impl Authorized for Evaluator {
 
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let token = call.bearer()?;
-        let now = api.view_for_authorization(call).await?;
-        let caller = match split_key(token) {
-            Some((account, key)) => {
-                let caller = api.app.key_caller(&now, account, key)?;
-                // Only wrong keys count: a gateway sends its key with every request.
-                if caller.is_none() {
-                    Box::pin(api.app.admit(Gate::Service, None, &call.request_once())).await?;
-                }
-                caller
-            }
-            None => authenticate_token(api, &now, token)?,
+        let key = split_key(token);
+        let judge = |view: &View| -> Result<Option<Caller>, Problem> {
+            Ok(match key {
+                Some((account, key)) => api.app.key_caller(view, account, key)?,
+                None => authenticate_token(api, view, token)?,
+            })
         };
+
+        let (now, caller) = api.read_and_judge(call, judge, Option::is_some).await?;
+        // Only wrong keys count: a gateway sends its key with every request.
+        if key.is_some() && caller.is_none() {
+            Box::pin(api.app.admit(Gate::Service, None, &call.request_once())).await?;
+        }
         let caller = caller.ok_or(Rejection::Unauthenticated)?;
 
         call.comes_from(caller.account(), caller.actor());

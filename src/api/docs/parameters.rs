@@ -103,15 +103,16 @@ pub(super) fn request_headers() -> Value {
     let header = |name: &str, about: &str, schema: Value| json!({"name": name, "in": "header", "required": false, "description": about, "schema": schema});
     let consistency = json!({
         "type": "string",
-        "default": "linearizable",
-        "pattern": "^(linearizable|bounded(=[0-9]+)?|at-least=[0-9]+|as-of=[0-9]+)$",
+        "pattern": "^(linearizable|acknowledged|bounded(=[0-9]+)?|at-least=[0-9]+|as-of=[0-9]+)$",
     });
     let key = json!({"type": "string", "minLength": 1, "maxLength": 255, "pattern": "^[!-~]+$"});
     json!({
         "Conclave-Consistency": header(
             "Conclave-Consistency",
             "How fresh the data in the response must be. `linearizable` (the default): it includes all writes \
-             that any node acknowledged before the request. `bounded` or `bounded=<milliseconds, at most 1000>`: \
+             that any node acknowledged before the request. `acknowledged` (the default of checks and \
+             introspection): it includes all such changes of access; with read leases, the node responds from \
+             memory. `bounded` or `bounded=<milliseconds, at most 1000>`: \
              it is at most that stale. `at-least=<revision>`: that revision or a later one. `as-of=<revision>`: \
              exactly that revision, if it is still retained; the caller's current permissions apply.",
             consistency,

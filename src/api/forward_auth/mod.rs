@@ -1,8 +1,8 @@
 //! `/forward-auth/{account}/{client}`: a reverse proxy asks whether it may pass a request on to an application.
 //!
 //! The proxy's configuration names the client, so a forged `Host` cannot select a weaker one. Only status 200 lets a request
-//! pass. A check reads linearizably, writes nothing, and counts against no rate limit. It reveals only the identity behind the
-//! cookie or token that it shows, so it requires no trusted proxy.
+//! pass. A check sees every acknowledged revocation, writes nothing, and counts against no rate limit. It reveals only the
+//! identity behind the cookie or token that it shows, so it requires no trusted proxy.
 
 pub mod configuration;
 mod forwarded;
@@ -25,9 +25,9 @@ use super::openid::with_query;
 use super::{Answer, Api};
 use crate::app::admit::Left;
 use crate::app::openid::IssuerUrls;
-use crate::app::openid::proxy::{Identity, NoSite, Site, Start, new_nonce};
+use crate::app::openid::proxy::{Identity, NoSite, Site, Start, Visitor, new_nonce};
 use crate::app::read_budget::BudgetClass;
-use crate::domain::Principal;
+use crate::domain::Actor;
 use crate::domain::openid::proxy::{CALLBACK, SIGN_OUT, allows_preflights};
 use crate::domain::session::Session;
 use crate::http::context::{Context, context};
@@ -85,7 +85,38 @@ async fn answer_within_budget(api: &Api, call: &Call, request: &Forwarded) -> An
 }
 
 async fn answer(api: &Api, call: &Call, request: &Forwarded) -> Answer {
-    let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
+    let deadline = call.context.deadline;
+    if matches!(request.path(), CALLBACK | SIGN_OUT) {
+        let view = api.app.view(Consistency::Linearizable, deadline).await?;
+        let (check, site) = begin_check(api, call, request, view)?;
+        // Boxed, so that the future of every check does not grow.
+        return if request.path() == CALLBACK {
+            Box::pin(check.callback(&site)).await
+        } else {
+            Box::pin(check.sign_out(&site)).await
+        };
+    }
+
+    let judge = |view: &View| {
+        let (check, site) = begin_check(api, call, request, view.clone())?;
+        let caller = check.caller(&site)?;
+        Ok::<_, Problem>((check, site, caller))
+    };
+    let (_, (check, site, caller)) = api
+        .app
+        .read_and_judge(call.protocol_consistency(), deadline, judge, |(_, _, caller)| {
+            !caller.has_bad_credential
+        })
+        .await?;
+    check.decide(&site, caller.visitor)
+}
+
+fn begin_check<'c>(
+    api: &'c Api,
+    call: &'c Call,
+    request: &'c Forwarded,
+    view: View,
+) -> Result<(Check<'c>, Site), Problem> {
     let Some(urls) = api.app.openid_place(&view, request.account)? else {
         let detail = "There is no such account, or an operator has not set the cluster's URL yet.";
         return Err(Problem::forbidden("unknown_client", detail));
@@ -104,13 +135,14 @@ async fn answer(api: &Api, call: &Call, request: &Forwarded) -> Answer {
         }
     };
     response::reject_forged_headers(call.headers())?;
-    let check = Check { api, call, request, view, urls };
-    // Boxed, so that the future of every check does not grow.
-    match request.path() {
-        CALLBACK => Box::pin(check.callback(&site)).await,
-        SIGN_OUT => Box::pin(check.sign_out(&site)).await,
-        _ => check.decide(&site),
-    }
+    Ok((Check { api, call, request, view, urls }, site))
+}
+
+/// What the cookie and the token of a request show.
+struct SiteCaller {
+    visitor: Visitor,
+    /// Whether one of them is not valid, which a leased view cannot decide.
+    has_bad_credential: bool,
 }
 
 /// One question of a proxy.
@@ -123,10 +155,19 @@ struct Check<'c> {
 }
 
 impl Check<'_> {
-    fn decide(&self, site: &Site) -> Answer {
-        if let Some(principal) = self.caller(site)? {
-            return response::allow(&site.identity(&self.view, &principal)?);
+    fn decide(&self, site: &Site, visitor: Visitor) -> Answer {
+        match visitor {
+            Visitor::Admitted(principal) => return response::allow(&site.identity(&self.view, &principal)?),
+            Visitor::Denied(principal, session) => {
+                self.api.app.record_proxy_denial(
+                    site,
+                    Actor::SignedIn { principal, session },
+                    self.call.origin(),
+                );
+            }
+            Visitor::Anonymous | Visitor::Unknown => {}
         }
+
         let path = self.request.path();
         // An application may cut the path at `#`, and so read `/public/..#` as `/`.
         if site.settings.is_public(path) && is_canonical(path) && !path.contains('#') {
@@ -142,12 +183,20 @@ impl Check<'_> {
     }
 
     /// An `Authorization` header that is not ours belongs to the application, and is ignored.
-    fn caller(&self, site: &Site) -> Result<Option<Principal>, Problem> {
+    fn caller(&self, site: &Site) -> Result<SiteCaller, Problem> {
         if let Some(session) = self.session(site)? {
-            return Ok(Some(session.principal));
+            return Ok(SiteCaller {
+                visitor: Visitor::Admitted(session.principal),
+                has_bad_credential: false,
+            });
         }
-        let Ok(Some(token)) = self.call.bearer_if_any() else { return Ok(None) };
-        Ok(self.api.app.proxy_bearer(&self.view, site, token, self.call.origin())?)
+
+        let visitor = match self.call.bearer_if_any() {
+            Ok(Some(token)) => self.api.app.proxy_bearer(&self.view, site, token)?,
+            Ok(None) | Err(_) => Visitor::Anonymous,
+        };
+        let has_cookie = cookie(self.call.headers(), &self.session_cookie(site)).is_some();
+        Ok(SiteCaller { visitor, has_bad_credential: has_cookie || matches!(visitor, Visitor::Unknown) })
     }
 
     fn session(&self, site: &Site) -> Result<Option<Session>, Problem> {

@@ -9,9 +9,11 @@ use warp::http::header::HeaderName;
 
 use super::body::Credentials;
 use super::error::{of_client, of_token};
+use super::revocation::TokenForm;
 use super::{Call, scope};
 use crate::Api;
 use crate::access::{Access, Authorized, Need};
+use crate::app::caller::BadToken;
 use crate::app::terms::scopes_of;
 use crate::app::{Caller, Request};
 use crate::domain::session::TokenProfile;
@@ -87,6 +89,12 @@ impl Authorized for Anyone {
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let token = call.bearer()?;
         let now = api.view_for_authorization(call).await?;
+        Self::authenticate(api, call, now, token)
+    }
+}
+
+impl Anyone {
+    fn authenticate(api: &Api, call: &Call, now: View, token: &str) -> Result<Self, Problem> {
         let caller = api.app.judge(&now, TokenProfile::Keystone, token)?.map_err(of_token)?;
         call.comes_from(caller.account(), caller.actor());
         if let Some(named) = call.one(&ACCOUNT)? {
@@ -148,25 +156,91 @@ impl Authorized for Asker {
 
     /// As [`Anyone`]; a client with its secret gets the same 401 and 403 as at the token endpoint.
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+        let proof = AskerProof::read(call)?;
+        let now = api.view_for_authorization(call).await?;
+        let Some(asker) = proof.authenticate(api, call, now)? else {
+            return Err(proof.reject(api, call).await);
+        };
+        Ok(asker)
+    }
+}
+
+/// An [`Asker`], and the owner of the token in the body if that is valid. One view decides about both.
+#[derive(Debug)]
+pub(super) struct Introspector {
+    pub(super) asker: Asker,
+    pub(super) found: Option<Caller>,
+}
+
+impl Authorized for Introspector {
+    const ACCESS: Access = Asker::ACCESS;
+
+    async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+        let proof = AskerProof::read(call)?;
+        let judge = |view: &View| -> Result<Option<Self>, Problem> {
+            let Some(asker) = proof.authenticate(api, call, view.clone())? else { return Ok(None) };
+            // The handler reports a malformed body.
+            let Ok(body) = call.json_or_form::<TokenForm>() else {
+                return Ok(Some(Self { asker, found: None }));
+            };
+            let found =
+                api.app.introspect(view, asker.account, TokenProfile::Keystone, body.token.expose())?;
+            Ok(Some(Self { asker, found }))
+        };
+        let is_active = |judged: &Option<Self>| judged.as_ref().is_some_and(|by| by.found.is_some());
+
+        let (_, judged) = api.read_and_judge(call, judge, is_active).await?;
+        let Some(introspector) = judged else { return Err(proof.reject(api, call).await) };
+        Ok(introspector)
+    }
+}
+
+/// The credential of an [`Asker`].
+enum AskerProof<'c> {
+    Token(&'c str),
+    Client(AccountId, Credentials),
+}
+
+impl<'c> AskerProof<'c> {
+    fn read(call: &'c Call) -> Result<Self, Problem> {
         // Other errors in the body are reported only after the caller is authenticated.
         let ClientProof { client_id, client_secret } = call.json_or_form().unwrap_or_default();
-        let Some(client) = Credentials::if_any(call, client_id, client_secret)? else {
-            let Anyone(signed) = Anyone::authorize(api, call).await?;
-            let sees_all = signed.caller.is_client() || has(&signed, scope::ADMIN_SYSTEM)?;
-            let (account, actor) = signed.caller.asks();
-            let principal = signed.caller.principal();
-            return Ok(Self { account, principal, actor, sees_all, now: signed.now });
-        };
-        let account = account(call)?.unwrap_or(AccountId::CLUSTER);
-        let now = api.view_for_authorization(call).await?;
-        let request = call.request(account.as_str(), "")?;
-        let found = api.app.check_client(&now, account, &client.id, client.secret.expose(), &request).await;
-        let principal = Principal::Service(found.map_err(|failure| of_client(failure, client.is_basic))?);
-        call.consistency()?;
-        // A client that authenticates with its secret has no session.
-        let actor = Actor::SignedIn { principal, session: SessionId::new(Uuid::nil()) };
-        call.comes_from(account, actor.clone());
-        Ok(Self { account, principal, actor, sees_all: true, now })
+        Ok(match Credentials::if_any(call, client_id, client_secret)? {
+            Some(client) => Self::Client(account(call)?.unwrap_or(AccountId::CLUSTER), client),
+            None => Self::Token(call.bearer()?),
+        })
+    }
+
+    /// `None` for a wrong secret, which only [`AskerProof::reject`] counts.
+    fn authenticate(&self, api: &Api, call: &Call, now: View) -> Result<Option<Asker>, Problem> {
+        match self {
+            Self::Token(token) => {
+                let Anyone(signed) = Anyone::authenticate(api, call, now, token)?;
+                let sees_all = signed.caller.is_client() || has(&signed, scope::ADMIN_SYSTEM)?;
+                let (account, actor) = signed.caller.asks();
+                let principal = signed.caller.principal();
+                Ok(Some(Asker { account, principal, actor, sees_all, now: signed.now }))
+            }
+            Self::Client(account, client) => {
+                let found = api.app.check_client(&now, *account, &client.id, client.secret.expose());
+                let Some(id) = found.map_err(|failure| of_client(failure, client.is_basic))? else {
+                    return Ok(None);
+                };
+                call.consistency()?;
+
+                // A client that authenticates with its secret has no session.
+                let principal = Principal::Service(id);
+                let actor = Actor::SignedIn { principal, session: SessionId::new(Uuid::nil()) };
+                call.comes_from(*account, actor.clone());
+                Ok(Some(Asker { account: *account, principal, actor, sees_all: true, now }))
+            }
+        }
+    }
+
+    async fn reject(&self, api: &Api, call: &Call) -> Problem {
+        let Self::Client(account, client) = self else { return of_token(BadToken::NotOurs) };
+        let failure = api.app.reject_client(*account, &client.id, &call.request_once()).await;
+        of_client(failure, client.is_basic)
     }
 }
 

@@ -7,21 +7,20 @@ use serde_json::json;
 use utoipa::ToSchema;
 use warp::http::StatusCode;
 
-use super::caller::Asker;
+use super::caller::Introspector;
 use super::revocation::TokenForm;
 use super::{Answer, Api, Call, Operation, route};
 use crate::app::Caller;
 use crate::app::terms::scopes_of;
 use crate::auth::claims::Audience;
 use crate::domain::Permission;
-use crate::domain::session::TokenProfile;
 use crate::http::problem::Problem;
 use crate::reply;
 use conclave_cluster::state::View;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        route!(POST "/api/v1/auth/introspect", Asker => introspect)
+        route!(POST "/api/v1/auth/introspect", Introspector => introspect)
             .read("keystoneIntrospect", "Shows the owner and the claims of an access token")
             .about(
                 "RFC 7662. A client can introspect any access token of its account; a user can introspect their \
@@ -75,15 +74,16 @@ struct Inactive {
     active: bool,
 }
 
-async fn introspect(api: &Api, call: &Call, asker: &Asker) -> Answer {
-    let body: TokenForm = call.json_or_form()?;
-    let found = api.app.introspect(&asker.now, asker.account, TokenProfile::Keystone, body.token.expose())?;
+async fn introspect(api: &Api, call: &Call, by: &Introspector) -> Answer {
+    let Introspector { asker, found } = by;
+    call.json_or_form::<TokenForm>()?;
+
     let of = found.as_ref().map_or_else(String::new, |owner| owner.principal().to_string());
-    let told = found.filter(|owner| asker.sees_all || owner.principal() == asker.principal);
+    let told = found.as_ref().filter(|owner| asker.sees_all || owner.principal() == asker.principal);
     api.saw(call, (asker.account, asker.actor.clone()), "token.introspect", of, told.is_some());
     let revision = asker.now.revision();
     Ok(match told {
-        Some(owner) => reply::at(revision, StatusCode::OK, &tell(&owner, &asker.now)?),
+        Some(owner) => reply::at(revision, StatusCode::OK, &tell(owner, &asker.now)?),
         None => reply::at(revision, StatusCode::OK, &Inactive { active: false }),
     })
 }

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use super::sign_in::{TokensView, given};
 use super::{Api, Call, Operation, route};
-use crate::access::Anonymous;
+use crate::access::{Access, Anonymous, Authorized};
 use crate::app::Caller;
 use crate::app::permit::Introspect;
 use crate::app::refresh::Asked;
@@ -18,7 +18,8 @@ use crate::domain::{Rejection, effective};
 use crate::fields::{PasswordText, RoleNameText};
 use crate::handler::{Json, JsonOrForm, Shown};
 use crate::http::problem::Problem;
-use crate::signed::{Asker, account_id};
+use crate::replica::Consistency;
+use crate::signed::{Asker, Signed, account_id};
 
 pub(super) fn operations() -> Vec<Operation> {
     let token = json!({"token": "an access token"});
@@ -99,9 +100,13 @@ async fn validate(
     body: JsonOrForm<'_, Token>,
 ) -> Result<Shown<Valid>, Problem> {
     let body = body.parse()?;
-    let view = api.app.view(call.consistency()?, call.context.deadline).await?;
-    let valid =
-        api.app.introspect(&view, account_id(account)?, TokenProfile::Native, body.token.expose())?.is_some();
+    let consistency = call.consistency_or(Consistency::Acknowledged)?;
+    let account = account_id(account)?;
+
+    let judge = |view: &View| api.app.introspect(view, account, TokenProfile::Native, body.token.expose());
+    let (view, owner) =
+        api.app.read_and_judge(consistency, call.context.deadline, judge, Option::is_some).await?;
+    let valid = owner.is_some();
     Ok(Shown::new(view.revision(), &Valid { valid }))
 }
 
@@ -192,22 +197,41 @@ impl BodySchema for IntrospectedToken<'_> {
     }
 }
 
+/// A caller, and the owner of the token in the body if that is valid. One view decides about both.
+struct Introspector {
+    signed: Signed,
+    found: Option<Caller>,
+}
+
+impl Authorized for Introspector {
+    const ACCESS: Access = <Asker<Introspect> as Authorized>::ACCESS;
+
+    async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+        let bearer = call.bearer()?;
+        let judge = |view: &View| -> Result<(Caller, Option<Caller>), Problem> {
+            let caller = api.authenticate(view, call, bearer)?;
+            // The handler reports a malformed body.
+            let Ok(body) = call.json_or_form::<Token>() else { return Ok((caller, None)) };
+            let found =
+                api.app.introspect(view, caller.account(), TokenProfile::Native, body.token.expose())?;
+            Ok((caller, found))
+        };
+
+        let (now, (caller, found)) = api.read_and_judge(call, judge, |(_, found)| found.is_some()).await?;
+        Ok(Self { signed: Signed::new(call, caller, now)?, found })
+    }
+}
+
 /// Every caller may inspect its own tokens; tokens of others need a permission. Every caller may learn that a token is
 /// invalid (RFC 7662 section 2.2).
 async fn introspect(
-    by: Asker<Introspect>,
+    by: Introspector,
     api: &Api,
     call: &Call,
     body: JsonOrForm<'_, Token>,
 ) -> Result<Shown<IntrospectedToken<'static>>, Problem> {
-    let signed = &by.signed;
-    let body = body.parse()?;
-    let found = api.app.introspect(
-        &signed.now,
-        signed.caller.account(),
-        TokenProfile::Native,
-        body.token.expose(),
-    )?;
+    let Introspector { signed, found } = by;
+    body.parse()?;
     if found.as_ref().is_some_and(|owner| owner.principal() != signed.caller.principal()) {
         signed.caller.authorize::<Introspect>(&signed.now, &signed.rows)?;
     }
@@ -242,7 +266,7 @@ async fn revoke(
 ) -> Result<Shown<RevokedToken>, Problem> {
     let body = body.parse()?;
     let request = call.request(account, "")?;
-    let view = api.app.view(crate::replica::Consistency::Linearizable, call.context.deadline).await?;
+    let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
     let account = account_id(account)?;
     let ended = api.app.revoke_token(&view, account, body.token.expose(), None, &request).await?;
     let revision = ended.map_or(view.revision(), |ended| ended.revision);

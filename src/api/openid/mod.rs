@@ -217,6 +217,26 @@ pub async fn issuer_urls(
     Ok((view, account, urls))
 }
 
+/// Like [`issuer_urls`], but the rows may be leased if `accept` returns something for them. It must have no side effects.
+async fn decide_at_issuer<T>(
+    api: &Api,
+    call: &Call,
+    account: &str,
+    accept: impl Fn(&View, AccountId) -> Result<Option<T>, Failure> + Send + Sync,
+) -> Result<(View, AccountId, Option<T>), Problem> {
+    let account = account_id(account)?;
+    let judge = |view: &View| -> Result<Option<T>, Problem> {
+        api.app.openid_place(view, account)?.ok_or_else(not_configured)?;
+        Ok(accept(view, account)?)
+    };
+
+    let (view, accepted) = api
+        .app
+        .read_and_judge(call.protocol_consistency(), call.context.deadline, judge, Option::is_some)
+        .await?;
+    Ok((view, account, accepted))
+}
+
 pub fn not_configured() -> Problem {
     let how = "There is no such account, or an operator has not set the cluster's URL yet: `conclave openid base \
         https://id.example.com`.";

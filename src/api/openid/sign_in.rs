@@ -30,7 +30,6 @@ use crate::domain::lockout::Lockout;
 use crate::domain::session::limits;
 use crate::domain::{Rejection, Timestamp, mail, settings};
 use crate::http::problem::Problem;
-use crate::replica::Consistency;
 use crate::secret::Secret;
 use crate::{Answer, Api};
 
@@ -133,7 +132,7 @@ pub(super) fn sign_in_page_with(
 }
 
 pub(super) async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
-    let mut visit = Visit::new(api, call, account).await?;
+    let mut visit = Visit::of_sign_in(api, call, account).await?;
     let pending = match pending_request(&mut visit, call.form_with_resources()?.0)? {
         Ok(pending) => pending,
         Err(invalid) => return invalid_request_page(&visit, &invalid),
@@ -225,7 +224,7 @@ pub(super) fn form_fields(
     pending.hidden().into_iter().chain(pending_link::announced(visit)).chain(kept).collect()
 }
 
-/// Opens a session for the browser. `visit` must come from [`Visit::new`].
+/// Opens a session for the browser. `visit` must come from [`Visit::new`] or [`Visit::of_sign_in`].
 pub(super) async fn open_session(
     visit: &Visit<'_>,
     pending: &PendingRequest,
@@ -257,8 +256,9 @@ pub(super) async fn in_time<T>(
 /// Continues the visit with this session, and returns the secret for its cookie.
 pub(super) async fn start_session(visit: &mut Visit<'_>, tokens: Tokens) -> Result<Secret<String>, Problem> {
     let secret = tokens.refresh.ok_or(Failure::Internal("a browser session without a secret"))?;
-    let newest = Consistency::AtLeast(tokens.revision);
-    visit.view = visit.api.app.view(newest, visit.call.context.deadline).await?;
+    // A quorum has just committed the sign-in, so the rows need no further confirmation.
+    let applied = visit.api.app.cluster.wait_revision(tokens.revision, visit.call.context.deadline).await;
+    visit.view = applied.map_err(Failure::from)?;
     visit.set_browser(Some(visit.api.app.browser_of(&visit.view, visit.account, tokens.session)?))?;
     Box::pin(super::language::store_first(visit)).await?;
     visit.failed_link = Box::pin(pending_link::confirm(visit)).await?;

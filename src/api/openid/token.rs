@@ -9,7 +9,7 @@ use warp::http::header::{AUTHORIZATION, HeaderValue, PRAGMA, WWW_AUTHENTICATE};
 use warp::http::{HeaderName, StatusCode};
 use warp::reply::Response;
 
-use super::{account_id, issuer_urls, origins, realm, with_query};
+use super::{account_id, decide_at_issuer, issuer_urls, origins, realm, with_query};
 use crate::app::Failure;
 use crate::app::openid::clients::ClientProof;
 use crate::app::openid::grants::{Grant, Wanted};
@@ -218,7 +218,13 @@ async fn issue_tokens(api: &Api, call: &Call, account: &str) -> Answer {
         return Ok(response);
     }
 
-    let (view, account, _) = issuer_urls(api, call, account, Consistency::Linearizable).await?;
+    // Only `apply` judges a code, so leased rows need to show only the client. Other grants read sessions.
+    let redeemer = well_formed.filter(|client| matches!(grant(&client.parameters), Ok(Grant::Code { .. })));
+    let (view, account, _) = decide_at_issuer(api, call, account, |view, account| match redeemer {
+        Some(client) => api.app.find_leased_redeemer(view, account, &client.proof),
+        None => Ok(None),
+    })
+    .await?;
     let client = match parsed? {
         Ok(client) => client,
         Err(refusal) => return Ok(refusal),

@@ -10,7 +10,7 @@ use super::language::preferred;
 use super::pages::{self, Face, FormPost, Frame, Here, Message, show_form_post};
 use super::texts::{Texts, choose, fill};
 use super::way_back::{self, Application};
-use super::{issuer_urls, providers, redirect, with_query};
+use super::{not_configured, providers, redirect, with_query};
 use crate::app::factors::DeviceCookie;
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
@@ -76,7 +76,21 @@ pub const A_YEAR_S: u64 = 365 * 86_400;
 
 impl<'c> Visit<'c> {
     pub(super) async fn new(api: &'c Api, call: &'c Call, account: &str) -> Result<Self, Problem> {
-        let visit = Self::read(api, call, account, Consistency::Linearizable).await?;
+        Self::begin(api, call, account, Consistency::Linearizable).await
+    }
+
+    /// The visit that sends the sign-in form. Its rows may be leased, because `apply` decides the sign-in.
+    pub(super) async fn of_sign_in(api: &'c Api, call: &'c Call, account: &str) -> Result<Self, Problem> {
+        Self::begin(api, call, account, call.protocol_consistency()).await
+    }
+
+    async fn begin(
+        api: &'c Api,
+        call: &'c Call,
+        account: &str,
+        consistency: Consistency,
+    ) -> Result<Self, Problem> {
+        let visit = Self::read(api, call, account, consistency).await?;
         if visit.is_choosing_language() {
             // Boxed, because this future is part of every handler.
             Box::pin(super::language::store_chosen(&visit)).await?;
@@ -102,11 +116,22 @@ impl<'c> Visit<'c> {
         account: &str,
         consistency: Consistency,
     ) -> Result<Self, Problem> {
-        let (view, account, urls) = issuer_urls(api, call, account, consistency).await?;
-        let browser = match cookie(call, &cookie_name(is_secure(&urls), account.as_str())) {
-            Some(secret) => api.app.browser(&view, account, secret)?,
-            None => None,
+        let account = account_id(account)?;
+        let judge = |view: &View| -> Result<(IssuerUrls, Option<Browser>, bool), Problem> {
+            let urls = api.app.openid_place(view, account)?.ok_or_else(not_configured)?;
+            let secret = cookie(call, &cookie_name(is_secure(&urls), account.as_str()));
+            let browser = match secret {
+                Some(secret) => api.app.browser(view, account, secret)?,
+                None => None,
+            };
+            let is_accepted = secret.is_none() || browser.is_some();
+            Ok((urls, browser, is_accepted))
         };
+        let (view, (urls, browser, _)) = api
+            .app
+            .read_and_judge(consistency, call.context.deadline, judge, |(_, _, is_accepted)| *is_accepted)
+            .await?;
+
         let is_foreign = call.route.starts_with("POST ") && !is_own_form(call, &urls);
         let (texts, language, application) = (choose(&[]), None, None);
         let mut visit = Self {

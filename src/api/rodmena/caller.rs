@@ -58,6 +58,26 @@ pub(super) struct Reader {
 }
 
 impl Reader {
+    fn new(api: &Api, call: &Call, key: SecretHash, present: &View) -> Result<Self, Problem> {
+        let account = holder::account_of(present, &key)?;
+        let rows = view_for_response(call, present)?;
+        let is_past = matches!(call.consistency()?, Consistency::AsOf(_));
+        let now = if is_past { Timestamp(rows.at().0) } else { api.app.now(&rows) };
+        Ok(Self { key, account, rows, now })
+    }
+
+    /// Has leased rows if `is_accepted` finds the request's credentials valid in them.
+    pub(super) async fn for_check(
+        api: &Api,
+        call: &Call,
+        is_accepted: impl FnOnce(&Self) -> bool + Send,
+    ) -> Result<Self, Problem> {
+        let key = key_in(call.headers())?.hash();
+        let (_, reader) =
+            api.read_and_judge(call, |view| Self::new(api, call, key, view), is_accepted).await?;
+        Ok(reader)
+    }
+
     /// Reads an answer from the account. A key without an account reads as an empty account.
     pub(super) fn ask<T: Default>(
         &self,
@@ -97,11 +117,19 @@ impl Authorized for Reader {
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let key = key_in(call.headers())?.hash();
         let present = api.view_for_authorization(call).await?;
-        let account = holder::account_of(&present, &key)?;
-        let rows = view_for_response(call, &present)?;
-        let is_past = matches!(call.consistency()?, Consistency::AsOf(_));
-        let now = if is_past { Timestamp(rows.at().0) } else { api.app.now(&rows) };
-        Ok(Self { key, account, rows, now })
+        Self::new(api, call, key, &present)
+    }
+}
+
+/// A [`Reader`] whose rows may be leased, so they serve only for decisions about access.
+#[derive(Debug)]
+pub(super) struct Checker(pub(super) Reader);
+
+impl Authorized for Checker {
+    const ACCESS: Access = Access::ClientKey;
+
+    async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+        Reader::for_check(api, call, |reader| reader.account.is_some()).await.map(Self)
     }
 }
 

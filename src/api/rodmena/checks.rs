@@ -4,7 +4,7 @@ use conclave_cluster::state::View;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::caller::Reader;
+use super::caller::{Checker, Reader};
 use super::envelope::{bare, envelope, lists, wraps};
 use super::memberships::{MembershipView, NOT_KEY_BACKED, members, must_fit};
 use super::permissions::PermissionView;
@@ -18,7 +18,7 @@ use crate::http::problem::Problem;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         wraps::<Verdict>(
-            route!(GET "/api/has_permission/{user}/{permission}", Reader => has_permission, user, permission)
+            route!(GET "/api/has_permission/{user}/{permission}", Checker => has_permission, user, permission)
                 .read("authzUserHasPermission", "Checks whether a user has a permission"),
         )
         .about("An unknown user has no permissions; this is not an error."),
@@ -93,7 +93,13 @@ pub(super) fn holds(
     }
 }
 
-async fn has_permission(api: &Api, call: &Call, reader: &Reader, user: &str, permission: &str) -> Answer {
+async fn has_permission(
+    api: &Api,
+    call: &Call,
+    Checker(reader): &Checker,
+    user: &str,
+    permission: &str,
+) -> Answer {
     let (user, permission) = (names::user(user)?, names::permission(permission)?);
     let verdict = Verdict::on_permission(reader, &user, &permission)?;
     let seen = Seen::new("check.permission", format!("subject/{user} {permission}"));

@@ -4,7 +4,7 @@ use conclave_cluster::state::View;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::caller::{Reader, Writer};
+use super::caller::{Checker, Reader, Writer};
 use super::checks::Verdict;
 use super::envelope::{Conflict, answers, bare, conflict, envelope, lists, wraps};
 use super::roles::NO_ROLE;
@@ -23,7 +23,7 @@ pub(super) fn operations() -> Vec<Operation> {
         .about("Takes no body. Returns `false` if there is no such role.")
         .refuses_with::<Conflict<'_>>(409, "`strict_users` is on, and the user has no active API key."),
         wraps::<Verdict>(
-            route!(GET "/api/membership/{user}/{role}", Reader => check, user, role)
+            route!(GET "/api/membership/{user}/{role}", Checker => check, user, role)
                 .read("authzHasMembership", "Checks whether a user has a role")
                 .about("The result is in `has_permission`."),
         ),
@@ -84,7 +84,7 @@ async fn remove(api: &Api, call: &Call, writer: &Writer, user: &str, role: &str)
     Ok(bare(&written.rows, true))
 }
 
-async fn check(api: &Api, call: &Call, reader: &Reader, user: &str, role: &str) -> Answer {
+async fn check(api: &Api, call: &Call, Checker(reader): &Checker, user: &str, role: &str) -> Answer {
     let (user, role) = (names::user(user)?, names::role(role)?);
     let verdict = Verdict::about(reader, &user, |rows, account, principal| {
         // A membership in a role that does not exist grants nothing.

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::caller::{Reader, Writer};
+use super::caller::{Checker, Reader, Writer};
 use super::envelope::{answers, bare, envelope, wraps_list};
 use super::roles::NO_ROLE;
 use super::seen::Seen;
@@ -20,7 +20,7 @@ pub(super) fn operations() -> Vec<Operation> {
         )
         .about("Takes no body. Returns `false` if there is no such role."),
         answers(
-            route!(GET "/api/permission/{role}/{permission}", Reader => check, role, permission)
+            route!(GET "/api/permission/{role}/{permission}", Checker => check, role, permission)
                 .read("authzRoleHasPermission", "Checks whether a role has a permission")
                 .about("Returns `false` if there is no such role."),
         ),
@@ -65,7 +65,7 @@ async fn remove(api: &Api, call: &Call, writer: &Writer, role: &str, permission:
     Ok(bare(&written.rows, true))
 }
 
-async fn check(api: &Api, call: &Call, reader: &Reader, role: &str, permission: &str) -> Answer {
+async fn check(api: &Api, call: &Call, Checker(reader): &Checker, role: &str, permission: &str) -> Answer {
     let (role, permission) = (names::role(role)?, names::permission(permission)?);
     let found = reader.ask(|rows, account| role::find(rows, account, &role))?;
     let result = found.is_some_and(|row| row.value.permissions.contains(&permission));

@@ -12,6 +12,7 @@ use super::memberships::name_of;
 use super::seen::Seen;
 use super::time::naive;
 use super::{Answer, Api, Call, Operation, names, route, time};
+use crate::access::{Access, Authorized};
 use crate::app::holders::Absent;
 use crate::auth::client_key::is_subject_key;
 use crate::auth::token;
@@ -51,13 +52,13 @@ pub(super) fn operations() -> Vec<Operation> {
         )
         .refuses(&[404]),
         wraps::<Validated>(
-            route!(POST "/api/apikeys/validate", Reader => validate)
+            route!(POST "/api/apikeys/validate", KeyChecker => validate)
                 .read("authzValidateUserKey", "Shows the user of a key, if the key is valid")
                 .about("For an unknown, revoked or expired key, `valid` is `false` and `reason` says which."),
         )
         .takes::<PresentedKey>(json!({"api_key": key})),
         wraps::<Checked>(
-            route!(POST "/api/apikeys/check_permission", Reader => check_permission)
+            route!(POST "/api/apikeys/check_permission", KeyChecker => check_permission)
                 .read("authzCheckUserKey", "Shows the user of a key, and whether the user has a permission")
                 .about(
                     "Validates the API key and checks the permission in one request. For an invalid key, \
@@ -320,7 +321,29 @@ enum Checked {
     Invalid(InvalidKey),
 }
 
-async fn validate(api: &Api, call: &Call, reader: &Reader) -> Answer {
+/// A [`Reader`] whose rows may be leased if the user's key in the body is valid.
+struct KeyChecker(Reader);
+
+impl Authorized for KeyChecker {
+    const ACCESS: Access = Access::ClientKey;
+
+    async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+        Reader::for_check(api, call, |reader| has_valid_key(call, reader).unwrap_or(false)).await.map(Self)
+    }
+}
+
+fn has_valid_key(call: &Call, reader: &Reader) -> Result<bool, Problem> {
+    #[derive(Deserialize)]
+    struct KeyInBody {
+        api_key: Secret<String>,
+    }
+
+    let hash = presented(&call.json::<KeyInBody>()?.api_key)?;
+    let found = reader.ask(|rows, account| subject_key::find(rows, account, &hash))?;
+    Ok(found.is_some_and(|(_, key)| key.fault(reader.now).is_none()))
+}
+
+async fn validate(api: &Api, call: &Call, KeyChecker(reader): &KeyChecker) -> Answer {
     let body: PresentedKey = call.json()?;
     let presented = presented(&body.api_key)?;
     let (found, seen) = look_up(reader, &presented, "check.user-key")?;
@@ -338,7 +361,7 @@ async fn validate(api: &Api, call: &Call, reader: &Reader) -> Answer {
     Ok(envelope(api, &reader.rows, "The user of the key", validated))
 }
 
-async fn check_permission(api: &Api, call: &Call, reader: &Reader) -> Answer {
+async fn check_permission(api: &Api, call: &Call, KeyChecker(reader): &KeyChecker) -> Answer {
     let body: KeyQuestion = call.json()?;
     let (presented, permission) = (presented(&body.api_key)?, names::permission(&body.permission)?);
     let (found, seen) = look_up(reader, &presented, "check.user-key-permission")?;

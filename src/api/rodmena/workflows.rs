@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
-use super::caller::Reader;
+use super::caller::{Checker, Reader};
 use super::checks::{Verdict, who_can};
 use super::envelope::{envelope, wraps};
 use super::memberships::{MembershipView, NOT_KEY_BACKED, name_of};
@@ -28,7 +28,7 @@ pub(super) fn operations() -> Vec<Operation> {
         )
         .refuses(&[422]),
         wraps::<Verdict>(
-            route!(GET "/api/workflow/user/{user}/can_run/{workflow}", Reader => can_run_one, user, workflow)
+            route!(GET "/api/workflow/user/{user}/can_run/{workflow}", Checker => can_run_one, user, workflow)
                 .read("authzUserCanRun", "Checks whether a user may run a workflow")
                 .about("A workflow is a permission of the same name."),
         ),
@@ -41,7 +41,7 @@ pub(super) fn operations() -> Vec<Operation> {
         )
         .takes::<WorkflowSteps>(steps.clone()),
         wraps::<StepsVerdict>(
-            route!(POST "/api/workflows/user/{user}", Reader => can_run_all, user)
+            route!(POST "/api/workflows/user/{user}", Checker => can_run_all, user)
                 .read("authzUserCanRunSteps", "Checks whether a user may do every step of a workflow")
                 .about(
                     "1 to 50 steps, each a permission. `stopped_by` is the first one that the user lacks.",
@@ -68,7 +68,13 @@ async fn users_of_one(api: &Api, call: &Call, reader: &Reader, workflow: &str) -
     Ok(envelope(api, &reader.rows, &format!("Who may run workflow {workflow}"), users))
 }
 
-async fn can_run_one(api: &Api, call: &Call, reader: &Reader, user: &str, workflow: &str) -> Answer {
+async fn can_run_one(
+    api: &Api,
+    call: &Call,
+    Checker(reader): &Checker,
+    user: &str,
+    workflow: &str,
+) -> Answer {
     let (user, workflow) = (names::user(user)?, names::workflow(workflow)?);
     let verdict = Verdict::on_permission(reader, &user, &workflow)?;
     let seen = Seen::new("check.permission", format!("subject/{user} workflow:{workflow}"));
@@ -145,7 +151,7 @@ struct StepsVerdict {
     reason: Option<&'static str>,
 }
 
-async fn can_run_all(api: &Api, call: &Call, reader: &Reader, user: &str) -> Answer {
+async fn can_run_all(api: &Api, call: &Call, Checker(reader): &Checker, user: &str) -> Answer {
     let user = names::user(user)?;
     let body: WorkflowSteps = call.json()?;
     let steps = body.parse()?;

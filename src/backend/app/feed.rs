@@ -294,6 +294,8 @@ impl<T: Send> Feed<T> {
         if end.sequence <= after {
             return Ok((Vec::new(), if end.sequence == after { end } else { self.at }));
         }
+        // An event acknowledges its change.
+        self.app.cluster.settle(&rows, Instant::now() + READ_TIMEOUT).await?;
         if let Some(why) = self.subscription.listener.is_over(&self.app, &rows) {
             return Ok((vec![Event::End(why)], self.at));
         }
@@ -327,6 +329,9 @@ impl<T: Send> Feed<T> {
         // The session has not ended, so the feed ends without an event.
         check_available(&rows, self.subscription.account).ok()?;
         let over = self.subscription.listener.is_over(app, &rows);
+        if over.is_some() {
+            app.cluster.settle(&rows, Instant::now() + READ_TIMEOUT).await.ok()?;
+        }
         Some(over.map_or(Event::Reached(self.at), Event::End))
     }
 

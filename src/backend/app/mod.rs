@@ -12,6 +12,7 @@
 
 pub mod access_preview;
 pub mod accounts;
+mod acknowledged;
 pub mod admit;
 pub mod backups;
 pub mod bootstrap;
@@ -59,6 +60,7 @@ pub mod permit;
 mod provider_secrets;
 pub mod provisioning;
 pub mod read_budget;
+mod read_lease;
 pub mod record;
 pub mod recovery;
 pub mod refresh;

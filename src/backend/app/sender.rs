@@ -125,7 +125,12 @@ impl App {
         Ok(self.is_sending_in(lease.term))
     }
 
-    /// The same without asking a majority, for work that sends nothing.
+    /// Waits until every node enforces the changes in `rows`, and returns whether an application may be told of them.
+    pub(super) async fn may_report(&self, rows: &View) -> bool {
+        self.cluster.settle(rows, Instant::now() + CONFIRMATION_TIMEOUT).await.is_ok()
+    }
+
+    /// Like [`App::may_send`] without asking a majority, for work that sends nothing.
     pub(super) fn is_sending_in(&self, term: u64) -> bool {
         let is_stopping = self.is_stopping.load(Ordering::Relaxed);
         self.leading_term() == Some(term) && !is_stopping && !self.sender_hold.is_held(term)

@@ -130,7 +130,8 @@ impl App {
         tokens
     }
 
-    /// Like [`App::sign_in`], for a caller that has made a linearizable read for this request. It saves a trip to a quorum.
+    /// Like [`App::sign_in`], for a caller that has made a linearizable or leased read for this request. It saves a trip
+    /// to a quorum.
     pub async fn sign_in_after_read(
         self: &Arc<Self>,
         who: &Who,
@@ -416,26 +417,32 @@ impl App {
         Ok(good.filter(|id| named.is_none_or(|named| named == Some(*id))))
     }
 
-    /// Checks the secret of a client that sends a request without a session. Only wrong secrets count against the limit: a
-    /// resource server may send such a request for every request that it gets.
-    pub async fn check_client(
+    /// Checks the secret of a client that sends a request without a session. `None` if it is wrong: then call
+    /// [`App::reject_client`].
+    pub fn check_client(
         &self,
         view: &View,
         account: AccountId,
         name: &str,
         secret: &str,
-        request: &Request,
-    ) -> Result<ServiceId, Failure> {
+    ) -> Result<Option<ServiceId>, Failure> {
         let Some(id) = self.owner_of_key(view, account, Some(name), secret, TokenProfile::Keystone)? else {
-            self.admit(Gate::Service, Some(Tried { account: Some(account), login: name }), request).await?;
-            return Err(Rejection::BadCredentials.into());
+            return Ok(None);
         };
         let is_active = service::find(view, account, id)?.is_some_and(|row| row.value.is_active);
         if !is_active {
             return Err(Failure::Disabled);
         }
         self.check_end_date(view, account, &Principal::Service(id))?;
-        Ok(id)
+        Ok(Some(id))
+    }
+
+    /// Counts a wrong secret against the limit. Right ones do not count: a resource server may send its secret for every
+    /// request that it gets.
+    pub async fn reject_client(&self, account: AccountId, name: &str, request: &Request) -> Failure {
+        let tried = Tried { account: Some(account), login: name };
+        let admitted = self.admit(Gate::Service, Some(tried), request).await;
+        admitted.err().unwrap_or_else(|| Rejection::BadCredentials.into())
     }
 
     /// Opens a session; `None` if the log refuses it because of a lock. The caller does not try again then: that would take

@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use conclave_cluster::{CallHandler, Cluster, NodeId, Unavailable};
+use conclave_cluster::{Applied, CallHandler, Cluster, NodeId, Unavailable};
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use tracing::Instrument;
@@ -67,7 +67,10 @@ async fn answer(
                 Ok(_) => tracing::debug!(%account, ms, "the command was committed"),
                 Err(refused) => tracing::debug!(%account, ms, %refused, "the command was not committed"),
             }
-            outcome.map(LeaderResponse::Applied)
+            match outcome {
+                Ok(applied) => acknowledge(&cluster, applied, deadline).await,
+                Err(refused) => Err(refused),
+            }
         }
         LeaderRequest::Count { attempt, .. } => {
             Ok(LeaderResponse::Counted(limits.count(&attempt, Instant::now())))
@@ -87,4 +90,22 @@ async fn answer(
         Err(Refused::Unknown) => LeaderResponse::Unknown,
     };
     postcard::to_stdvec(&response).map(Bytes::from).map_err(|_| Unavailable::Overloaded)
+}
+
+/// Holds a result back until no read lease can hide it. That includes rejections and replays: "already revoked" is an
+/// acknowledgement too. The account's queue goes on meanwhile.
+async fn acknowledge(
+    cluster: &Cluster,
+    applied: Applied,
+    deadline: Instant,
+) -> Result<LeaderResponse, Refused> {
+    let view = match &applied {
+        Applied::Done { revision, .. } => {
+            cluster.wait_revision(*revision, deadline).await.map_err(|_| Refused::Unknown)?
+        }
+        Applied::Mismatch => cluster.view(),
+    };
+
+    cluster.settle(&view, deadline).await.map_err(|_| Refused::Unknown)?;
+    Ok(LeaderResponse::Applied(applied))
 }

@@ -5,6 +5,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use conclave_cluster::state::View;
 use conclave_ldap::{
     Bind, Compare, Control, Credentials, Dn, LdapResult, Message, Page, Request, Response, ResultCode, Scope,
     Search, message_length, oid,
@@ -325,7 +326,12 @@ impl Connection {
     /// What the connection may see now; `None` if it is anonymous. A revoked credential makes it anonymous for good.
     async fn tree(&mut self) -> Result<Option<Tree>, Error> {
         let Some(bound) = &self.bound else { return Ok(None) };
-        let tree = bound.tree(&self.app, self.app.view(Consistency::Linearizable, self.deadline()).await?)?;
+        let app = &self.app;
+        let open = |view: &View| bound.tree(app, view.clone()).map_err(Error::from);
+        let deadline = self.deadline();
+
+        let (_, tree) =
+            app.read_and_judge(Consistency::Acknowledged, deadline, open, Option::is_some).await?;
         if tree.is_none() {
             (self.bound, self.bind_by) = (None, Some(Instant::now() + UNTIL_BIND));
             let message = "The credential of this connection is no longer valid. Bind again.";

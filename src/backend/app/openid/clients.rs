@@ -323,6 +323,25 @@ impl App {
         if is_proven { Ok(client) } else { Err(Rejection::BadCredentials.into()) }
     }
 
+    /// The client, if [`App::prove_client`] would accept it without counting or consuming anything. `None` is no rejection.
+    pub fn find_proven_client(
+        &self,
+        view: &View,
+        account: AccountId,
+        proof: &ClientProof,
+    ) -> Result<Option<KnownClient>, Failure> {
+        if proof.assertion.is_some() {
+            return Ok(None);
+        }
+        if proof.secret.is_none() {
+            let client = self.find_client(view, account, &proof.id)?;
+            return Ok(client.filter(|client| client.row.client_type == ClientType::Public));
+        }
+
+        let proven = self.prove_client_locally(view, account, proof)?;
+        Ok(proven.map(|(client, _)| client).filter(|client| !profile::is_fapi(view, account, &client.row)))
+    }
+
     /// Like [`App::prove_client`] for a confidential client, but without side effects, so `view` may be stale. `None` is no
     /// rejection: only `prove_client` can tell then.
     pub(super) fn prove_client_locally(

@@ -18,11 +18,11 @@ use crate::auth::mint::{Mint, RequestName};
 use crate::auth::token;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{ClientType, GrantType};
-use crate::domain::openid::profile;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::requested_claims::RequestedClaims;
 use crate::domain::openid::resource::resource_key;
 use crate::domain::openid::session::{CODE_LIFETIME, ClientSession, Redemption};
+use crate::domain::openid::{profile, realm};
 use crate::domain::session::{self, NewRefresh, Refresh, Session};
 use crate::domain::{AccountId, Action, Label, Rejection, level};
 use crate::secret::Secret;
@@ -103,7 +103,7 @@ const BAD_REFRESH: OAuthError = OAuthError(
 );
 
 impl App {
-    /// Issues tokens to an application. The rows must be linearizable.
+    /// Issues tokens to an application. The rows must be linearizable. For a code, which `apply` judges, they may be leased.
     ///
     /// # Errors
     /// [`Rejection::BadCredentials`] if the client is not authenticated; or if this node cannot decide the request.
@@ -142,6 +142,19 @@ impl App {
         } else {
             outcome
         }
+    }
+
+    /// The client, if a leased view is enough to redeem its code. Such a view may not know at which of two issuers the
+    /// browser has last signed in, which logout tokens must name.
+    pub fn find_leased_redeemer(
+        &self,
+        view: &View,
+        account: AccountId,
+        proof: &ClientProof,
+    ) -> Result<Option<KnownClient>, Failure> {
+        let has_one_issuer = realm::issuer_of(view, account)?.is_none();
+        let client = self.find_proven_client(view, account, proof)?;
+        Ok(client.filter(|client| has_one_issuer || client.row.notice_uri.is_none()))
     }
 
     async fn grant_to(

@@ -213,6 +213,10 @@ impl App {
 
         memory.sending.insert(account);
         memory.tasks.spawn(async move {
+            if !app.may_report(&view).await {
+                return (account, failed);
+            }
+
             let settled = app.send_all(&view, account, due, &places, &mut failed).await;
             if !settled.is_empty() {
                 app.run_logout_command(account, settling(settled, level)).await;

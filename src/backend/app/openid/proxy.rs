@@ -39,6 +39,18 @@ pub struct Site {
     pub origin: String,
 }
 
+/// The sender of a request to a site.
+#[derive(Clone, Copy, Debug)]
+pub enum Visitor {
+    /// Shows no credential for this site.
+    Anonymous,
+    /// Shows a token that is not valid.
+    Unknown,
+    /// Shows a valid token, but the client does not admit its owner.
+    Denied(Principal, SessionId),
+    Admitted(Principal),
+}
+
 /// Why a proxy may not ask about an origin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoSite {
@@ -294,32 +306,28 @@ impl App {
         Ok(is_accepted.then_some(own))
     }
 
-    /// The owner of an access token for one of the client's resources, if the client admits it.
-    pub fn proxy_bearer(
-        &self,
-        view: &View,
-        site: &Site,
-        token: &str,
-        origin: Origin,
-    ) -> Result<Option<Principal>, Failure> {
+    /// Judges an access token for one of the client's resources.
+    pub fn proxy_bearer(&self, view: &View, site: &Site, token: &str) -> Result<Visitor, Failure> {
         if site.client.resources.is_empty() {
-            return Ok(None);
+            return Ok(Visitor::Anonymous);
         }
-        let Some(good) = self.openid_access(view, site.account, token)? else { return Ok(None) };
+        let Some(good) = self.openid_access(view, site.account, token)? else { return Ok(Visitor::Unknown) };
         if good.claims.cnf.is_some() || !good.claims.aud.is_for(&site.client.resources) {
-            return Ok(None);
+            return Ok(Visitor::Anonymous);
         }
         // A live session is not enough: a service account needs no admission at its own client.
         let principal = good.live.session.principal;
         let rule = access::of(view, site.account, &site.client.id)?.unwrap_or_default();
         if rule.admits(view, site.account, &principal)?.is_some() {
-            return Ok(Some(principal));
+            return Ok(Visitor::Admitted(principal));
         }
+        Ok(Visitor::Denied(principal, good.live.session.id))
+    }
 
-        let by = Actor::SignedIn { principal, session: good.live.session.id };
+    /// Records a [`Visitor::Denied`] in the audit log.
+    pub fn record_proxy_denial(&self, site: &Site, by: Actor, origin: Origin) {
         let denial = access::Denial::NotAdmitted(site.client.id.clone());
         self.record_denial(site.account, by, origin, &site.client.id, &denial);
-        Ok(None)
     }
 
     /// Ends the session of an application's cookie. The browser's session stays.

@@ -173,7 +173,8 @@ impl Host for Node {
 impl Transport for LeaderTransport {
     async fn send(&mut self, request: Request) -> Result<Response, NoResponse> {
         let Node { app, lease } = &mut self.node;
-        if !app.may_send(lease).await.unwrap_or(false) {
+        let is_settled = app.may_report(&app.cluster.view()).await;
+        if !is_settled || !app.may_send(lease).await.unwrap_or(false) {
             return Err(NoResponse(
                 "the request was not sent, because no quorum confirmed the leader".to_owned(),
             ));

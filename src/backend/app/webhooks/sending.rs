@@ -137,6 +137,7 @@ impl App {
         });
         let Some(Cursor { position, replay, renewed_at }) = place else { return Ok(None) };
         if let Some(at) = renewed_at {
+            self.cluster.settle(rows, Instant::now() + STEP).await?;
             let event = Event::reset(account, position, at);
             let letter = ([0; 32], one_line("reset")?);
             return Ok(Some(Next { event, source: Source::Renewal(at), upto: position, letter }));
@@ -187,6 +188,8 @@ impl App {
             if after + 1 < head.first {
                 return Ok(NextRecord::Gap { oldest: head.first });
             }
+            // An event acknowledges its change. One wait covers all records that are read ahead.
+            self.cluster.settle(rows, Instant::now() + STEP).await?;
             let (deadline, behind) = (Instant::now() + STEP, (Order::OldestFirst, Some(after)));
             let reading = self.read_trail(rows, account, Trail::Acts, deadline, move |records| {
                 page(records, &head, &Wanted::default(), behind, RECORDS)

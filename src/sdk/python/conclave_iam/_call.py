@@ -38,7 +38,7 @@ class CallOptions(TypedDict, total=False):
 
 class ReadOptions(CallOptions, total=False):
     consistency: str
-    """`linearizable` (the default), `bounded`, `bounded=MS`, `at-least=REVISION` or `as-of=REVISION`."""
+    """`linearizable`, `acknowledged`, `bounded`, `bounded=MS`, `at-least=REVISION` or `as-of=REVISION`."""
 
 
 class WriteOptions(CallOptions, total=False):

@@ -11,8 +11,13 @@ export interface CallOptions {
 }
 
 export interface ReadOptions extends CallOptions {
-  /** How fresh the data must be. The default is `linearizable`. */
-  consistency?: "linearizable" | "bounded" | `${"bounded" | "at-least" | "as-of"}=${number}` | undefined;
+  /** How fresh the data must be. The default is `linearizable`, and `acknowledged` for checks and introspection. */
+  consistency?:
+    | "linearizable"
+    | "acknowledged"
+    | "bounded"
+    | `${"bounded" | "at-least" | "as-of"}=${number}`
+    | undefined;
 }
 
 export interface WriteOptions extends CallOptions {
