@@ -61,15 +61,16 @@
 # credentials measures the memory of LIVE (100000) tokens, then rates. With BESIDE=FILE, it does so for that binary too.
 #
 # regions runs Conclave and etcd in network namespaces, with round trips of 70, 100 and 150 ms. It kills each leader TIMES
-# times, and lets a follower catch up ROUNDS times. It requires root.
+# times, and lets a follower catch up ROUNDS times. It requires root, and so does leases, which uses the same links.
+#
+# keycloak runs the Keycloak of the migration suite, which Maven installs, on PostgreSQL from conda-forge. Before it is
+# measured, Keycloak gets the same loads for WARM_UP_S (600).
 #
 # Users bring their hashes with them, so that some 10,000 are made in a second.
 set -euo pipefail
-here=$(cd "$(dirname "$0")/.." && pwd)
+source "$(dirname "$0")/lib.sh"
 venv=$here/target/bench/venv
 export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$here/scripts/faults
-
-die() { printf 'bench.sh: %s\n' "$*" >&2; exit 1; }
 
 names=" $* "
 # Whether one of these benchmarks is named.
@@ -83,7 +84,7 @@ runs() {
 install_tools() {
   local missing=() was_there=1
   command -v wrk > /dev/null || missing+=(wrk)
-  if runs regions; then hash ip nft curl 2> /dev/null || missing+=(iproute2 nftables curl); fi
+  if runs regions leases; then hash ip nft curl 2> /dev/null || missing+=(iproute2 nftables curl); fi
   if runs writes regions; then
     command -v etcd > /dev/null || { was_there= && missing+=(etcd-server); }
     command -v etcdctl > /dev/null || missing+=(etcd-client)
@@ -110,17 +111,16 @@ if [ $# -gt 0 ] && [ "$*" != plot ]; then
     python3 -m venv "$here/target/bench/sdk" || die "this needs the venv of Python"
     "$here/target/bench/sdk/bin/pip" install --quiet --disable-pip-version-check "$here/src/sdk/python"
   fi
-  if runs decisions; then
-    opa=$here/target/opa-1.17.0
-    [ -x "$opa/bin/opa" ] || micromamba create -y -q -p "$opa" --override-channels -c conda-forge opa=1.17.0
-    PATH=$opa/bin:$PATH
+  if runs decisions; then from_conda opa=1.17.0; fi
+  if runs keycloak; then
+    # shellcheck source=tests/suites/keycloak/keycloak.sh
+    source "$here/tests/suites/keycloak/keycloak.sh"
+    download_keycloak
+    use_java
+    from_conda postgresql=17
+    export KEYCLOAK_HOME=$keycloak_home
   fi
-  if runs backup && ! command -v minio > /dev/null; then
-    package='minio-server=2025.01.20.14.49.07'
-    minio=$here/target/${package/=/-}
-    [ -x "$minio/bin/minio" ] || micromamba create -y -q -p "$minio" --override-channels -c conda-forge "$package"
-    PATH=$minio/bin:$PATH
-  fi
+  if runs backup && ! command -v minio > /dev/null; then from_conda minio-server=2025.01.20.14.49.07; fi
   [ -n "${BIN:-}" ] || "$here/scripts/image.sh" binary
 fi
 examples=()
@@ -134,5 +134,6 @@ if runs plot; then examples+=(--example plot); fi
 if runs ldap; then (cd "$here" && cargo build --quiet --release --locked -p conclave-ldap --features bench --example ldap_load); fi
 export BIN=${BIN:-$here/target/release/conclave}
 hub=()
-if runs regions; then hub=("$here/scripts/faults/network.sh" run); fi
+if runs regions leases; then hub=("$here/scripts/faults/network.sh" run); fi
+rm -r "$work"
 exec "${hub[@]}" python3 "$here/scripts/bench/main.py" "$@"

@@ -13,6 +13,7 @@ from processes import Failed, end, run, say, start, until
 # What is measured is the work, not the limits on it.
 SETTINGS = {f"CONCLAVE_RATE_LIMIT_{name}": "off" for name in ("LOGIN", "REFRESH", "SERVICE", "REGISTER", "API")}
 CHEAP = {"CONCLAVE_ARGON2_MEMORY_KIB": "7168", "CONCLAVE_ARGON2_ITERATIONS": "1"}
+LEASES = {"CONCLAVE_READ_LEASE": "1s"}
 ADMIN = {"CONCLAVE_BOOTSTRAP_ADMIN_USERNAME": "boss", "CONCLAVE_BOOTSTRAP_ADMIN_EMAIL": "boss@example.com",
          "CONCLAVE_BOOTSTRAP_ADMIN_PASSWORD": "KettleOnShelf9"}
 
@@ -48,6 +49,10 @@ def expect(status, url, method, path, token=None, body=None, **headers):
     if seen[0][0] != status:
         raise Failed(f"{method} {url}{path} answered {seen[0][:2]}, not {status}")
     return seen[0][1]
+
+
+def wait_for_leases(urls: list[str]) -> None:
+    until("read leases", lambda: all(b"\nconclave_read_lease_valid 1" in expect(200, url, "GET", "/metrics") for url in urls))
 
 
 class Node:

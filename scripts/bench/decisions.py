@@ -7,6 +7,7 @@ import random
 import statistics
 import time
 from collections.abc import Callable, Iterable
+from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -24,11 +25,12 @@ from decisions_data import (
     Question,
     list_memberships,
 )
+from earlier import find_earlier
 from figures import Figures, settle
 from load import Ask, Saw, ask_once, bearer, ratio, rounds, wrk
 from processes import Failed
 
-from cluster import CHEAP, Cluster
+from cluster import CHEAP, LEASES, Cluster, wait_for_leases
 
 SMALL = Data(records=1_000, bindings=1_000)
 LARGE = Data(int(os.environ.get("RESOURCES", "100000")), int(os.environ.get("BINDINGS", "1000000")))
@@ -127,14 +129,22 @@ class Conclave(Side):
 
 def compare_with_opa(bench: Any, small: Conclave, figures: Figures) -> None:
     questions = draw_questions(SMALL.draw_mixed)
-    with Cluster(bench, bench.port + 10, **CHEAP) as cluster, opa.serve(bench, SMALL) as (url, pid):
-        seen = rounds({
-            "OPA": prepare_opa(url, pid, questions, bench.work),
-            "one node": small.prepare("one", questions),
-            "three nodes, leader": Conclave(cluster, SMALL).prepare("three", questions)})
+    variants = {"three nodes, leader": (bench, {}), "three nodes with leases, leader": (bench, LEASES)}
+    if earlier := find_earlier(bench):
+        variants["three nodes of the earlier release, leader"] = (earlier, {})
+
+    with ExitStack() as stack:
+        loads = {"one node": small.prepare("one", questions)}
+        for number, (label, (release, settings)) in enumerate(variants.items(), start=1):
+            cluster = stack.enter_context(Cluster(release, bench.port + 10 * number, **CHEAP, **settings))
+            if settings is LEASES:
+                wait_for_leases([node.url for node in cluster.nodes])
+            loads[label] = Conclave(cluster, SMALL).prepare("three", questions)
+        url, pid = stack.enter_context(opa.serve(bench, SMALL))
+        seen = rounds({"OPA": prepare_opa(url, pid, questions, bench.work), **loads})
 
     figures.table.add("OPA", seen["OPA"])
-    for label in ("one node", "three nodes, leader"):
+    for label in loads:
         figures.add(label, ratio(seen[label], seen["OPA"]), "x", seen[label], at_least=2)
 
 

@@ -77,9 +77,11 @@ class DistantCluster(ABC):
 class DistantConclave(DistantCluster):
     name = "Conclave"
 
-    def __init__(self, bench: Any, machines: list[Machine]) -> None:
+    def __init__(self, bench: Any, machines: list[Machine], **settings: str) -> None:
         super().__init__(bench, machines, bench.port)
         self.binary = bench.binary
+        self.settings = SETTINGS | settings
+        self.ldap_addresses = [f"{machine.client_ip}:{self.port + 5}" for machine in machines]
 
     def create(self) -> None:
         for node, machine in enumerate(self.machines):
@@ -88,6 +90,7 @@ class DistantConclave(DistantCluster):
                 "key_file": self.directory / f"{node}.kek",
                 "http_listen": f"{machine.client_ip}:{self.port}",
                 "peer_listen": f"{machine.peer_ip}:{self.port + 1}",
+                "ldap_listen": self.ldap_addresses[node],
             }
             self.find_config(node).write_text("".join(f'{name} = "{value}"\n' for name, value in settings.items()))
             self.add_node(node)
@@ -102,11 +105,11 @@ class DistantConclave(DistantCluster):
         else:
             token = self.operate(0, "token", "create").strip()
             command = (self.binary, "join", "--config", self.find_config(node))
-            self.spawn_node(node, *command, CONCLAVE_JOIN_TOKEN=token, **SETTINGS)
+            self.spawn_node(node, *command, CONCLAVE_JOIN_TOKEN=token, **self.settings)
         until(f"node {node} ready", lambda: ask(self.urls[node], "GET", "/ready")[0] == 200, every=0.2)
 
     def start_node(self, node: int) -> None:
-        self.spawn_node(node, self.binary, "start", "--config", self.find_config(node), **SETTINGS)
+        self.spawn_node(node, self.binary, "start", "--config", self.find_config(node), **self.settings)
 
     def find_config(self, node: int) -> Any:
         return self.directory / f"{node}.toml"

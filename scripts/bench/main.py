@@ -34,7 +34,9 @@ import history
 import idle
 import imports
 import join
+import keycloak
 import ldap
+import leases
 import mails
 import oauth
 import openid
@@ -77,6 +79,7 @@ RUNS = {
     "passwords": (passwords.passwords, "sign-ins against the bare hash pool; a hash against Debian's argon2"),
     "factors": (factors.factors, "sign-ins with a second factor against those without"),
     "oauth": (oauth.oauth, "grants, refreshes and sign-ins for each core, against Keycloak's published sizing"),
+    "keycloak": (keycloak.keycloak, "tokens, introspection, sign-ins, memory and start against a real Keycloak; also OLD=FILE"),
     "oidc": (openid.oidc, "the OpenID Provider against /api/v1, /v1 and a bare route"),
     "saml": (saml.saml, "SAML sign-ins with a session against the bare RSA signatures that they need"),
     "credentials": (credentials.credentials, "client credentials: ES256, RS256, memory of a token; also BESIDE=FILE"),
@@ -103,6 +106,7 @@ RUNS = {
     "end_dates": (end_dates.end_dates, "MEMBERS (100000) expire at once: how long others wait; checks against OLD=FILE"),
     "gap": (faults.gap, "the time without writes after kill -9 of the leader, TIMES (10) times"),
     "regions": (regions.regions, "70, 100 and 150 ms apart: failover, reads, writes and catching up against etcd"),
+    "leases": (leases.leases, "requests to the farthest of those regions, with and without read leases; also OLD=FILE"),
     "handover": (faults.handover, "writes while the leader steps down, TIMES times"),
     "config": (configuration.configuration, "`conclave config diff` and `apply` of 500 objects"),
     "rolling": (faults.rolling, "writes while each node is started again"),

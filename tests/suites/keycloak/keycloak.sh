@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# A real Keycloak on loopback, with its database in $work. Sourced by run.sh.
+# A real Keycloak on loopback, with its database in $work. Sourced by run.sh and scripts/bench.sh.
 
 keycloak_version=26.7.3
 keycloak_home=$here/target/keycloak-$keycloak_version
@@ -17,15 +17,18 @@ use_java() {
   export JAVA_HOME=$here/target/openjdk-21/lib/jvm
 }
 
-install_keycloak() {
-  # Maven runs first, with the machine's own Java and its trusted certificates.
-  if [ ! -e "$keycloak_home/ready" ]; then
-    (cd "$work" && mvn -q -B dependency:copy -DoutputDirectory="$work" \
-      "-Dartifact=org.keycloak:keycloak-quarkus-dist:$keycloak_version:tar.gz")
-    mkdir -p "$keycloak_home"
-    tar -xzf "$work"/keycloak-quarkus-dist-*.tar.gz -C "$keycloak_home" --strip-components 1
-  fi
+# Call this before use_java: Maven needs the machine's own Java and its trusted certificates.
+download_keycloak() {
+  [ ! -e "$keycloak_home/version.txt" ] || return 0
+  (cd "$work" && mvn -q -B dependency:copy -DoutputDirectory="$work" \
+    "-Dartifact=org.keycloak:keycloak-quarkus-dist:$keycloak_version:tar.gz")
+  mkdir -p "$keycloak_home.part"
+  tar -xzf "$work"/keycloak-quarkus-dist-*.tar.gz -C "$keycloak_home.part" --strip-components 1
+  mv -T "$keycloak_home.part" "$keycloak_home"
+}
 
+install_keycloak() {
+  download_keycloak
   use_java
   # These processes end before the optimizing compiler pays off.
   export JAVA_OPTS_APPEND=-XX:TieredStopAtLevel=1
