@@ -21,6 +21,7 @@ pub(crate) enum Fault {
     PauseAny,
     IsolateLeader,
     IsolateFollower,
+    IsolateHolder,
     OneWayMute,
     OneWayDeaf,
     Bridge,
@@ -59,6 +60,7 @@ pub(crate) enum Fault {
 
 /// What is special about a fault.
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent options")]
 pub(crate) struct Plan {
     pub(crate) name: &'static str,
     pub(crate) machines: usize,
@@ -76,6 +78,8 @@ pub(crate) struct Plan {
     pub(crate) links: Option<&'static str>,
     /// Machine 0 has a disk that can be frozen.
     pub(crate) has_own_disk: bool,
+    /// Read leases are on, whatever `--leases` says.
+    pub(crate) has_leases: bool,
 }
 
 /// More than a node keeps of its log before its snapshot, by as much as it drops at a time.
@@ -85,7 +89,7 @@ const KEPT: u64 = 1_300;
 const OFTEN: &str = "snapshot_every = 200\n";
 
 impl Fault {
-    pub(crate) const ALL: [Self; 39] = [
+    pub(crate) const ALL: [Self; 40] = [
         Self::KillLeader,
         Self::PauseLeader,
         Self::IsolateLeader,
@@ -96,6 +100,7 @@ impl Fault {
         Self::KillAll,
         Self::PauseAny,
         Self::IsolateFollower,
+        Self::IsolateHolder,
         Self::Bridge,
         Self::NoMajority,
         Self::Loss,
@@ -138,6 +143,7 @@ impl Fault {
             is_scenario: false,
             links: None,
             has_own_disk: false,
+            has_leases: false,
         };
         let scenario = |name, links| Plan { is_scenario: true, links, ..plan(name, 1, 0) };
         match self {
@@ -148,6 +154,7 @@ impl Fault {
             Self::PauseAny => plan("pause-any", 12, 0),
             Self::IsolateLeader => plan("isolate-leader", 10, 3),
             Self::IsolateFollower => plan("isolate-follower", 5, 0),
+            Self::IsolateHolder => Plan { has_leases: true, ..plan("isolate-holder", 5, 2) },
             Self::OneWayMute => plan("one-way-mute", 10, 3),
             Self::OneWayDeaf => plan("one-way-deaf", 10, 0),
             Self::Bridge => plan("bridge", 5, 0),
@@ -200,7 +207,7 @@ impl Fault {
                 pause(site, machine, time).await;
             }
             Self::IsolateLeader => cut(site, &around(leader, &others, true, true)).await,
-            Self::IsolateFollower => {
+            Self::IsolateFollower | Self::IsolateHolder => {
                 let rest = [leader, others[1]];
                 cut(site, &around(others[0], &rest, true, true)).await;
             }

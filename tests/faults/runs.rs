@@ -38,6 +38,9 @@ pub(crate) struct Choice {
     /// about distance keep their own.
     #[arg(long, default_value = "", value_name = "PROFILE")]
     links: String,
+    /// Turns read leases on.
+    #[arg(long)]
+    leases: bool,
     /// A variable for every node, as NAME=VALUE; may be repeated.
     #[arg(long, value_name = "NAME=VALUE")]
     variable: Vec<String>,
@@ -108,6 +111,8 @@ async fn attempt(owner: u32, choice: &Choice, (fault, plan): (Fault, Plan), seed
     let mut environment = if plan.sets_clocks { crew::faked_clock() } else { Vec::new() };
     let given = choice.variable.iter().filter_map(|variable| variable.split_once('='));
     environment.extend(given.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    let plan = Plan { has_leases: plan.has_leases || choice.leases, ..plan };
+    environment.extend(plan.has_leases.then(|| ("CONCLAVE_READ_LEASE".to_owned(), "1s".to_owned())));
     let options = site::options(choice.program.clone(), folder.clone(), plan.settings, environment);
     let links = plan.links.unwrap_or(&choice.links);
     // A scenario may pause the load, and distance sets its rate whatever the binary.

@@ -32,6 +32,7 @@ pub(crate) struct Site {
     usual_links: String,
     /// Faults last so many times longer, because elections do between distant nodes.
     slowdown: u32,
+    has_leases: bool,
     unmet: Mutex<Vec<String>>,
 }
 
@@ -66,7 +67,7 @@ impl Site {
         let first_term = crew.read_term().await;
         sleep(Duration::from_millis(800)).await;
 
-        Self {
+        let site = Self {
             disk,
             crew,
             random: Random::new(seed),
@@ -76,7 +77,23 @@ impl Site {
             first_term,
             usual_links: links.to_owned(),
             slowdown: 1 + u32::try_from(round_trip.as_millis() / 150).unwrap(),
+            has_leases: plan.has_leases,
             unmet: Mutex::default(),
+        };
+        site.wait_for_leases().await;
+        site
+    }
+
+    /// Each fault must meet nodes that hold leases, and each node must get its lease back.
+    async fn wait_for_leases(&self) {
+        if !self.has_leases {
+            return;
+        }
+        for machine in self.crew.running() {
+            eventually("a read lease", async || {
+                self.crew.read_metric(machine, "conclave_read_lease_valid").await.filter(|valid| *valid == 1)
+            })
+            .await;
         }
     }
 
@@ -206,6 +223,7 @@ impl Site {
             self.crew.ready(machine).await;
         }
         self.crew.voters(self.crew.running().len()).await;
+        self.wait_for_leases().await;
         sleep(Duration::from_millis(500)).await;
     }
 

@@ -113,7 +113,7 @@ async fn end(world: &World, client: &Client, token: &Token) {
     tokio::join!(using, revoking);
 }
 
-/// Asks a machine who the owner of a token is: 200 and 401 tell whether it is good. Whether it was answered.
+/// Sends a permission check, which a read lease serves: 200 and 401 tell whether the token is valid. Whether it was answered.
 async fn check(
     world: &World,
     client: &Client,
@@ -122,7 +122,7 @@ async fn check(
     text: &str,
     timeout: Duration,
 ) -> bool {
-    let path = world.at("/service-accounts/me");
+    let path = world.at("/check?permission=reports:read");
     let begun = world.recorder.now();
     let reply = world.try_with(machine, &client.ask(machine, "GET", &path).by(text).timeout(timeout)).await;
     let granted = match reply.status {

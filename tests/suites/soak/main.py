@@ -102,6 +102,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("minutes", type=int, nargs="?", default=60)
     parser.add_argument("seed", type=int, nargs="?", default=secrets.randbelow(1_000_000))
     parser.add_argument("--links", default="", metavar="PROFILE")
+    parser.add_argument("--leases", action="store_true")
     options = parser.parse_intermixed_args()
 
     if options.minutes < MIN_MINUTES:
@@ -118,7 +119,7 @@ def main() -> None:
     print(f"{options.minutes} minutes, seed {options.seed}, links: {options.links or 'no distance'}")
 
     network = Network(SIZE, options.seed)
-    cluster = Cluster(work, network.machines)
+    cluster = Cluster(work, network.machines, options.leases)
     application = ScimApplication(work)
     try:
         run_soak(network, cluster, application, options)

@@ -31,7 +31,7 @@ SETTINGS = {
 
 
 class Node:
-    def __init__(self, directory: Path, number: int, machine: Machine) -> None:
+    def __init__(self, directory: Path, number: int, machine: Machine, has_lease: bool) -> None:
         self.name = f"node-{number}"
         self.http_port = 8000 + number
         self.ldap_port = 10000 + number
@@ -49,6 +49,8 @@ class Node:
             "peer_listen": f"{machine.peer_ip}:{9000 + number}",
             "ldap_listen": f"{machine.client_ip}:{self.ldap_port}",
         }
+        if has_lease:
+            settings["read_lease"] = "1s"
         self.config.write_text("".join(f'{name} = "{value}"\n' for name, value in settings.items()))
         machine.publish_ports(self.http_port, self.ldap_port)
 
@@ -93,7 +95,8 @@ class Node:
 
 
 class Cluster:
-    def __init__(self, directory: Path, machines: list[Machine]) -> None:
+    def __init__(self, directory: Path, machines: list[Machine], has_leases: bool) -> None:
+        self.has_leases = has_leases
         self.directory = directory
         self.machines = machines
         self.numbers = itertools.count(1)
@@ -122,7 +125,7 @@ class Cluster:
             node.kill()
 
     def add_node(self, machine: Machine, join_token: str = "") -> None:
-        node = Node(self.directory, next(self.numbers), machine)
+        node = Node(self.directory, next(self.numbers), machine, self.has_leases)
         self.nodes = [*self.nodes, node]
         node.start(join_token)
 
@@ -144,6 +147,8 @@ class Cluster:
             return len(members) == SIZE and all(member["is_voter"] and member["is_healthy"] for member in members)
 
         wait_until(f"the cluster has {SIZE} healthy voters", is_healthy)
+        if self.has_leases:
+            wait_until("every node holds a read lease", lambda: all(node.read_metrics()["conclave_read_lease_valid"] for node in self.nodes))
 
     def compare_digests(self) -> None:
         def read_digests() -> list[str]:

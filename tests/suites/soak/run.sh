@@ -5,6 +5,7 @@
 #   tests/run soak -- MINUTES [SEED]    another length, of at least 4 minutes
 #   tests/run soak -- --links PROFILE   with distance between the nodes: regions, far, lossy, narrow, or other values of
 #                                       scripts/faults/profiles.py
+#   tests/run soak -- --leases          with read leases
 #
 # The seed decides the actions and the faults, but not their timing. Samples of memory, disk and open files go to
 # target/soak/TIME/resources.csv. A failed run keeps the nodes' logs and data there too.
