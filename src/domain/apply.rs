@@ -18,7 +18,7 @@ use crate::{
     factor, holder, key, level, lockout, membership, operator, reseal, restore, role, service, session,
     settings, sign_in, subject, subject_key, user,
 };
-use crate::{Effect, guard};
+use crate::{Effect, guard, lease};
 
 /// The longest transaction, in actions.
 pub const MAX_TRANSACTION: usize = 100;
@@ -42,6 +42,15 @@ pub(crate) struct Context<'a> {
 /// # Errors
 /// The [`Rejection`] names the rule that rejected the command.
 pub fn apply(
+    rows: &mut dyn Rows,
+    at: Timestamp,
+    revision: u64,
+    command: &Command,
+) -> Result<Reply, Rejection> {
+    lease::waiting::mark(rows, at, |rows| check_and_perform(rows, at, revision, command))
+}
+
+fn check_and_perform(
     rows: &mut dyn Rows,
     at: Timestamp,
     revision: u64,

@@ -195,6 +195,8 @@ pub const PARALLEL_REFRESHES: u32 = 8;
 pub const OFFERED_SCOPES: u32 = 8;
 /// A client can register itself with keys.
 pub const REGISTERED_KEYS: u32 = 8;
+/// Read leases.
+pub const READ_LEASES: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -36,6 +36,7 @@ pub mod key;
 pub mod language;
 pub mod ldap;
 pub mod leader_work;
+pub mod lease;
 pub mod level;
 mod live_keys;
 pub mod lockout;
@@ -417,6 +418,8 @@ pub enum Action {
     Offboarding(offboarding::OffboardingCommand),
     /// Resources of applications, with their parents.
     Resource(resource::ResourceCommand),
+    /// Read leases, and their holders.
+    Lease(lease::LeaseCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

@@ -256,6 +256,7 @@ pub fn renew(
     }
     // The new cluster has its own authority and nodes.
     node::forget_all(rows)?;
+    crate::lease::forget_holders(rows)?;
     tables::SETUP_OFFER.delete(rows, &[]);
     let action = match why {
         Renewal::Restored { .. } => {

@@ -16,6 +16,7 @@ pub use conclave_rows::{Block, RawRow, Read, Rows};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::lease::exemptions::Exemption;
 use crate::node::{JoinToken, Node, NodeAuthority};
 use crate::restore::present::Times;
 use crate::{AccountId, Rejection};
@@ -283,6 +284,7 @@ pub(super) struct Kind {
     pub(super) since: u32,
     pub(super) restore: RestoreRule,
     pub(super) times: Times,
+    pub(super) exemption: Exemption,
     /// Whether a cluster of that feature level can read the value.
     decodes: fn(&[u8], u32) -> bool,
 }
@@ -397,6 +399,12 @@ pub fn account_of(key: &[u8]) -> Option<&[u8]> {
         Some((b'a', rest)) => rest.get(..AccountId::DIGITS),
         _ => None,
     }
+}
+
+/// The prefix of the account, the tag of the table and the rest; `None` for rows of the whole cluster.
+pub(crate) fn split_key(key: &[u8]) -> Option<(&[u8], u8, &[u8])> {
+    let (prefix, below) = key.split_at_checked(1 + account_of(key)?.len())?;
+    below.split_first().map(|(tag, rest)| (prefix, *tag, rest))
 }
 
 /// The first account after `after` that has a row. This takes one step, regardless of the number of rows.

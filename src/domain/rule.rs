@@ -119,6 +119,7 @@ impl Action {
             Self::EndDate(command) => Some(command),
             Self::Offboarding(command) => Some(command),
             Self::Resource(command) => Some(command),
+            Self::Lease(command) => Some(command),
             // This list is closed: a new command goes into an enum that implements `Rule`.
             Self::InstallSecrets(_)
             | Self::CreateAccount(_)

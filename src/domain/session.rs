@@ -593,7 +593,7 @@ pub(super) fn prune(
     Ok(is_changed)
 }
 
-const KEPT_AFTER_EXPIRY: Lifetime = Lifetime::from_secs(3_600);
+pub(crate) const KEPT_AFTER_EXPIRY: Lifetime = Lifetime::from_secs(3_600);
 /// The number of expired sessions that each command deletes.
 pub(super) const PRUNED_PER_COMMAND: usize = 4;
 const PRUNED_GENERATIONS: usize = 32;

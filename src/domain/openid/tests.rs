@@ -4,6 +4,7 @@ mod clients;
 mod factors;
 mod failures;
 mod lapses;
+mod leases;
 mod logouts;
 mod offboarding;
 mod optimistic;

@@ -34,6 +34,8 @@ use crate::key::SigningKey;
 use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
+use crate::lease::Roster;
+use crate::lease::exemptions::{self, Exemption};
 use crate::level::KEYCLOAK_MAPPERS;
 use crate::level::PARALLEL_REFRESHES;
 use crate::level::PROVISIONING;
@@ -134,13 +136,14 @@ use crate::{IdentityId, ProviderUid};
 /// | `restore` | a [`RestoreRule`] |
 /// | `times` | what a new cluster does with times in the future: `shift` them (see `has_times!`); `none` if the rows have no times; `dropped` if it deletes the rows; `chain` for audit records |
 /// | `check` | only if the type got new variants later: whether a cluster of a given level can decode a value |
+/// | `exempt` | only if writes need not wait for the holders of read leases: `always`, or a rule in [`exemptions`] |
 ///
 /// Each table also needs an export rule, in `tests/golden/export_rules.rs`.
 macro_rules! tables {
     ($(
         $(#[$doc:meta])*
         $name:ident: $value:ty = $tag:literal, since $since:ident, restore $restore:ident, times $times:ident
-        $(, check $check:ident)?;
+        $(, check $check:ident)? $(, exempt $exempt:ident)?;
     )*) => {
         $($(#[$doc])* pub(crate) const $name: Table<$value> = Table::new($tag);)*
 
@@ -152,6 +155,7 @@ macro_rules! tables {
             since: $since,
             restore: RestoreRule::$restore,
             times: tables!(@times $times $name),
+            exemption: tables!(@exempt $($exempt)?),
             decodes: tables!(@check $value $(, $check)?),
         }),*];
     };
@@ -159,6 +163,9 @@ macro_rules! tables {
     (@times dropped $name:ident) => { Times::Dropped };
     (@times shift $name:ident) => { Times::Shift(|rows, account, back| back.table(&$name, rows, account)) };
     (@times chain $name:ident) => { Times::Shift(move_trails) };
+    (@exempt) => { Exemption::None };
+    (@exempt always) => { Exemption::Always };
+    (@exempt $rule:ident) => { Exemption::If(exemptions::$rule) };
     (@check $value:ty) => { |value, _| from_bytes::<$value>(value).is_ok() };
     (@check $value:ty, $check:ident) => { $check };
 }
@@ -179,25 +186,25 @@ tables! {
     /// By user id. Separate from the user, so that only a password change changes its revision.
     PASSWORD: Password = 0x13, since FIRST, restore FromBackup, times shift;
     /// By user id. Separate from the user, so that a sign-in does not change the user's revision.
-    ATTEMPTS: Attempts = 0x14, since FIRST, restore FromBackup, times shift;
+    ATTEMPTS: Attempts = 0x14, since FIRST, restore FromBackup, times shift, exempt keeps_lockouts;
     /// By user id, then factor id.
-    FACTOR: Factor = 0x15, since FACTORS, restore Merge, times shift;
+    FACTOR: Factor = 0x15, since FACTORS, restore Merge, times shift, exempt uses_factor;
     /// By user id.
-    FAILED_CODES: FailedAttempts = 0x16, since FACTORS, restore Merge, times shift;
+    FAILED_CODES: FailedAttempts = 0x16, since FACTORS, restore Merge, times shift, exempt keeps_code_lockout;
     /// By user id, then the kind by which the email is counted (one byte), then the id of the email.
-    MAIL_LINK: IssuedLink = 0x17, since MAILS, restore Never, times dropped;
+    MAIL_LINK: IssuedLink = 0x17, since MAILS, restore Never, times dropped, exempt always;
     /// By subject id.
     SUBJECT: Subject = 0x18, since FIRST, restore FromBackup, times shift;
     /// By subject id, then key id.
-    SUBJECT_KEY: SubjectKey = 0x19, since FIRST, restore Merge, times shift;
+    SUBJECT_KEY: SubjectKey = 0x19, since FIRST, restore Merge, times shift, exempt uses_key;
     /// By the hash of the key.
     SUBJECT_KEY_HASH: (SubjectId, ApiKeyId) = 0x1a, since FIRST, restore Merge, times none;
     /// By user id: the email address that the user has confirmed. It counts until the address changes.
     CONFIRMED_EMAIL: ConfirmedEmail = 0x1b, since MAILS, restore FromBackup, times shift;
     /// By user id, then device id.
-    REMEMBERED: RememberedDevice = 0x1c, since FACTORS, restore Never, times dropped;
+    REMEMBERED: RememberedDevice = 0x1c, since FACTORS, restore Never, times dropped, exempt uses_device;
     /// By the id of the link: the principal that requested it.
-    LINK_AUTHOR: Principal = 0x1d, since ADDRESSES, restore Never, times dropped;
+    LINK_AUTHOR: Principal = 0x1d, since ADDRESSES, restore Never, times dropped, exempt always;
     /// By user id: the email address that an administrator has vouched for.
     VOUCHED_EMAIL: Email = 0x1e, since ADDRESSES, restore FromBackup, times none;
     /// By service account id.
@@ -217,7 +224,7 @@ tables! {
     /// By provider uid: only while sessions must still be ended, or identities deleted.
     PROVIDER_SWEEP: federation::sessions::Sweep = 0x26, since FEDERATION, restore KeepCurrent, times none;
     /// By provider uid.
-    PROVIDER_FAILURE: LastFailure = 0x27, since FEDERATION, restore OnlyCurrent, times dropped;
+    PROVIDER_FAILURE: LastFailure = 0x27, since FEDERATION, restore OnlyCurrent, times dropped, exempt always;
     /// By user id, then identity id.
     IDENTITY: Identity = 0x28, since FEDERATION, restore Merge, times shift;
     /// By provider uid, then identity id.
@@ -264,7 +271,7 @@ tables! {
     /// By service account id.
     DIRECTORY: Directory = 0x32, since DIRECTORIES, restore KeepCurrent, times shift;
     /// By service account id.
-    DIRECTORY_ACTIVITY: Activity = 0x33, since DIRECTORIES, restore OnlyCurrent, times dropped;
+    DIRECTORY_ACTIVITY: Activity = 0x33, since DIRECTORIES, restore OnlyCurrent, times dropped, exempt always;
     /// By directory, then the kind (one byte), `externalId`, NUL, and the id of the user or group.
     DIRECTORY_INDEX: () = 0x34, since DIRECTORIES, restore FromBackup, times none;
     /// By user id.
@@ -321,27 +328,27 @@ tables! {
     SMS_GATEWAY: Gateway = 0x68, since SMS, restore KeepCurrent, times none, check is_sms_gateway;
     SMS_ERROR: GatewayError = 0x69, since SMS, restore OnlyCurrent, times dropped;
     /// By user; the empty key is for the whole account.
-    SMS_USAGE: Usage = 0x6a, since SMS, restore OnlyCurrent, times dropped;
+    SMS_USAGE: Usage = 0x6a, since SMS, restore OnlyCurrent, times dropped, exempt always;
     /// By user.
-    SMS_CODE: SentCode = 0x6b, since SMS, restore Never, times dropped;
+    SMS_CODE: SentCode = 0x6b, since SMS, restore Never, times dropped, exempt always;
     /// Its revision is when the gateway was last set. A key rotation raises that of the gateway's own row too.
     SMS_GATEWAY_SET: () = 0x6c, since SMS, restore OnlyCurrent, times none;
     /// By session id.
-    SESSION: Session = 0x50, since FIRST, restore Merge, times dropped, check is_session;
+    SESSION: Session = 0x50, since FIRST, restore Merge, times dropped, check is_session, exempt keeps_session;
     /// By principal, then session id.
-    PRINCIPAL_SESSION: () = 0x51, since FIRST, restore Never, times dropped;
+    PRINCIPAL_SESSION: () = 0x51, since FIRST, restore Never, times dropped, exempt opens_or_prunes;
     /// By the hash of the refresh token, or of the part that all tokens of a session share.
-    REFRESH: RefreshPointer = 0x52, since FIRST, restore Never, times dropped;
+    REFRESH: RefreshPointer = 0x52, since FIRST, restore Never, times dropped, exempt keeps_tokens;
     /// By expiry (big endian), then session id.
-    SESSION_EXPIRY: () = 0x53, since FIRST, restore Never, times dropped;
+    SESSION_EXPIRY: () = 0x53, since FIRST, restore Never, times dropped, exempt always;
     /// By session id, then generation (big endian): the reverse of `REFRESH`.
-    SESSION_REFRESH: SecretHash = 0x54, since FIRST, restore Never, times dropped;
+    SESSION_REFRESH: SecretHash = 0x54, since FIRST, restore Never, times dropped, exempt always;
     /// By session id: only if the last proof of the user differs from a password at the opening of the session.
-    SESSION_PROOF: SessionProof = 0x55, since OPENID, restore Never, times dropped, check is_proof;
+    SESSION_PROOF: SessionProof = 0x55, since OPENID, restore Never, times dropped, check is_proof, exempt opens_or_prunes;
     /// By session id: the factor that was last added in the session.
-    ADDED_FACTOR: FactorId = 0x56, since STEP_UP, restore Never, times dropped;
+    ADDED_FACTOR: FactorId = 0x56, since STEP_UP, restore Never, times dropped, exempt opens_or_prunes;
     /// By session id and the hash or generation of a refresh token: when it was replaced.
-    REPLACED_REFRESH: Timestamp = 0xf7, since PARALLEL_REFRESHES, restore Never, times dropped;
+    REPLACED_REFRESH: Timestamp = 0xf7, since PARALLEL_REFRESHES, restore Never, times dropped, exempt always;
     /// By user id.
     TRUSTED_EMAIL: TrustedEmail = 0x57, since STEP_UP, restore FromBackup, times none;
     /// By the encoded object.
@@ -354,19 +361,19 @@ tables! {
     SIGNING_KEY: SigningKey = 0x60, since FIRST, restore KeepCurrent, times shift;
     STATUS_ENABLED: bool = 0x61, since STATUS_LISTS, restore FromBackup, times none;
     /// By list id.
-    STATUS_LIST: StatusList = 0x62, since STATUS_LISTS, restore Never, times dropped;
+    STATUS_LIST: StatusList = 0x62, since STATUS_LISTS, restore Never, times dropped, exempt always;
     /// By series: the list that was begun last. It may have been deleted.
-    STATUS_NEWEST: StatusListId = 0x63, since STATUS_LISTS, restore Never, times dropped;
+    STATUS_NEWEST: StatusListId = 0x63, since STATUS_LISTS, restore Never, times dropped, exempt always;
     /// By list id, then the index, big-endian.
-    STATUS_INDEX: SessionId = 0x64, since STATUS_LISTS, restore Never, times dropped;
+    STATUS_INDEX: SessionId = 0x64, since STATUS_LISTS, restore Never, times dropped, exempt always;
     /// By session id.
-    SESSION_STATUS: StatusEntry = 0x65, since STATUS_LISTS, restore Never, times dropped;
+    SESSION_STATUS: StatusEntry = 0x65, since STATUS_LISTS, restore Never, times dropped, exempt always;
     /// By trail.
-    AUDIT_HEAD: AuditHead = 0x70, since FIRST, restore KeepCurrent, times none;
+    AUDIT_HEAD: AuditHead = 0x70, since FIRST, restore KeepCurrent, times none, exempt always;
     /// By trail, then sequence number (big endian).
-    AUDIT: AuditRecord = 0x71, since FIRST, restore KeepCurrent, times chain;
+    AUDIT: AuditRecord = 0x71, since FIRST, restore KeepCurrent, times chain, exempt always;
     /// By trail.
-    AUDIT_RELEASED: Released = 0x72, since HISTORY, restore KeepCurrent, times none;
+    AUDIT_RELEASED: Released = 0x72, since HISTORY, restore KeepCurrent, times none, exempt always;
     /// By `u` and user id, or by `g`, group id and principal: the date that has ended it. It outlives the user and the group,
     /// which a restore may bring back.
     EXPIRY: Timestamp = 0x73, since END_DATES, restore Merge, times shift;
@@ -393,19 +400,19 @@ tables! {
     /// By user id, in `default`. The rights themselves belong to the cluster, and so outlast a restore of the account.
     OPERATOR_GRANTED: Granted = 0x7d, since OPERATOR_GRANTORS, restore KeepCurrent, times shift;
     /// By user id, then client id. It outlives the user, as the next two do.
-    APPLICATION_USE: Use = 0x89, since OFFBOARDING, restore KeepCurrent, times shift;
+    APPLICATION_USE: Use = 0x89, since OFFBOARDING, restore KeepCurrent, times shift, exempt always;
     /// By user id.
     USER_OFFBOARDING: Offboarding = 0x8a, since OFFBOARDING, restore KeepCurrent, times shift;
     /// By user id: only while an item has not ended.
     OPEN_OFFBOARDING: () = 0x8b, since OFFBOARDING, restore KeepCurrent, times none;
     /// By user id, the id of the browser's session, revision (big endian) and client id: an index of `LOGOUT_DUE`.
-    USER_LOGOUT_DUE: () = 0x8d, since OFFBOARDING, restore OnlyCurrent, times dropped;
+    USER_LOGOUT_DUE: () = 0x8d, since OFFBOARDING, restore OnlyCurrent, times dropped, exempt always;
     /// By webhook id.
     WEBHOOK: Webhook = 0x84, since CONSOLE, restore KeepCurrent, times shift;
     /// By webhook id.
-    WEBHOOK_STATE: WebhookState = 0x85, since CONSOLE, restore KeepCurrent, times shift;
+    WEBHOOK_STATE: WebhookState = 0x85, since CONSOLE, restore KeepCurrent, times shift, exempt always;
     /// By webhook id, then the number of the record (big endian).
-    DEAD_LETTER: DeadLetter = 0x86, since CONSOLE, restore KeepCurrent, times shift;
+    DEAD_LETTER: DeadLetter = 0x86, since CONSOLE, restore KeepCurrent, times shift, exempt always;
     /// By user id.
     DELETION: Deletion = 0x87, since CONSOLE, restore KeepCurrent, times shift;
     /// By key id.
@@ -415,7 +422,7 @@ tables! {
     /// By client id, NUL, secret id.
     CLIENT_SECRET: ClientSecret = 0x92, since OPENID, restore Merge, times shift;
     /// By session id.
-    CLIENT_SESSION: ClientSession = 0x93, since OPENID, restore Never, times dropped;
+    CLIENT_SESSION: ClientSession = 0x93, since OPENID, restore Never, times dropped, exempt keeps_client_session;
     OPENID_SETTINGS: OpenIdSettings = 0x94, since OPENID, restore FromBackup, times none;
     /// By user id, then client id.
     CONSENT: Consent = 0x95, since OPENID, restore KeepCurrent, times shift;
@@ -428,28 +435,28 @@ tables! {
     /// By user id: the email address that the user entered.
     OWN_EMAIL: Email = 0x99, since OPENID, restore FromBackup, times none;
     /// By user id, then the id of the browser's session, then client id.
-    LOGOUT_TARGET: Target = 0x9a, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    LOGOUT_TARGET: Target = 0x9a, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped, exempt always;
     /// By the id of the browser's session, then client id.
-    REALM_SIGN_IN: RealmSignIn = 0xac, since REALM_ISSUERS, restore OnlyCurrent, times dropped;
+    REALM_SIGN_IN: RealmSignIn = 0xac, since REALM_ISSUERS, restore OnlyCurrent, times dropped, exempt always;
     /// By the ID of an application's session.
-    SESSION_CLAIMS: SessionClaims = 0xf6, since REQUESTED_CLAIMS, restore OnlyCurrent, times dropped;
+    SESSION_CLAIMS: SessionClaims = 0xf6, since REQUESTED_CLAIMS, restore OnlyCurrent, times dropped, exempt keeps_claims;
     /// By revision (big endian), then the key of the target.
-    LOGOUT_DUE: () = 0x9b, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    LOGOUT_DUE: () = 0x9b, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped, exempt always;
     /// By scope.
     LOGOUT_SWEEP: Sweep = 0x9c, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
     /// By the digest of the assertion. A new cluster keeps them.
-    USED_ASSERTION: UsedAssertion = 0x9d, since CLIENT_SESSIONS, restore OnlyCurrent, times shift;
+    USED_ASSERTION: UsedAssertion = 0x9d, since CLIENT_SESSIONS, restore OnlyCurrent, times shift, exempt always;
     /// By client id.
     CLIENT_CUTOFF: Cutoff = 0x9e, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
     /// By expiry (big endian), then the tag and key of the row that expires.
-    OPENID_EXPIRY: () = 0x9f, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    OPENID_EXPIRY: () = 0x9f, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped, exempt always;
     /// By user id.
     DELETED_LOGIN: DeletedLogin = 0xa3, since AUDIT_CHANGES, restore KeepCurrent, times shift, check is_deleted_login;
     KEEP_DELETED_LOGINS: Keeping = 0xa4, since AUDIT_CHANGES, restore KeepCurrent, times shift;
     /// By id with all bits inverted, so that the newest comes first.
-    MAIL: Mail = 0xa0, since MAILS, restore Never, times dropped, check is_mail;
+    MAIL: Mail = 0xa0, since MAILS, restore Never, times dropped, check is_mail, exempt always;
     /// By id.
-    INVITATION: Invitation = 0xa1, since MAILS, restore Never, times dropped;
+    INVITATION: Invitation = 0xa1, since MAILS, restore Never, times dropped, exempt always;
     /// By the name of the kind, NUL, language.
     MAIL_TEXT: MailText = 0xa2, since MAILS, restore FromBackup, times none;
     /// Only if they were ever changed.
@@ -457,7 +464,7 @@ tables! {
     /// By user id: the user was disabled on purpose at some time, and so never awaits approval.
     WAS_DISABLED: () = 0xa6, since SIGN_IN_DETAILS, restore KeepCurrent, times none;
     /// By user id.
-    FAILED_SIGN_INS: FailedSignIns = 0xa7, since SIGN_IN_DETAILS, restore OnlyCurrent, times dropped;
+    FAILED_SIGN_INS: FailedSignIns = 0xa7, since SIGN_IN_DETAILS, restore OnlyCurrent, times dropped, exempt always;
     /// By the path of the range. A restore merges it after the tables that it hides.
     VOID: Void = 0xfa, since PURGES, restore FromBackup, times none, check is_void;
     /// By the path of a row in a hidden range: the generation in which the row is visible.
@@ -468,19 +475,19 @@ tables! {
     /// By user id.
     USER_LANGUAGE: Label = 0xa8, since HOSTED_FLOWS, restore FromBackup, times none;
     /// By the id of the email.
-    LINK_WAY_BACK: WayBack = 0xa9, since HOSTED_FLOWS, restore Never, times dropped;
+    LINK_WAY_BACK: WayBack = 0xa9, since HOSTED_FLOWS, restore Never, times dropped, exempt always;
     /// By user id: only for users who had to wait for approval.
     USER_WAY_BACK: WayBack = 0xaa, since HOSTED_FLOWS, restore FromBackup, times none;
     /// By webhook id.
     WEBHOOK_HEADER: Header = 0xb8, since WEBHOOK_HEADERS, restore KeepCurrent, times none;
     /// By user id, then client id: only beside an `APPLICATION_USE`.
-    REMOTE_ACCOUNTS: RemoteAccounts = 0xbd, since LASTING_USES, restore KeepCurrent, times shift;
+    REMOTE_ACCOUNTS: RemoteAccounts = 0xbd, since LASTING_USES, restore KeepCurrent, times shift, exempt always;
     /// By user id: when the last access token expires whose session a restore has deleted.
     DROPPED_TOKENS: Timestamp = 0xbe, since LASTING_USES, restore KeepCurrent, times shift;
     /// By client id.
     CLIENT_PROVISIONING: Provisioning = 0x77, since PROVISIONING, restore KeepCurrent, times shift;
     /// By client id.
-    PROVISIONING_STATUS: provisioning::Status = 0x78, since PROVISIONING, restore OnlyCurrent, times dropped;
+    PROVISIONING_STATUS: provisioning::Status = 0x78, since PROVISIONING, restore OnlyCurrent, times dropped, exempt always;
     /// By provisioning id, then user id.
     USER_LINK: UserLink = 0x79, since PROVISIONING, restore KeepCurrent, times shift;
     /// By provisioning id, then group id.
@@ -502,7 +509,7 @@ tables! {
     /// By user id. It outlives the user, like `USER_OFFBOARDING`.
     OFFBOARDING_NOTES: OffboardingNotes = 0x5f, since EVIDENCE, restore KeepCurrent, times shift;
     /// By user id, then client id: only beside an `APPLICATION_USE`.
-    LAST_USE: Timestamp = 0x66, since EVIDENCE, restore KeepCurrent, times shift;
+    LAST_USE: Timestamp = 0x66, since EVIDENCE, restore KeepCurrent, times shift, exempt always;
     /// By user id, then who has confirmed: only beside a `USER_OFFBOARDING`.
     CONFIRMER_LOGIN: ConfirmerLogin = 0x6e, since EVIDENCE, restore KeepCurrent, times none;
     /// The setting `strict_offboarding`.
@@ -541,7 +548,7 @@ tables! {
     /// By owner, then key id.
     SAML_KEY: SamlKey = 0xd1, since SAML, restore KeepCurrent, times shift;
     /// By the id of the browser's session, then session id.
-    SAML_SESSION: SamlSession = 0xd3, since SAML, restore Never, times dropped;
+    SAML_SESSION: SamlSession = 0xd3, since SAML, restore Never, times dropped, exempt opens_or_prunes;
     /// By client id.
     CLIENT_PROXY: Proxy = 0xcb, since CLIENT_OPTIONS, restore FromBackup, times none;
     /// By client id.
@@ -571,7 +578,7 @@ tables! {
     INVITATION_END_DATE: Timestamp = 0x8e, since INVITATION_END_DATES, restore Never, times dropped;
     FIRST_PASSWORD_COUNT: DailyCount = 0xdb, since ONBOARDING, restore Never, times dropped;
     /// By session id.
-    API_SESSION: ApiSession = 0xcf, since CLIENT_OPTIONS, restore Never, times dropped;
+    API_SESSION: ApiSession = 0xcf, since CLIENT_OPTIONS, restore Never, times dropped, exempt opens_or_prunes;
     /// By the id of the link: the session with a limit in which its author requested it.
     LINK_LIMIT: (SessionId, ApiSession) = 0xd6, since CLIENT_OPTIONS, restore Never, times dropped;
     /// By the id of the link: who else could sign in as its author when it was created.
@@ -669,6 +676,14 @@ pub(crate) const NAMES_TRACKED_SINCE: GlobalTable<Timestamp> = GlobalTable::new(
 pub(crate) const TEST_COPY: GlobalTable<()> = GlobalTable::new(0x6f);
 /// See [`crate::restore::inherit_issuer`].
 pub(crate) const INHERITED_ISSUER: GlobalTable<uuid::Uuid> = GlobalTable::new(0x6e);
+pub(crate) const LEASE_ROSTER: GlobalTable<Roster> = GlobalTable::new(0x11);
+/// Only while the roster has holders. Its revision is that of the latest command that waits for them.
+pub(crate) const LEASE_WAITING: GlobalTable<()> = GlobalTable::new(0x12);
+/// By the number of a node, big-endian: the last value of its setting `read_lease`.
+pub(crate) const LEASE_SETTING: GlobalTable<Option<u32>> = GlobalTable::new(0x13);
+
+/// The tables of the cluster whose writes do not wait for the holders of read leases.
+pub(crate) const EXEMPT_GLOBALS: [u8; 2] = [MAIL_DUE.tag, LEADER_WORK.tag];
 
 /// Sessions have new variants that nodes of an older release cannot decode.
 fn is_session(value: &[u8], level: u32) -> bool {

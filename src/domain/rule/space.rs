@@ -19,6 +19,7 @@ use crate::federation::FederationCommand;
 use crate::group::GroupCommand;
 use crate::import::ImportCommand;
 use crate::ldap::LdapCommand;
+use crate::lease::LeaseCommand;
 use crate::mail::link::LinkCommand;
 use crate::mail::outbox::MailCommand;
 use crate::node::NodeCommand;
@@ -133,6 +134,7 @@ impl Action {
             Self::Offboarding(command) => command.frees_space(),
             Self::EndDate(command) => command.frees_space(),
             Self::Resource(command) => command.frees_space(),
+            Self::Lease(command) => command.frees_space(),
         }
     }
 }
@@ -313,6 +315,19 @@ impl Change {
             Self::MissingUser(_) | Self::RemoveMembers { .. } => true,
             Self::Group { .. } | Self::RetireGroup(_) | Self::AddMembers { .. } => false,
             Self::User { entry, .. } => entry.is_disabled,
+        }
+    }
+}
+
+impl LeaseCommand {
+    /// Otherwise every revocation would wait for a holder that has failed.
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::SetLength { .. }
+            | Self::Configure { .. }
+            | Self::Enter { .. }
+            | Self::Leave { .. }
+            | Self::Drop { .. } => true,
         }
     }
 }

@@ -178,6 +178,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         end_dates::commands().into_iter().map(Action::EndDate).collect(),
         offboarding::commands().into_iter().map(Action::Offboarding).collect(),
         resources::commands().into_iter().map(Action::Resource).collect(),
+        samples::lease_commands().into_iter().map(Action::Lease).collect(),
     ];
     actions.concat()
 }

@@ -32,6 +32,7 @@ const REASONS: [(&str, &[&str]); 7] = [
         "It reads no table of an existing account, and of the cluster only single rows, nodes and join tokens.",
         &[
             "Node",
+            "Lease",
             "RaiseLevel",
             "InstallSecrets",
             "OfferSetup",

@@ -12,7 +12,7 @@ fn phone() -> FactorId {
 }
 
 /// Adds an authenticator app for the user.
-fn add_app(world: &mut World, by: &Actor, user: UserId) {
+pub(super) fn add_app(world: &mut World, by: &Actor, user: UserId) {
     let (factor, label, secret) = (phone(), labels(&["Phone"]).remove(0), TotpSecret::new([7; 20]));
     let add = FactorCommand::AddTotp { user, factor, label, secret };
     for command in [add, FactorCommand::ConfirmTotp { user, factor, step: 1 }] {
@@ -21,7 +21,12 @@ fn add_app(world: &mut World, by: &Actor, user: UserId) {
 }
 
 /// Executes the command, which requests a code, and repeats it with a code.
-fn sign_in(world: &mut World, new: NewSession, step: u64, order: fn(NewSession) -> Action) -> Action {
+pub(super) fn sign_in(
+    world: &mut World,
+    new: NewSession,
+    step: u64,
+    order: fn(NewSession) -> Action,
+) -> Action {
     let reply = world.execute(Actor::Anonymous, order(new.clone())).unwrap();
     let Reply::FactorNeeded { user, epoch } = reply else { panic!("{reply:?}") };
     let second = Second::Totp { factor: phone(), step };

@@ -5,7 +5,7 @@ use crate::audit::{self, Trail};
 use crate::rows::read_set::ReadSet;
 
 /// The client `orders` acts as a service account.
-fn machine_world() -> World {
+pub(super) fn machine_world() -> World {
     let mut world = World::new(Vec::new());
     let id = ServiceId::new(Uuid::from_u128(7));
     let key = NewApiKey {
@@ -24,7 +24,7 @@ fn machine_world() -> World {
 }
 
 /// A grant for which the node has read the secrets of all clients.
-fn grant(world: &World, number: u128) -> OptimisticProgram {
+pub(super) fn grant(world: &World, number: u128) -> OptimisticProgram {
     let program = Program {
         session: session(number),
         client: orders(),

@@ -54,8 +54,9 @@ fn name_of(action: &Action) -> String {
     let depth = match shown.split('(').next() {
         Some("Console") => 3,
         Some(
-            "Directory" | "LdapSource" | "Federation" | "Node" | "Group" | "OpenId" | "Trail" | "Factor"
-            | "Mail" | "Link" | "Restore" | "Setup" | "Provisioning" | "EndDate" | "Offboarding" | "Resource",
+            "Directory" | "LdapSource" | "Federation" | "Node" | "Lease" | "Group" | "OpenId" | "Trail"
+            | "Factor" | "Mail" | "Link" | "Restore" | "Setup" | "Provisioning" | "EndDate" | "Offboarding"
+            | "Resource",
         ) => 2,
         _ => 1,
     };

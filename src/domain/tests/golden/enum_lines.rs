@@ -91,6 +91,7 @@ pub(super) fn lines() -> String {
     offboarding::lines(&mut text);
     variants_of("IssuerKeys", &workloads::keys(), &mut text);
     variants_of("ResourceCommand", &resources::commands(), &mut text);
+    variants_of("LeaseCommand", &sample::lease_commands(), &mut text);
     text
 }
 

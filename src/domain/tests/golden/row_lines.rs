@@ -349,6 +349,12 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("TEST_COPY", rows, text);
     tables::INHERITED_ISSUER.put(rows, &[], &uuid::Uuid::from_u128(1)).unwrap();
     put("INHERITED_ISSUER", rows, text);
+    tables::LEASE_ROSTER.put(rows, &[], &sample::lease_roster()).unwrap();
+    put("LEASE_ROSTER", rows, text);
+    tables::LEASE_WAITING.put(rows, &[], &()).unwrap();
+    put("LEASE_WAITING", rows, text);
+    tables::LEASE_SETTING.put(rows, b"node", &Some(300)).unwrap();
+    put("LEASE_SETTING", rows, text);
 }
 
 /// Removes the only row and writes it to the text.

@@ -9,6 +9,7 @@ use crate::cluster::ClusterSecrets;
 use crate::group::{GroupChanges, GroupCommand, NewGroup};
 use crate::holder::Recovery;
 use crate::key::{KeyAlgorithm, KeyState, NewSigningKey};
+use crate::lease::{Holder, LeaseCommand, Roster};
 use crate::lockout::{Lockout, RefusedSignIn, Why};
 use crate::node::{Admission, JoinTokenId, MemberRole, NodeAuthority, NodeCommand, NodeNumber, NodeState};
 use crate::openid::OpenIdCommand;
@@ -257,6 +258,7 @@ fn later_actions() -> Vec<Action> {
         Action::EndDate(super::end_dates::commands().remove(0)),
         Action::Offboarding(super::offboarding::commands().remove(0)),
         Action::Resource(super::resources::commands().remove(0)),
+        Action::Lease(lease_commands().remove(0)),
     ]
 }
 
@@ -301,6 +303,22 @@ pub(super) fn group_commands() -> Vec<GroupCommand> {
         GroupCommand::AddGroup { group, member: group },
         GroupCommand::RemoveGroup { group, member: group },
     ]
+}
+
+pub(super) fn lease_commands() -> Vec<LeaseCommand> {
+    let node = NodeNumber(300);
+    vec![
+        LeaseCommand::SetLength { length_ms: Some(300) },
+        LeaseCommand::Configure { node, length_ms: Some(300) },
+        LeaseCommand::Enter { node },
+        LeaseCommand::Leave { node },
+        LeaseCommand::Drop { node, left_in: 300 },
+    ]
+}
+
+pub(super) fn lease_roster() -> Roster {
+    let holder = Holder { length_ms: 200, left_in: Some(300) };
+    Roster { length_ms: Some(300), holders: [(NodeNumber(300), holder)].into() }
 }
 
 pub(super) fn node_commands() -> Vec<NodeCommand> {

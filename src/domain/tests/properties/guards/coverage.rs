@@ -26,6 +26,7 @@ const REASONS: [(&str, &[&str]); 8] = [
         "It changes the cluster or another account. `isolation` tests that this leaves an account as it is.",
         &[
             "Node",
+            "Lease",
             "RaiseLevel",
             "InstallSecrets",
             "OfferSetup",
@@ -104,9 +105,9 @@ pub(in crate::tests) fn name_of(action: &Action) -> String {
         ["Console", ..] | ["Directory", "Provision", ..] => 3,
         [
             "Binding" | "Configuration" | "Credential" | "Delegation" | "Directory" | "EndDate" | "Factor"
-            | "Federation" | "Group" | "Import" | "Ldap" | "LdapSource" | "Link" | "Mail" | "Node" | "OpenId"
-            | "Provisioning" | "Resource" | "Restore" | "Saml" | "Setup" | "Sms" | "StatusList" | "Trail"
-            | "User",
+            | "Federation" | "Group" | "Import" | "Ldap" | "LdapSource" | "Link" | "Mail" | "Node" | "Lease"
+            | "OpenId" | "Provisioning" | "Resource" | "Restore" | "Saml" | "Setup" | "Sms" | "StatusList"
+            | "Trail" | "User",
             ..,
         ] => 2,
         _ => 1,
