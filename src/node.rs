@@ -189,7 +189,7 @@ impl Node {
         let (told, fatal) = watch::channel(None);
         let senders = Senders::start(&app);
         let backup = ContinuousBackup::start(&app, config.backup_target.clone());
-        let mut jobs = jobs::start(&app, config.backup.clone());
+        let mut jobs = jobs::start(&app, config.backup.clone(), config.read_lease);
         jobs.spawn(reload::remind(sources.tls.clone()));
         jobs.spawn(watch_over(app, sources.cluster.clone(), admin, founds, told));
         Ok(Self { sources, server, ldap, grace: config.shutdown_grace, jobs, senders, backup, fatal })

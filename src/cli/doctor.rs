@@ -11,6 +11,7 @@ mod cluster;
 mod local;
 mod mails;
 mod pending;
+mod read_lease;
 mod sign_up;
 mod sites;
 

@@ -30,6 +30,7 @@ mod operators;
 mod output;
 mod passwords;
 mod pinned;
+mod read_lease;
 mod recover;
 mod remote;
 mod secret_input;
@@ -103,6 +104,9 @@ enum Command {
     Replace(nodes::ReplaceArgs),
     /// Transfer leadership to another voter.
     StepDown(nodes::StepDownArgs),
+    /// Show read leases, or turn them on or off: nodes then check access without a round trip.
+    #[command(subcommand)]
+    ReadLease(read_lease::ReadLeaseCommand),
     /// List, rotate and revoke the certificates of the nodes.
     #[command(subcommand)]
     Certs(nodes::CertsCommand),
@@ -427,6 +431,7 @@ async fn execute(
         Command::Remove(args) => nodes::remove(&settings(&args.place)?, &args).await,
         Command::Replace(args) => nodes::replace(&settings(&args.place)?, &args).await,
         Command::StepDown(args) => nodes::step_down(&settings(&args.place)?, &args).await,
+        Command::ReadLease(command) => read_lease::run(&settings(command.place())?, &command).await,
         Command::Certs(command) => nodes::certs(&settings(command.place())?, &command).await,
         Command::Setup(args) => setup::run(&settings(&args.place)?, &args).await,
         Command::SignUp(command) => sign_up::run(&settings(command.place())?, &command).await,

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use conclave_cluster::pki::CertificateFacts;
 use conclave_cluster::{
-    ApplyTimes, ClockStatus, Cluster, Condition, DiskUsage, LogSyncs, LogTime, MemberStatus, Role, Status,
+    ApplyTimes, ClockStatus, Cluster, Condition, DiskUsage, LeaseStatus, LogSyncs, LogTime, MemberStatus,
+    Role, Status,
 };
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric, NoLabelSet};
@@ -60,6 +61,7 @@ impl Collector for Figures {
         page.members(&status.members)?;
         page.conditions(&status)?;
         page.placement(&status)?;
+        page.read_lease(&sources.cluster.lease_status())?;
         page.clocks(&sources.cluster.clocks())?;
         page.certificates(&sources)?;
         page.disk(sources.cluster.disk_usage().unwrap_or_default())?;
@@ -241,6 +243,14 @@ impl Page<'_> {
             ConstGauge::new(round_trip.as_secs_f64()).encode(family.encode_family(&labels)?)?;
         }
         Ok(())
+    }
+
+    fn read_lease(&mut self, status: &LeaseStatus) -> fmt::Result {
+        let help = "Whether this node has a valid read lease";
+        self.gauge("conclave_read_lease_valid", help, u64::from(status.is_valid))?;
+
+        let help = "Waits that lasted until the read lease of a silent node had expired";
+        self.counter("conclave_read_lease_expired_waits", help, status.expired_waits)
     }
 
     /// Differences of clocks in whole seconds, negative if a clock is behind.

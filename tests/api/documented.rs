@@ -355,6 +355,8 @@ async fn operators(asker: &mut Asker<'_>) {
     asker.ask("GET /v1/cluster/sign-up", &[], None, 200).await;
     let open = json!({"accounts": true, "key_accounts": true});
     asker.ask("PUT /v1/cluster/sign-up", &[], Some(open), 200).await;
+    asker.ask("GET /v1/cluster/read-lease", &[], None, 200).await;
+    asker.ask("PUT /v1/cluster/read-lease", &[], Some(json!({"enabled": false})), 200).await;
     asker.example_of("POST /v1/cluster/accounts", &[], 201).await;
     asker.example_of("POST /v1/cluster/accounts", &[], 409).await;
     asker.example_of("PATCH /v1/cluster/accounts/{account}", &[], 200).await;

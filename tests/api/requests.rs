@@ -446,6 +446,7 @@ impl Things {
             ("PATCH", "openid") => json!({"resources": "any"}),
             // The cluster is shared: it stays open, and gets no main account.
             ("PUT", "sign-up") => json!({"accounts": true, "key_accounts": true}),
+            ("PUT", "read-lease") => json!({"enabled": false}),
             ("PATCH", "{account}") => json!({"slug": name}),
             ("PUT", "{account}") => json!({"issuer": format!("https://sso.test/realms/{}", account.id)}),
             ("PUT", "openid") => json!({"base": OPENID_BASE}),

@@ -308,3 +308,38 @@ async fn an_operator_closes_sign_up_and_manages_accounts_and_the_url() {
         "https://login.stories.test"
     );
 }
+
+#[tokio::test]
+async fn an_operator_with_mfa_switches_read_leases() {
+    const API: &str = "/v1/cluster/read-lease";
+    let own = Own::start(2, "").await;
+    let operator = token(&own.data(0).with_file_name("conclave.kek"));
+    let account = admin(&own, &operator).await;
+    let settings = format!("{HOME}/settings");
+    let path = format!("{settings}/read-lease");
+    let on = |length_ms| [("enabled", "true"), ("length_ms", length_ms)];
+
+    let (mut visitor, _) = enter(&own, &account, None).await;
+    visitor.send("GET", &settings, &[]).await.says("10% faster");
+    visitor.send("POST", &path, &on("1500")).await.answers(403, "MFA");
+
+    let phone = Phone::enrol(&own, &account, &account.token).await;
+    let (mut visitor, _) = enter(&own, &account, Some(&phone)).await;
+    visitor.send("POST", &path, &on("99")).await.answers(422, "from 100 to 2000");
+    visitor.send("POST", &path, &on("1500")).await.says("Read leases are on.");
+    let shown = eventually("the second node has a lease", async || {
+        let shown = own.get(1, API).by(&operator).await.is(200).json;
+        (shown["is_valid"] == true && shown["holders"][0].is_object()).then_some(shown)
+    })
+    .await;
+    assert_eq!(shown["holders"][0]["length_ms"], 1500);
+    visitor.send("GET", &settings, &[]).await.says("Holds a lease");
+
+    let too_long = json!({"enabled": true, "length_ms": 2001});
+    assert_eq!(own.put(1, API).by(&operator).json(&too_long).await.is(400).text("field"), "length_ms");
+    let usual = own.put(1, API).by(&operator).json(&json!({"enabled": true})).await.is(200);
+    assert_eq!(usual.json["length_ms"], 1000);
+
+    visitor.send("POST", &path, &[("length_ms", "1000")]).await.says("Read leases are off.");
+    assert_eq!(own.get(1, API).by(&operator).await.is(200).json["enabled"], false);
+}

@@ -95,6 +95,9 @@ const EVENTS: &[Event] = &[
     Event::new("config.apply", "Configuration applied", "branch")
         .target("NAME")
         .done("{actor} applied the configuration {target}"),
+    Event::new("read-lease.update", "Read leases changed", "cluster")
+        .target("1000 ms")
+        .done("{actor} set read leases to {target}"),
     Event::new("sign-up.update", "Sign-up settings changed", "settings")
         .target("accounts closed, key accounts closed")
         .done("{actor} changed sign-up: {target}")

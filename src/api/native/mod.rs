@@ -59,6 +59,7 @@ mod passwords;
 mod phones;
 pub mod providers;
 pub(super) mod provisioning;
+mod read_lease;
 mod realm_issuers;
 mod recovery;
 pub mod references;
@@ -302,6 +303,7 @@ fn cluster_operations() -> Vec<Operation> {
         join_tokens::operations(),
         setup::operations(),
         sign_up::operations(),
+        read_lease::operations(),
         cluster_accounts::operations(),
         admins::operations(),
         operators::operations(),

@@ -8,7 +8,8 @@ use uuid::Uuid;
 use super::*;
 use crate::domain::{Actor, Origin, Principal, SessionId, Timestamp, UserId};
 
-const BY_SYSTEM: [&str; 13] = [
+const BY_SYSTEM: [&str; 14] = [
+    "read-lease.",
     "realm-issuer.",
     "account.clear-up",
     "backup.",

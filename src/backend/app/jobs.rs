@@ -8,10 +8,10 @@ use std::sync::Arc;
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::App;
-use crate::config::BackupSchedule;
+use crate::config::{BackupSchedule, ReadLease};
 
 /// Starts the jobs that can be aborted at any point. They end with the set, and so do all event feeds.
-pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>) -> JoinSet<()> {
+pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>, read_lease: Option<ReadLease>) -> JoinSet<()> {
     let app = || Arc::clone(app);
     let mut jobs = JoinSet::new();
     jobs.spawn(app().keep_nodes());
@@ -31,6 +31,9 @@ pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>) -> JoinSet<()> {
     jobs.spawn(app().watch_cluster());
     jobs.spawn(app().wake_feeds());
     jobs.spawn(app().drop_idle_indexes());
+    if let Some(setting) = read_lease {
+        jobs.spawn(app().configure_read_lease(setting));
+    }
     if let Some(schedule) = backups {
         let app = app();
         jobs.spawn(async move { app.save_backups(&schedule).await });

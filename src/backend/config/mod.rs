@@ -21,6 +21,7 @@ mod network;
 mod older;
 mod outbound_proxy;
 mod read;
+mod read_lease;
 mod sources;
 mod table;
 pub mod text;
@@ -44,6 +45,7 @@ pub use memory::MIN_OUTBOUND_BYTES;
 pub use network::{Destination, Network};
 pub use older::unused_variables;
 pub use outbound_proxy::OutboundProxy;
+pub use read_lease::ReadLease;
 pub use sources::{Flags, file_of_environment};
 pub use table::{SETTINGS, Setting, variables};
 
@@ -135,6 +137,8 @@ pub struct Config {
     pub zone: Option<String>,
     /// The healthy voter with the highest priority leads.
     pub leader_priority: u8,
+    /// `None` leaves the read leases of the cluster as they are.
+    pub read_lease: Option<ReadLease>,
     /// The interval of the leader's heartbeats.
     pub heartbeat: Duration,
     /// How long a node waits after `election_max` before it starts an election.

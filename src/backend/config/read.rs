@@ -23,8 +23,8 @@ use super::table::SETTINGS;
 use super::text;
 use super::{
     Argon2Cost, BackupLocation, BackupSchedule, BackupTarget, Config, ConfigError, Discovery, FirstAdmin,
-    Keystone, LdapPorts, LogFormat, Nodes, Origin, Otlp, OutboundProxy, RateLimits, SignUpRules, TlsFiles,
-    log_level,
+    Keystone, LdapPorts, LogFormat, Nodes, Origin, Otlp, OutboundProxy, RateLimits, ReadLease, SignUpRules,
+    TlsFiles, log_level,
 };
 use crate::rate::Rate;
 use crate::secret::Secret;
@@ -89,6 +89,7 @@ pub(super) fn config(values: Values, notices: Vec<String>, aws: AwsVariables) ->
         backup_settings: Box::new(backup_settings),
         zone: read.optional("zone", zone)?,
         leader_priority: read.required("leader_priority", number(0..=100))?,
+        read_lease: read.optional("read_lease", ReadLease::parse)?,
         heartbeat: read.required("heartbeat", duration(ms(10)..=ms(5_000)))?,
         election_min: read.required("election_min", duration(ms(20)..=ms(30_000)))?,
         election_max: read.required("election_max", duration(ms(30)..=ms(60_000)))?,

@@ -61,7 +61,7 @@ const fn secret(name: &'static str, help: &'static str) -> Setting {
 }
 
 /// All settings.
-pub const SETTINGS: [Setting; 94] = [
+pub const SETTINGS: [Setting; 95] = [
     setting("data_dir", "conclave-data", "directory for the node's data"),
     setting(
         "http_listen",
@@ -352,6 +352,12 @@ pub const SETTINGS: [Setting; 94] = [
         "50",
         "0 to 100: the healthy voter with the highest priority becomes the leader; with 0, a node leads only until it \
          can transfer leadership",
+    ),
+    setting(
+        "read_lease",
+        "",
+        "length of the cluster's read leases, 100ms to 2s, or off; applied once, when the value is new; default: no \
+         change, and off in a new cluster",
     ),
     setting("heartbeat", "50ms", "interval of the leader's Raft heartbeats"),
     setting(

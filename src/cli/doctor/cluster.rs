@@ -7,7 +7,7 @@ use conclave_cluster::{Clock, Condition, SystemClock};
 use serde::Deserialize;
 use tokio::time::sleep;
 
-use super::{Check, Health, local, pending, sites};
+use super::{Check, Health, local, pending, read_lease, sites};
 use crate::clock::parse_rfc3339;
 use crate::config::Config;
 use crate::members::{self, Members};
@@ -58,6 +58,7 @@ pub(super) async fn look(config: &Config) -> (bool, Vec<Check>) {
             checks.extend(membership(&members));
             checks.extend(sites::check_zones(&members));
             checks.extend(sites::check_round_trips(&members));
+            checks.extend(read_lease::check(config, &members).await);
             checks.extend(confirm_failed_links(config, &members).await);
         }
         Err(error) => {

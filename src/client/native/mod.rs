@@ -43,6 +43,7 @@ mod passwords;
 mod provisioning;
 mod provisioning_orphans;
 mod provisioning_preview;
+mod read_lease;
 mod realm_issuers;
 mod recovery;
 mod reports;
@@ -147,6 +148,7 @@ pub use provisioning_orphans::{OrphanDeactivation, OrphanPage, OrphanQueue, Orph
 pub use provisioning_preview::{
     MissingProvisioningValue, PreviewedUser, ProvisioningPreview, ProvisioningTally,
 };
+pub use read_lease::{ReadLease, ReadLeaseHolder};
 pub use realm_issuers::{RealmIssuer, RealmIssuers};
 pub use recovery::{RecoveredUser, RecoveryStep, RevokedCredentials, UserRecovery};
 pub use reports::{NodeReport, Reports};

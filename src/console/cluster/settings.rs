@@ -1,4 +1,4 @@
-//! The settings of the whole cluster: sign-up, its URL and realm issuers.
+//! The settings of the whole cluster: sign-up, its URL, read leases and realm issuers.
 
 use askama::Template;
 use serde::Deserialize;
@@ -9,6 +9,7 @@ use crate::api::native::passkey_domain;
 use crate::api::openid::not_configured;
 use crate::app::sign_up::Exposure;
 use crate::config::SignUpRules;
+use crate::domain::lease::{self, USUAL_LENGTH_MS};
 use crate::domain::openid::{self, Base, realm};
 use crate::domain::sign_up::{self, SignUp};
 use crate::domain::{AccountId, Label, account, slug};
@@ -36,6 +37,9 @@ struct Settings {
     is_moved: bool,
     realms: Vec<(Label, AccountId)>,
     realm: RealmInput,
+    lease: LeaseInput,
+    /// Each node with a read lease, and whether that is ending.
+    holders: Vec<(u64, bool)>,
 }
 
 #[derive(Default, Deserialize)]
@@ -61,10 +65,20 @@ struct RealmInput {
     account: String,
 }
 
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct LeaseInput {
+    enabled: bool,
+    length_ms: String,
+}
+
 const HOME: &str = "/console/cluster/settings";
 
 impl Settings {
     fn new(page: &Page<'_>, operator: &Operator, input: UrlInput) -> Result<Self, Problem> {
+        let roster = lease::roster(page.view)?;
+        let length_ms = roster.length_ms.unwrap_or(USUAL_LENGTH_MS).to_string();
+
         Ok(Self {
             frame: Frame::new(page, Section::Cluster, "Cluster settings")?,
             tabs: tabs("Settings"),
@@ -79,6 +93,8 @@ impl Settings {
             is_moved: false,
             realms: realm::list(page.view)?,
             realm: RealmInput::default(),
+            lease: LeaseInput { enabled: roster.length_ms.is_some(), length_ms },
+            holders: roster.holders.iter().map(|(node, holder)| (node.0, holder.left_in.is_some())).collect(),
         })
     }
 
@@ -160,6 +176,25 @@ pub(super) async fn set_sign_up(page: &Page<'_>, operator: &Operator) -> Answer 
     };
     page.app.set_sign_up(allowed, &request).await.map_err(|failure| page.problem(failure))?;
     page.done(HOME, message, None)
+}
+
+pub(super) async fn set_read_lease(page: &Page<'_>, operator: &Operator) -> Answer {
+    operator.must_order()?;
+    let mut form = read_settings(page, operator)?;
+    form.lease = page.form()?;
+
+    let length_ms = if form.lease.enabled {
+        let entered = form.lease.length_ms.trim().parse::<u32>().ok().filter(|ms| lease::is_length(*ms));
+        let checked = form.errors.check("length_ms", entered.ok_or("Enter a number from 100 to 2000."));
+        let Some(length_ms) = checked else { return page.invalid(&form) };
+        Some(length_ms)
+    } else {
+        None
+    };
+
+    let request = sign(page, format!("set read leases to {}", lease::describe_length(length_ms))).await?;
+    page.app.set_read_lease(length_ms, &request).await.map_err(|failure| page.problem(failure))?;
+    page.done(HOME, if length_ms.is_some() { "Read leases are on." } else { "Read leases are off." }, None)
 }
 
 pub(super) async fn set_url(page: &Page<'_>, operator: &Operator) -> Answer {

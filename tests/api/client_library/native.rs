@@ -152,6 +152,8 @@ async fn of_operators(client: &Client) {
     let realms = client.realm_issuers(operator()).await.unwrap().value.realms;
     assert!(realms.iter().any(|realm| realm.issuer == issuer));
     client.remove_realm_issuer(operator(), "default").await.unwrap();
+    assert!(!client.set_read_lease(operator(), None).await.unwrap().enabled);
+    assert_eq!(client.read_lease(operator()).await.unwrap().length_ms, None);
     of_accounts(client).await;
     of_nodes(client).await;
 }

@@ -10,6 +10,7 @@ mod lost_data;
 mod moving;
 mod off;
 mod old_records;
+mod read_lease;
 mod replacing;
 mod restarts;
 mod setup;
