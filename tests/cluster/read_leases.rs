@@ -11,12 +11,15 @@ use rustix::process::Signal;
 use serde_json::json;
 use support::browser::{Browser, posted};
 use support::client::{Ask, Client, Reply};
-use support::harness::{Account, OPENID_BASE, PASSWORD, eventually, free_address};
+use support::harness::{Account, OPENID_BASE, PASSWORD, TEST_TIMEOUT, eventually, free_address};
 use support::ldap::Connection;
 use support::openid::Application;
 use support::processes::{Processes, send_signal};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::net::TcpStream;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
+
+use crate::webhooks::receiver::Receiver;
 
 const LEASE: Duration = Duration::from_secs(1);
 const WIKI: &str = "https://wiki.stories.test";
@@ -42,7 +45,7 @@ struct Credentials {
 
 impl Setup {
     async fn start() -> Self {
-        let mut processes = Processes::start("read_lease = '1s'\n").await;
+        let mut processes = Processes::start("read_lease = '1s'\noutbound_allow = ['127.0.0.1']\n").await;
         let ldap = free_address();
         let settings = fs::read_to_string(processes.settings(HOLDER)).unwrap();
         processes.stop(HOLDER).await;
@@ -153,6 +156,21 @@ impl Setup {
         let dn = format!("uid={name},ou=people,{}", self.ldap_base());
         assert_eq!(connection.bind(&dn, PASSWORD).await, ResultCode::SUCCESS);
         connection
+    }
+
+    /// Returns once the feed is open, so that its authorization waits for no later change.
+    async fn open_feed(&self, node: usize) -> Lines<BufReader<TcpStream>> {
+        let address = self.processes.client_address(node);
+        let path = self.account.at("/events");
+        let token = &self.account.token;
+        let request =
+            format!("GET {path} HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {token}\r\n\r\n");
+
+        let mut stream = TcpStream::connect(address).await.unwrap();
+        stream.write_all(request.as_bytes()).await.unwrap();
+        let mut lines = BufReader::new(stream).lines();
+        assert_eq!(lines.next_line().await.unwrap().unwrap(), "HTTP/1.1 200 OK");
+        lines
     }
 
     fn signal(&self, nodes: &[usize], signal: Signal) {
@@ -278,4 +296,58 @@ async fn a_holder_that_has_missed_a_revocation_allows_nothing() {
     for reply in collect_prompt(setup.list_requests(HOLDER, &ann)).await {
         assert!(!is_allowed(&reply), "{}", reply.json);
     }
+}
+
+#[tokio::test]
+async fn feeds_and_webhooks_report_a_revocation_only_after_the_lease_of_a_silent_holder() {
+    let setup = Setup::start().await;
+    let Setup { client, account, .. } = &setup;
+    let receiver = Receiver::open(&[]).await;
+    let webhook = json!({"url": receiver.url(), "types": ["user.delete"]});
+    account.user(client, "ann", &[]).await;
+    account.send(client, 0, "POST", "/webhooks", webhook).await.is(201);
+
+    let leader = setup.processes.leader(&[0, 1, 2]).await;
+    let mut feed = setup.open_feed((leader + 1) % 3).await;
+    setup.wait_for_leases().await;
+    let paused_at = Instant::now();
+    setup.signal(&[(leader + 2) % 3], Signal::STOP);
+
+    let deleting = account.ask(client, leader, "DELETE", "/users/ann").send();
+    let reading = timeout(TEST_TIMEOUT, async {
+        while !feed.next_line().await.unwrap().unwrap().contains("user.delete") {}
+        paused_at.elapsed()
+    });
+    let delivery =
+        eventually("the event arrives", async || receiver.got().first().map(|_| paused_at.elapsed()));
+    let (deleted, feed_delay, webhook_delay) = tokio::join!(deleting, reading, delivery);
+
+    deleted.unwrap().is(204);
+    assert!(feed_delay.unwrap() >= LEASE);
+    assert!(webhook_delay >= LEASE);
+}
+
+/// The holder may lack a lockout, which must keep guesses from the other server.
+#[tokio::test]
+async fn the_sign_in_form_needs_a_quorum_if_the_account_forwards_passwords() {
+    let setup = Setup::start().await;
+    let Setup { client, account, orders, .. } = &setup;
+    // Without a password, the response needs only the read.
+    let request = client.post(HOLDER, format!("{}/sign-in", orders.issuer)).header("origin", OPENID_BASE);
+    let form = posted(request, &[("login", "ann")]);
+    eventually("the form needs no quorum", async || {
+        let reply = setup.run_alone(form.clone().into_future()).await?;
+        (reply.status == 422).then_some(())
+    })
+    .await;
+
+    let source = json!({"kind": "okta", "url": format!("https://{}", free_address())});
+    eventually("the source is stored", async || {
+        let reply = account.send(client, 0, "PUT", "/password-source", source.clone()).await;
+        (reply.status == 200).then_some(())
+    })
+    .await;
+
+    let reply = setup.run_alone(form.into_future()).await;
+    assert!(reply.is_none_or(|reply| reply.status == 503));
 }

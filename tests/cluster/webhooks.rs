@@ -1,7 +1,7 @@
 //! Events reach a receiver on this machine: all of them, in order, signed; also while the leader dies.
 
 mod provisioning;
-mod receiver;
+pub(crate) mod receiver;
 
 use std::fs;
 use std::time::Duration;

@@ -10,7 +10,7 @@ const NOT_COMMITTED: [&str; 7] =
     [".git", "target", "node_modules", "__pycache__", "conclave-data", "conclave-dev", "cluster-secrets"];
 
 /// All files below a folder of the repository.
-fn files(folder: &str) -> Vec<(PathBuf, Vec<u8>)> {
+pub(crate) fn files(folder: &str) -> Vec<(PathBuf, Vec<u8>)> {
     let root = root();
     let mut found = Vec::new();
     let mut folders = vec![root.join(folder)];

@@ -16,6 +16,7 @@ use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{OAuthError, ResponseMode, Return};
+use crate::app::sign_in::forwards_passwords;
 use crate::app::{Failure, Request};
 use crate::call::Call;
 use crate::domain::hosted::HostedPage;
@@ -79,7 +80,7 @@ impl<'c> Visit<'c> {
         Self::begin(api, call, account, Consistency::Linearizable).await
     }
 
-    /// The visit that sends the sign-in form. Its rows may be leased, because `apply` decides the sign-in.
+    /// The visit that sends the sign-in form. Its rows may be leased if `apply` alone decides the sign-in.
     pub(super) async fn of_sign_in(api: &'c Api, call: &'c Call, account: &str) -> Result<Self, Problem> {
         Self::begin(api, call, account, call.protocol_consistency()).await
     }
@@ -124,7 +125,9 @@ impl<'c> Visit<'c> {
                 Some(secret) => api.app.browser(view, account, secret)?,
                 None => None,
             };
-            let is_accepted = secret.is_none() || browser.is_some();
+            let is_accepted = consistency == Consistency::Acknowledged
+                && (secret.is_none() || browser.is_some())
+                && !forwards_passwords(view, account)?;
             Ok((urls, browser, is_accepted))
         };
         let (view, (urls, browser, _)) = api

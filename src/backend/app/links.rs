@@ -89,9 +89,8 @@ const PADDED_RESPONSE_TIME: Duration = Duration::from_millis(50);
 impl App {
     /// Starts a timer before work that depends on whether a user exists. Awaiting it afterwards hides how long that work took.
     pub(super) fn start_padding(&self) -> Sleep {
-        // A command that changes something also waits for the holders of read leases.
-        let trips: u32 = if self.longest_lease_wait().is_zero() { 1 } else { 2 };
-        sleep(PADDED_RESPONSE_TIME + self.cluster.network_delay() * trips)
+        // No padding could hide a wait for the holders of read leases, so these commands write only exempt tables.
+        sleep(PADDED_RESPONSE_TIME + self.cluster.network_delay())
     }
 
     /// What a link offers now; `None` if the link was used, is too old, or was never sent.

@@ -25,7 +25,7 @@ use crate::auth::hasher::{Checked, Hasher};
 use crate::auth::password::Password;
 use crate::auth::token;
 use crate::domain::directory::ldap::{self, LdapProof};
-use crate::domain::federation::Step;
+use crate::domain::federation::{Step, provider};
 use crate::domain::level::ORDINARY_LIFE;
 use crate::domain::lockout::{RefusedSignIn, Why};
 use crate::domain::openid::OpenIdCommand;
@@ -33,7 +33,7 @@ use crate::domain::session::{First, NewRefresh, NewSession, Proof, TokenProfile}
 use crate::domain::user::UserStatus;
 use crate::domain::{
     AccountId, Action, Actor, Command, Email, Expectation, Lifetime, PasswordHash, Principal, Rejection,
-    Reply, Resource, ServiceId, SessionId, Stored, UserId, account, service, settings, user,
+    Reply, Resource, ServiceId, SessionId, Stored, UserId, account, password_source, service, settings, user,
 };
 use crate::leader::Gate;
 use crate::replica::Consistency;
@@ -131,7 +131,7 @@ impl App {
     }
 
     /// Like [`App::sign_in`], for a caller that has made a linearizable or leased read for this request. It saves a trip
-    /// to a quorum.
+    /// to a quorum. A leased read is not enough if the account [`forwards_passwords`].
     pub async fn sign_in_after_read(
         self: &Arc<Self>,
         who: &Who,
@@ -625,6 +625,14 @@ impl Who {
             Self::Anyone(_, login) | Self::NotRoot(_, login) => login,
         }
     }
+}
+
+/// Whether a sign-in may send its password to a password source or an LDAP server. A lockout must prevent that, and a leased
+/// view can lack it. This deliberately ignores the login: a further round trip would reveal which users exist.
+pub fn forwards_passwords(view: &View, account: AccountId) -> Result<bool, Rejection> {
+    let providers = provider::list(view, account)?;
+    let has_ldap = providers.iter().any(|row| row.value.is_enabled && row.value.ldap().is_some());
+    Ok(has_ldap || password_source::find(view, account)?.is_some())
 }
 
 /// Whether this is the first step of a user's sign-in, and no password.

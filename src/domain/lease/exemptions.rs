@@ -102,7 +102,7 @@ pub(crate) fn keeps_claims(change: &RowChange<'_>) -> Result<bool, Rejection> {
     opens_or_prunes(change)
 }
 
-/// Only `apply` decides by the counts.
+/// Only the early end of a lockout waits. Its start must not, or the delay would reveal that the user exists. `apply` enforces it.
 pub(crate) fn keeps_lockouts(change: &RowChange<'_>) -> Result<bool, Rejection> {
     let list_lockouts = |attempts: Option<Attempts>| -> BTreeSet<_> {
         let Attempts { strangers, known, .. } = attempts.unwrap_or_default();
@@ -112,7 +112,7 @@ pub(crate) fn keeps_lockouts(change: &RowChange<'_>) -> Result<bool, Rejection> 
     };
 
     let (before, after) = change.decode::<Attempts>()?;
-    Ok(list_lockouts(before) == list_lockouts(after))
+    Ok(list_lockouts(before).is_subset(&list_lockouts(after)))
 }
 
 pub(crate) fn keeps_code_lockout(change: &RowChange<'_>) -> Result<bool, Rejection> {

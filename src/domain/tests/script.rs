@@ -31,6 +31,7 @@ mod group_verbs;
 mod guard_verbs;
 mod guards;
 mod hosted_verbs;
+mod leases;
 mod mail_verbs;
 mod people;
 mod purges;

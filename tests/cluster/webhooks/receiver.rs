@@ -13,7 +13,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 /// A request, and what was answered.
 #[derive(Clone, Debug)]
-pub(super) struct Got {
+pub(crate) struct Got {
     pub(super) id: String,
     pub(super) body: Value,
     pub(super) status: u16,
@@ -34,14 +34,14 @@ struct State {
 pub(super) const SILENCE: u16 = 0;
 
 #[derive(Clone)]
-pub(super) struct Receiver {
+pub(crate) struct Receiver {
     address: SocketAddr,
     state: Arc<Mutex<State>>,
 }
 
 impl Receiver {
     /// One that first answers so, and then takes everything.
-    pub(super) async fn open(answers: &[u16]) -> Self {
+    pub(crate) async fn open(answers: &[u16]) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let state = State { answers: answers.iter().copied().collect(), ..State::default() };
         let receiver = Self { address: listener.local_addr().unwrap(), state: Arc::new(Mutex::new(state)) };
@@ -54,11 +54,11 @@ impl Receiver {
         receiver
     }
 
-    pub(super) fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         format!("http://{}/hooks", self.address)
     }
 
-    pub(super) fn got(&self) -> Vec<Got> {
+    pub(crate) fn got(&self) -> Vec<Got> {
         self.state.lock().unwrap().got.clone()
     }
 

@@ -92,12 +92,12 @@ fn whatever_ends_a_token_or_a_cookie_waits() {
 }
 
 #[test]
-fn of_wrong_passwords_only_the_one_that_locks_waits() {
+fn an_unlock_waits_and_a_lockout_does_not() {
     let mut world = leased_world();
     let wrong = Action::RefuseSignIn(RefusedSignIn::new(Some(user(2)), "user-2", Why::WrongPassword));
 
     for attempt in 1..=6 {
-        assert_eq!(waits(&mut world, wrong.clone()), attempt == 5, "attempt {attempt}");
+        assert!(!waits(&mut world, wrong.clone()), "attempt {attempt}");
     }
     assert!(waits(&mut world, Action::Unlock { user: user(2) }));
 }

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 
-use super::pools::{PERMISSIONS, account, every_principal, permission};
+use super::pools::{PERMISSIONS, account, every_principal, permission, user};
 use super::restores::{accepted, backup, restore};
 use super::steps::{Step, lives};
 use super::world::World;
@@ -15,10 +15,13 @@ use crate::binding::Target;
 use crate::decision::{Decision, Facts, Question, decide};
 use crate::lease::tests::add_holder;
 use crate::lease::waiting_revision;
+use crate::lockout::{self, RefusedSignIn, Why};
+use crate::mail::ItemId;
+use crate::mail::link::LinkCommand;
 use crate::rows::tables;
 use crate::session::{self, Refresh};
 use crate::testing::MemoryRows;
-use crate::{AccountId, Lifetime, Rejection, Timestamp, openid};
+use crate::{AccountId, Action, Actor, Email, Lifetime, Rejection, Timestamp, openid};
 
 proptest! {
     #![proptest_config(config())]
@@ -53,6 +56,38 @@ fn the_restore_of_an_account_waits() {
 
     restore(&mut world.rows, world.at, account(0), &saved).unwrap();
     assert_eq!(waiting_revision(&world.rows), world.rows.revision);
+}
+
+/// A wait would reveal whether the user exists. The repetitions reach the lockout and the limits for emails.
+#[test]
+fn nothing_waits_that_a_stranger_can_do_with_a_login() {
+    let mut world = World::new();
+    add_holder(&mut world.rows);
+    let before = waiting_revision(&world.rows);
+
+    for (login, id) in [("root0@x", Some(user(0))), ("nobody@x", None)].repeat(6) {
+        let code = ItemId { revision: world.rows.revision + 1, number: 0 };
+        let email = Email::parse(login).unwrap();
+        for action in [
+            Action::Link(LinkCommand::AskSignIn {
+                login: login.to_owned(),
+                others: Vec::new(),
+                language: None,
+            }),
+            Action::Link(LinkCommand::AskNewPassword {
+                login: login.to_owned(),
+                others: Vec::new(),
+                language: None,
+            }),
+            Action::Link(LinkCommand::AskRegistration { email, language: None }),
+            Action::RefuseSignIn(RefusedSignIn::new(id, login, Why::WrongMailCode(code))),
+            Action::RefuseSignIn(RefusedSignIn::new(id, login, Why::WrongPassword)),
+        ] {
+            world.must(account(0), &Actor::Anonymous, action.clone());
+            assert_eq!(waiting_revision(&world.rows), before, "{action:?}");
+        }
+    }
+    assert!(lockout::find(&world.rows, account(0), user(0)).unwrap().locked_until(world.at).is_some());
 }
 
 fn any_history() -> impl Strategy<Value = Vec<Step>> {
