@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 from time import monotonic
 from typing import Any
-from urllib.parse import parse_qs, urlencode, urlsplit
+from urllib.parse import parse_qs, urlencode, urljoin, urlsplit
 
 import seed
 from credentials import signed_with
@@ -63,7 +63,8 @@ class Server:
         action, hidden = parse_form(page.decode())
         cookies = "; ".join(cookie.partition(";")[0] for cookie in headers.get_all("set-cookie", []))
         form = hidden | {self.login_field: login, "password": seed.PASSWORD}
-        headers, _ = send(self.url, "POST", target(action), form, origin=self.origin, cookie=cookies)
+        path = target(urljoin(self.paths["authorization"], action))
+        headers, _ = send(self.url, "POST", path, form, origin=self.origin, cookie=cookies)
 
         code = parse_qs(urlsplit(headers["location"]).query)["code"][0]
         grant = {"grant_type": "authorization_code", "redirect_uri": CALLBACK, "code_verifier": VERIFIER, "code": code}
