@@ -123,12 +123,12 @@ impl Ask {
         timeout(self.timeout, exchange).await.ok().flatten().unwrap_or(Reply::NONE)
     }
 
-    /// Sends it and gives the hour of the day that it was answered at, by the clock of who answers.
-    pub(crate) async fn hour(&self) -> Option<String> {
+    /// Sends it and returns the year and the hour of the response's date, such as `2026 13`.
+    pub(crate) async fn read_year_and_hour(&self) -> Option<String> {
         let response = timeout(self.timeout, self.client.0.request(self.request.clone().map(Full::new)));
         let response = response.await.ok()?.ok()?;
         // As in `Tue, 24 Nov 2026 13:18:34 GMT`.
-        response.headers().get("date")?.to_str().ok()?.get(17..19).map(str::to_owned)
+        response.headers().get("date")?.to_str().ok()?.get(12..19).map(str::to_owned)
     }
 
     /// Sends it and gives the body as text, where the answer is good.

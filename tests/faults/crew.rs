@@ -398,9 +398,9 @@ impl Crew {
         .await;
     }
 
-    /// The hour of the day on a machine.
-    pub(crate) async fn hour(&self, machine: usize) -> String {
-        eventually("the time", async || self.client.ask(machine, "GET", "/ping").hour().await).await
+    pub(crate) async fn read_year_and_hour(&self, machine: usize) -> String {
+        eventually("the time", async || self.client.ask(machine, "GET", "/ping").read_year_and_hour().await)
+            .await
     }
 
     /// The machine that leads: of several that think so, the one of the highest term.

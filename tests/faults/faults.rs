@@ -371,11 +371,15 @@ async fn clock_jump(site: &mut Site) {
     let seconds = site.random.pick(&[&WRONG_CLOCKS[..], &[-TEN_YEARS, TEN_YEARS]].concat());
     site.crew.set_clock(machine, seconds);
     site.last(FOR / 2).await;
-    // Only ahead: the time in a reply never goes back.
+    // Only ahead: the time in a reply never goes back. So it may still be ten years ahead, at the right hour.
     if seconds == 3600 {
         let true_time = rfc3339(SystemClock.now());
-        let hour = site.crew.hour(machine).await;
-        assert!(!true_time.contains(&format!("T{hour}")), "the clock was set and is right");
+        let shown = site.crew.read_year_and_hour(machine).await;
+        assert_ne!(
+            shown,
+            format!("{} {}", &true_time[..4], &true_time[11..13]),
+            "the clock was set and is right"
+        );
     }
     site.crew.set_clock(machine, 0);
     site.last(FOR / 2).await;
