@@ -37,7 +37,15 @@ impl App {
         let mut view = self.view(Consistency::Linearizable, Instant::now() + READ_TIMEOUT).await?;
         if !lease::has_setting(&view, node, length_ms)? {
             let action = Action::Lease(LeaseCommand::Configure { node, length_ms });
+            let before_ms = lease::roster(&view)?.length_ms;
             view = self.execute_as_system(AccountId::CLUSTER, action).await?.view;
+            if before_ms != length_ms && lease::roster(&view)?.length_ms == length_ms {
+                tracing::info!(
+                    "read_lease is new on this node, and changes the cluster from {} to {}",
+                    lease::describe_length(before_ms),
+                    lease::describe_length(length_ms),
+                );
+            }
         }
 
         let current_ms = lease::roster(&view)?.length_ms;

@@ -3,29 +3,35 @@
 use std::time::Duration;
 
 use super::{Check, Health};
-use crate::config::Config;
+use crate::config::{Config, ReadLease};
 use crate::domain::lease::describe_length;
 use crate::members::{Members, format_round_trip};
 use crate::operator;
 use crate::read_lease::{Leases, PATH};
 
-/// `None` if there is nothing to say, or the node cannot tell: it has no leader, or runs an earlier release.
-pub(super) async fn check(config: &Config, members: &Members) -> Option<Check> {
-    members.leader?;
-    let leases: Leases = operator::read(&operator::ask(config, "GET", PATH).await.ok()?).ok()?;
-
-    if let Some(own) = config.read_lease.filter(|own| own.length_ms != leases.length_ms) {
-        let figure =
-            format!("{}; but read_lease is {} here", leases.describe(), describe_length(own.length_ms));
-        let remedy = "a later change counts: correct or remove the setting, or use `conclave read-lease`";
-        return Some(Check::is(NAME, Health::Warn, figure, remedy));
-    }
+/// Empty if there is nothing to say, or the node cannot tell: it has no leader, or runs an earlier release.
+pub(super) async fn check(config: &Config, members: &Members) -> Vec<Check> {
+    let Some(leases) = fetch_leases(config, members).await else { return Vec::new() };
 
     // Learners hold leases too.
     let nodes = || members.all.iter().map(|member| member.node);
     let round_trips =
         nodes().flat_map(|one| nodes().filter_map(move |other| members.round_trip_us(one, other)));
-    check_length(&leases, round_trips.max().unwrap_or_default(), config.request_timeout)
+    let length = check_length(&leases, round_trips.max().unwrap_or_default(), config.request_timeout);
+    length.into_iter().chain(check_setting(&leases, config.read_lease)).collect()
+}
+
+async fn fetch_leases(config: &Config, members: &Members) -> Option<Leases> {
+    members.leader?;
+    operator::read(&operator::ask(config, "GET", PATH).await.ok()?).ok()
+}
+
+fn check_setting(leases: &Leases, own: Option<ReadLease>) -> Option<Check> {
+    let own = own.filter(|own| own.length_ms != leases.length_ms)?;
+    let figure = format!("{}; but read_lease is {} here", leases.describe(), describe_length(own.length_ms));
+    let remedy = "during an upgrade, the setting applies once the feature level has risen; otherwise a later change \
+                  counts: correct or remove the setting, or use `conclave read-lease`";
+    Some(Check::is(NAME, Health::Warn, figure, remedy))
 }
 
 fn check_length(leases: &Leases, round_trip_us: u64, request_timeout: Duration) -> Option<Check> {
@@ -81,6 +87,16 @@ mod tests {
             let found = judge(None, round_trip_ms, 5).unwrap();
             assert!(found.health == Health::Ok && found.figure.contains(advice), "{found:?}");
         }
+    }
+
+    #[test]
+    fn a_setting_that_does_not_apply_is_reported() {
+        let off: Leases = serde_json::from_value(json!({"length_ms": null, "holders": []})).unwrap();
+        assert!(check_setting(&off, None).is_none());
+        assert!(check_setting(&off, Some(ReadLease { length_ms: None })).is_none());
+
+        let found = check_setting(&off, Some(ReadLease { length_ms: Some(1_000) })).unwrap();
+        assert!(found.remedy.unwrap().contains("feature level"));
     }
 
     #[test]
