@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::authority::{Me, system_only};
 use crate::node::NodeNumber;
 use crate::rows::tables;
-use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::{AccountId, Context, Read, Rejection, Reply, Rows, level};
 
 /// The length of leases, and their holders.
@@ -77,7 +77,10 @@ impl Rule for LeaseCommand {
     }
 
     fn effects(&self) -> Vec<Effect<'_>> {
-        Vec::new()
+        match self {
+            Self::SetLength { .. } | Self::Configure { .. } => vec![Effect::Changes(Audited::ReadLease)],
+            Self::Enter { .. } | Self::Leave { .. } | Self::Drop { .. } => Vec::new(),
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

@@ -97,7 +97,8 @@ const EVENTS: &[Event] = &[
         .done("{actor} applied the configuration {target}"),
     Event::new("read-lease.update", "Read leases changed", "cluster")
         .target("1000 ms")
-        .done("{actor} set read leases to {target}"),
+        .done("{actor} set read leases to {target}")
+        .changes(),
     Event::new("sign-up.update", "Sign-up settings changed", "settings")
         .target("accounts closed, key accounts closed")
         .done("{actor} changed sign-up: {target}")

@@ -14,7 +14,7 @@ use crate::session::Proof;
 use crate::user::{self, attributes, deleted_logins};
 use crate::{
     AccountId, Action, Context, Principal, ProviderUid, Read, Rejection, ServiceId, binding, delegation,
-    end_date, group, level, mail, membership, operator, password_source, provisioning, role, service,
+    end_date, group, lease, level, mail, membership, operator, password_source, provisioning, role, service,
     settings, sign_up, slug, sms, status_list, webhook,
 };
 
@@ -143,6 +143,9 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         Audited::Operator(id) => {
             let rights = operator::rights(rows, account, &Principal::User(id))?;
             rights.map(|rights| Facts::default().with("rights", rights.text()))
+        }
+        Audited::ReadLease => {
+            Some(Facts::default().with_optional("length_ms", lease::roster(rows)?.length_ms))
         }
         Audited::SignUp => Some(Facts::of_sign_up(sign_up::of(rows)?)),
     })

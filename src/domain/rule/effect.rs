@@ -87,6 +87,7 @@ pub enum Audited<'a> {
     PasswordSource,
     Provider(&'a ProviderId),
     Provisioning(&'a ClientId),
+    ReadLease,
     ServiceAccount(ServiceId),
     SignUp,
     SmsGateway,

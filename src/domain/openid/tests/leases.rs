@@ -19,7 +19,11 @@ fn leased_world() -> World {
 }
 
 fn waits(world: &mut World, action: Action) -> bool {
-    world.execute(Actor::System, action).unwrap();
+    waits_as(world, Actor::System, action)
+}
+
+fn waits_as(world: &mut World, by: Actor, action: Action) -> bool {
+    world.execute(by, action).unwrap();
     waiting_revision(&world.rows) == world.rows.revision
 }
 
@@ -50,7 +54,11 @@ fn sign_ins_refreshes_and_pruning_do_not_wait() {
 
 #[test]
 fn a_key_waits_and_the_records_of_its_use_do_not() {
-    let mut world = leased_world();
+    let mut world = World { rows: MemoryRows::default(), now: SECOND };
+    world.execute(Actor::System, Action::OpenKeyAccount { key: hash(8) }).unwrap();
+    add_holder(&mut world.rows);
+
+    let owner = Actor::KeyHolder(hash(8));
     let name = UserName::parse("robot").unwrap();
     let id = ApiKeyId::new(Uuid::from_u128(9));
     let key = NewSubjectKey {
@@ -63,9 +71,9 @@ fn a_key_waits_and_the_records_of_its_use_do_not() {
     let used =
         Observation { used: Some((crate::subject::id_of(&name), id)), ..Observation::seen(Trail::Checks) };
 
-    assert!(waits(&mut world, Action::AddSubjectKey { user: name.clone(), key }));
+    assert!(waits_as(&mut world, owner.clone(), Action::AddSubjectKey { user: name.clone(), key }));
     assert!(!waits(&mut world, Action::Observe(vec![used])));
-    assert!(waits(&mut world, Action::RevokeSubjectKey { user: name, key: id }));
+    assert!(waits_as(&mut world, owner, Action::RevokeSubjectKey { user: name, key: id }));
 }
 
 #[test]

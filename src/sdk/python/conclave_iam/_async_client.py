@@ -1308,6 +1308,14 @@ class AsyncClient(AsyncBaseClient):
         call = Call("GET", "/v1/cluster/mail", CallOptions, options)
         return cast("types.ClusterMail", await self._json(call))
 
+    async def get_read_lease(self, **options: Unpack[ReadOptions]) -> types.ReadLease:
+        """Shows the length and the holders of read leases.
+
+        A node with a read lease checks permissions and tokens without a round trip to the leader.
+        """
+        call = Call("GET", "/v1/cluster/read-lease", ReadOptions, options)
+        return cast("types.ReadLease", await self._json(call))
+
     async def get_sign_up(self, **options: Unpack[ReadOptions]) -> types.SignUp:
         """Shows whether anybody can create accounts.
 
@@ -1692,6 +1700,15 @@ class AsyncClient(AsyncBaseClient):
             json=body,
         )
         await self._send(call)
+
+    async def set_read_lease(self, body: types.ReadLeaseSetting, **options: Unpack[WriteOptions]) -> types.ReadLease:
+        """Turns read leases on or off.
+
+        Nodes get their leases within seconds. Revocations then rely on clocks: that of no node may stop, or run
+        more than 10% faster than another.
+        """
+        call = Call("PUT", "/v1/cluster/read-lease", WriteOptions, options, json=body)
+        return cast("types.ReadLease", await self._json(call))
 
     async def set_sign_up(self, body: types.SignUp, **options: Unpack[WriteOptions]) -> types.SignUp:
         """Opens or closes tenant creation.

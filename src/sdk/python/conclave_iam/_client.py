@@ -1288,6 +1288,14 @@ class Client(BaseClient):
         call = Call("GET", "/v1/cluster/mail", CallOptions, options)
         return cast("types.ClusterMail", self._json(call))
 
+    def get_read_lease(self, **options: Unpack[ReadOptions]) -> types.ReadLease:
+        """Shows the length and the holders of read leases.
+
+        A node with a read lease checks permissions and tokens without a round trip to the leader.
+        """
+        call = Call("GET", "/v1/cluster/read-lease", ReadOptions, options)
+        return cast("types.ReadLease", self._json(call))
+
     def get_sign_up(self, **options: Unpack[ReadOptions]) -> types.SignUp:
         """Shows whether anybody can create accounts.
 
@@ -1663,6 +1671,15 @@ class Client(BaseClient):
             json=body,
         )
         self._send(call)
+
+    def set_read_lease(self, body: types.ReadLeaseSetting, **options: Unpack[WriteOptions]) -> types.ReadLease:
+        """Turns read leases on or off.
+
+        Nodes get their leases within seconds. Revocations then rely on clocks: that of no node may stop, or run
+        more than 10% faster than another.
+        """
+        call = Call("PUT", "/v1/cluster/read-lease", WriteOptions, options, json=body)
+        return cast("types.ReadLease", self._json(call))
 
     def set_sign_up(self, body: types.SignUp, **options: Unpack[WriteOptions]) -> types.SignUp:
         """Opens or closes tenant creation.

@@ -4477,6 +4477,39 @@ class ProvisioningTally(TypedDict):
     """At most 5 of them."""
 
 
+class ReadLease(TypedDict):
+    """The read leases of the cluster."""
+
+    enabled: bool
+    """Whether nodes get read leases."""
+    holders: list[ReadLeaseHolder]
+    """The nodes that a revocation waits for."""
+    is_valid: bool
+    """Whether the responding node has a valid lease now."""
+    length_ms: NotRequired[int | None]
+    """The length of a lease, if they are enabled."""
+
+
+class ReadLeaseHolder(TypedDict):
+    """A node with a read lease."""
+
+    is_leaving: bool
+    """Whether its lease is ending, because it has not responded or the setting has changed."""
+    length_ms: int
+    """The length of its lease."""
+    node: int
+    """The node ID."""
+
+
+class ReadLeaseSetting(TypedDict):
+    """The new setting of read leases."""
+
+    enabled: bool
+    """Whether nodes get read leases."""
+    length_ms: NotRequired[int | None]
+    """The length of a lease, from 100 to 2000; by default 1000. Ignored unless `enabled` is true."""
+
+
 class RealmIssuer(TypedDict):
     """An issuer that an account has taken over from a Keycloak realm."""
 

@@ -610,6 +610,15 @@ export abstract class Operations {
   }
 
   /**
+   * Shows the length and the holders of read leases
+   *
+   * A node with a read lease checks permissions and tokens without a round trip to the leader.
+   */
+  getReadLease(options?: c.ReadOptions): c.Call<t.ReadLease> {
+    return this.call({ method: "GET", path: () => path`/v1/cluster/read-lease`, response: "json" }, options);
+  }
+
+  /**
    * Shows whether anybody can create accounts
    *
    * Tenant creation is open until the setup for an organization, or an operator, closes it.
@@ -864,6 +873,16 @@ export abstract class Operations {
    */
   setOperator(user: string, body: t.NewOperator, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "PUT", path: () => path`/v1/cluster/operators/${user}`, json: body, keyed: true }, options);
+  }
+
+  /**
+   * Turns read leases on or off
+   *
+   * Nodes get their leases within seconds. Revocations then rely on clocks: that of no node may stop, or run more
+   * than 10% faster than another.
+   */
+  setReadLease(body: t.ReadLeaseSetting, options?: c.WriteOptions): c.Call<t.ReadLease> {
+    return this.call({ method: "PUT", path: () => path`/v1/cluster/read-lease`, json: body, response: "json", keyed: true }, options);
   }
 
   /**

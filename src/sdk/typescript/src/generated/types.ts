@@ -4411,6 +4411,36 @@ export interface ProvisioningTally {
   first: PreviewedUser[];
 }
 
+/** The read leases of the cluster. */
+export interface ReadLease {
+  /** Whether nodes get read leases. */
+  enabled: boolean;
+  /** The nodes that a revocation waits for. */
+  holders: ReadLeaseHolder[];
+  /** Whether the responding node has a valid lease now. */
+  is_valid: boolean;
+  /** The length of a lease, if they are enabled. */
+  length_ms?: number | null;
+}
+
+/** A node with a read lease. */
+export interface ReadLeaseHolder {
+  /** Whether its lease is ending, because it has not responded or the setting has changed. */
+  is_leaving: boolean;
+  /** The length of its lease. */
+  length_ms: number;
+  /** The node ID. */
+  node: number;
+}
+
+/** The new setting of read leases. */
+export interface ReadLeaseSetting {
+  /** Whether nodes get read leases. */
+  enabled: boolean;
+  /** The length of a lease, from 100 to 2000; by default 1000. Ignored unless `enabled` is true. */
+  length_ms?: number | null;
+}
+
 /** An issuer that an account has taken over from a Keycloak realm. */
 export interface RealmIssuer {
   /** The account ID. */
