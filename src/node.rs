@@ -181,6 +181,7 @@ impl Node {
         let dated = sources.cluster.clone();
         http.date = Arc::new(move || dated.wall_time());
         let surfaces = api.surfaces()?.into_iter().chain(crate::console::surfaces(&api)?);
+        let surfaces = surfaces.chain([conclave_manual::surface(&api)?]);
         let server = Server::bind(http, surfaces.fold(Router::new(), Router::with), http_metrics)
             .await
             .map_err(|source| NodeError::Listen { address, source })?;

@@ -364,7 +364,8 @@ fn join_qualified_name(path: &str) -> Cow<'_, str> {
 
 /// The name of the parameter as the pattern has it, because that text is `'static`.
 fn name_in(pattern: &'static str, name: &str) -> Option<&'static str> {
-    pattern.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0)).find(|known| *known == name)
+    let names = pattern.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
+    names.map(|known| known.trim_start_matches('*')).find(|known| *known == name)
 }
 
 #[cfg(test)]

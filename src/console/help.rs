@@ -1,26 +1,136 @@
-//! `/console/{account}/help`: leads to the manual, wherever the operator has published it.
+//! Help: which page of the manual explains which page of the console.
 
-use askama::Template;
-
-use super::frame::{Frame, Section};
 use super::page::{Page, page};
 use crate::api::openid::redirect;
 use crate::api::{Answer, Route};
 
-/// Says where to find the manual, while the node has no `manual_url`.
-#[derive(Template)]
-#[template(path = "help.html", config = "pages/askama.toml")]
-struct Help {
-    frame: Frame,
-}
+/// Where each node serves docs/.
+const MANUAL: &str = "/docs/manual/";
+
+/// The start of a route after `/console/{account}` or `/console`, and its page. After `?` comes the start of a query
+/// parameter that the request must have. The first match applies.
+const TOPICS: &[(&str, &str)] = &[
+    ("/users/{user}/offboarding", "docs/guides/offboarding.md"),
+    ("/users/{user}?tab=offboarding", "docs/guides/offboarding.md"),
+    ("/users/{user}?tab=activity", "docs/guides/sign-in-problems.md"),
+    ("/users/{user}?tab=security", "docs/administer/mfa.md"),
+    ("/users/{user}/bind", "docs/administer/roles-on-resources.md"),
+    ("/users", "docs/administer/users.md"),
+    ("/new-user", "docs/administer/users.md"),
+    ("/bulk", "docs/administer/users.md"),
+    ("/invitations", "docs/administer/users.md"),
+    ("/administrators", "docs/guides/access-review.md"),
+    ("/offboardings", "docs/guides/offboarding.md"),
+    ("/groups/{group}/end-date", "docs/administer/end-dates.md"),
+    ("/groups/{group}/bind", "docs/administer/roles-on-resources.md"),
+    ("/groups", "docs/administer/groups-and-roles.md"),
+    ("/new-group", "docs/administer/groups-and-roles.md"),
+    ("/roles/{role}/bind", "docs/administer/roles-on-resources.md"),
+    ("/roles", "docs/administer/groups-and-roles.md"),
+    ("/new-role", "docs/administer/groups-and-roles.md"),
+    ("/service-accounts", "docs/administer/service-accounts.md"),
+    ("/new-service-account", "docs/administer/service-accounts.md"),
+    ("/applications/{client}/provisioning", "docs/administer/provisioning.md"),
+    ("/applications/{client}/add-federated-credential", "docs/connect/workload-identity.md"),
+    ("/applications/{client}/federated-credentials", "docs/connect/workload-identity.md"),
+    ("/applications/{client}/test-token", "docs/connect/workload-identity.md"),
+    ("/applications/{client}/assign", "docs/administer/application-access.md"),
+    ("/applications/{client}/claims", "docs/administer/claims.md"),
+    ("/applications/{client}/attributes", "docs/connect/saml.md"),
+    ("/applications/{client}/saml", "docs/connect/saml.md"),
+    ("/applications?tab=access", "docs/administer/application-access.md"),
+    ("/applications?tab=claims", "docs/administer/claims.md"),
+    ("/applications?tab=provisioning", "docs/administer/provisioning.md"),
+    ("/applications?tab=compatibility", "docs/administer/imported-applications.md"),
+    ("/applications?tab=api-access", "docs/connect/call-the-api.md"),
+    ("/applications?tab=attributes", "docs/connect/saml.md"),
+    ("/applications?tab=saml", "docs/connect/saml.md"),
+    ("/applications?tab=proxy", "docs/connect/forward-auth.md"),
+    ("/applications?tab=ldap", "docs/connect/ldap.md"),
+    ("/applications", "docs/administer/applications.md"),
+    ("/new-application", "docs/administer/applications.md"),
+    ("/consents", "docs/administer/applications.md"),
+    ("/resource", "docs/administer/roles-on-resources.md"),
+    ("/new-resource", "docs/administer/roles-on-resources.md"),
+    ("/check", "docs/administer/roles-on-resources.md"),
+    ("/identity-providers/{provider}/saml", "docs/administer/saml-providers.md"),
+    ("/identity-providers/{provider}/confirm-sync", "docs/administer/ldap-source.md"),
+    ("/identity-providers", "docs/administer/identity-providers.md"),
+    ("/new-identity-provider", "docs/administer/identity-providers.md"),
+    ("/directories", "docs/administer/directories.md"),
+    ("/new-directory", "docs/administer/scim.md"),
+    ("/imports", "docs/administer/import.md"),
+    ("/export", "docs/administer/export.md"),
+    ("/password-source", "docs/administer/lazy-migration.md"),
+    ("/audit", "docs/administer/audit-log.md"),
+    ("/statistics", "docs/administer/audit-log.md"),
+    ("/events", "docs/administer/events.md"),
+    ("/webhooks", "docs/administer/webhooks.md"),
+    ("/new-webhook", "docs/administer/webhooks.md"),
+    ("/branding", "docs/administer/branding.md"),
+    ("/mail", "docs/administer/emails.md"),
+    ("/sms", "docs/administer/sms.md"),
+    ("/settings?tab=mfa", "docs/administer/mfa.md"),
+    ("/settings?tab=password", "docs/administer/passwords.md"),
+    ("/settings", "docs/administer/settings.md"),
+    ("/signing-keys", "docs/operate/key-rotation.md"),
+    ("/config", "docs/administer/configuration-as-code.md"),
+    ("/cluster/accounts", "docs/administer/accounts.md"),
+    ("/cluster/new-account", "docs/administer/accounts.md"),
+    ("/cluster/backups", "docs/operate/backups.md"),
+    ("/cluster/mail", "docs/operate/smtp.md"),
+    ("/cluster/audit", "docs/operate/operators.md"),
+    ("/cluster/operators", "docs/operate/operators.md"),
+    ("/cluster/settings", "docs/operate/operators.md"),
+    ("/cluster", "docs/operate/scaling.md"),
+];
+
+const GENERAL_TOPIC: &str = "docs/administer/console.md";
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![page!(GET "/console/{account}/help", signed_in => show)]
+    vec![page!(GET "/console/{account}/help", signed_in => open_manual)]
 }
 
-async fn show(page: &Page<'_>) -> Answer {
-    match &page.app.settings().manual_url {
-        Some(url) => redirect(url),
-        None => page.show(&Help { frame: Frame::new(page, Section::Me, "Manual")? }),
+async fn open_manual(page: &Page<'_>) -> Answer {
+    redirect(page.app.settings().manual_url.as_deref().unwrap_or(MANUAL))
+}
+
+/// The URL of the manual's page for this request.
+pub(super) fn find_url(page: &Page<'_>) -> String {
+    let file = find_topic(page.call.route, page.call.query_text()).unwrap_or(GENERAL_TOPIC);
+    format!("{MANUAL}{}", file.trim_start_matches("docs/").trim_end_matches(".md"))
+}
+
+fn find_topic(route: &str, query: &str) -> Option<&'static str> {
+    let path = route.split_once("/console")?.1.trim_start_matches("/{account}");
+    let applies = |condition: &str| {
+        let (start, parameter) = condition.split_once('?').unwrap_or((condition, ""));
+        path.starts_with(start) && query.split('&').any(|pair| pair.starts_with(parameter))
+    };
+    TOPICS.iter().find(|(condition, _)| applies(condition)).map(|(_, file)| *file)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_page_has_a_topic() {
+        let general = ["enter", "help", "search", "signed-in"];
+        for route in crate::routes().iter().filter(|route| route.method == "GET") {
+            if let Some(path) = route.pattern.strip_prefix("/console/{account}/") {
+                assert!(general.contains(&path) || find_topic(route.name, "").is_some(), "{}", route.name);
+            }
+        }
+    }
+
+    #[test]
+    fn every_topic_is_reached() {
+        let routes = crate::routes();
+        for (condition, file) in TOPICS {
+            let (start, query) = condition.split_once('?').unwrap_or((condition, ""));
+            let mut candidates = routes.iter().filter(|route| route.pattern.contains(start));
+            assert!(candidates.any(|route| find_topic(route.name, query) == Some(file)), "{condition}");
+        }
     }
 }

@@ -60,6 +60,8 @@ pub(super) struct Navigation {
     user_name: String,
     login: String,
     home: String,
+    /// The page of the manual about the current page.
+    help: String,
     /// Users who are signed in to other accounts in this browser: the start page of each, and a label.
     elsewhere: Vec<(String, String)>,
 }
@@ -158,6 +160,7 @@ impl Navigation {
             user_name,
             login: page.caller.name().to_owned(),
             home: home(view, page.caller)?,
+            help: super::help::find_url(page),
             elsewhere: elsewhere(page)?,
         })
     }

@@ -513,7 +513,26 @@ async fn scrape(node: &Alone) {
     assert_eq!(names.len(), text.lines().filter(|line| line.starts_with("# TYPE ")).count(), "told twice");
 }
 
+async fn check_manual(node: &Alone) {
+    for (path, status, content_type, text) in [
+        ("", 200, "text/html", "The Conclave manual"),
+        ("administer/users", 200, "text/html", "aria-current=\"page\">Users"),
+        ("operate/backups.md", 200, "text/html", "On this page"),
+        ("search?q=%22%3Ebackup", 200, "text/html", "value=\"&#34;&#62;backup\""),
+        ("images/users.png", 200, "image/png", "PNG"),
+        ("style.css", 200, "text/css", "--accent"),
+        ("no/such.png", 404, "text/html", "Page not found"),
+    ] {
+        let response = node.get(&format!("/docs/manual/{path}")).await;
+        assert_eq!(response.status, status, "{path}");
+        assert!(response.header("content-type").unwrap().starts_with(content_type), "{path}");
+        assert!(String::from_utf8_lossy(&response.body).contains(text), "{path}");
+    }
+}
+
 async fn pages(node: &Alone) {
+    check_manual(node).await;
+
     for path in ["/docs", "/redoc"] {
         let entrance = node.get(path).await;
         assert_eq!((entrance.status, entrance.header("location")), (308, Some("/docs/")));

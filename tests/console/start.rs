@@ -216,5 +216,8 @@ async fn help_leads_to_the_manual() {
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
 
     ada.get("").await.says(&format!("/console/{}/help", account.id));
-    ada.get("/help").await.says("manual_url");
+    ada.get("/help").await.says("The Conclave manual");
+
+    ada.get("/users").await.says("href=\"/docs/manual/administer/users\"");
+    ada.get("/settings?tab=mfa").await.says("href=\"/docs/manual/administer/mfa\"");
 }
