@@ -116,6 +116,7 @@ struct UserPage {
     /// The email address or the username.
     login: String,
     status: Status,
+    can_sign_in: bool,
     tab: Tab,
     /// Whether the user is an operator of the cluster with more rights than the signed-in user.
     is_operator: bool,
@@ -303,6 +304,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
     } else {
         page.app.obstacle(&about.permit, log.as_ref(), &about.user, deadline).await?
     };
+    let obstacle = obstacle.filter(|obstacle| !why::is_typo(obstacle));
     let why = obstacle.map(|obstacle| Why::new(&about, obstacle)).transpose()?;
     let UserQuery { permission, tab } = page.call.query()?;
     let tab = tab.unwrap_or(Tab::Access);
@@ -330,6 +332,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         path: page_of(page, user),
         login: email_or_login(&about.user),
         status: Status::of(page.view, page.account, &about.user, about.now)?,
+        can_sign_in: about.user.is_active() && why.as_ref().is_none_or(|why| !why.is_out),
         tab,
         is_operator: operator::yields_to(page.view, page.account, user, Some(&page.caller.principal()))?,
         actions: Actions::new(&about, why.as_ref())?,

@@ -33,10 +33,17 @@ async fn who_cannot_sign_in_is_let_in_by_one_click() {
     let page = format!("/users/{}", ann.id);
     admin.get(&page).await.says("<span class=\"state good\">Active</span>");
 
-    for _ in 0..5 {
+    account.sign_in(&world, 0, "ann", "wrong").await.is(401);
+    let text = admin.get(&page).await.text;
+    let order = ["<b>Can sign in", "<h2>Groups", "<h2>Applications", "<h2>Roles"]
+        .map(|part| text.find(part).unwrap());
+    assert!(order.is_sorted() && !text.contains("in a row"), "{text}");
+
+    for _ in 0..4 {
         account.sign_in(&world, 0, "ann", "wrong").await.is(401);
     }
-    admin.get(&page).await.says("<b>Locked out</b> after 5 wrong passwords from 127.0.0.1");
+    let locked = admin.get(&page).await.says("<b>Locked out</b> after 5 wrong passwords from 127.0.0.1");
+    assert!(!locked.text.contains("Can sign in"));
     admin.post(&format!("{page}/unlock"), &[]).await.says("The user was unlocked.");
     account.sign_in(&world, 1, "ann", PASSWORD).await.is(200);
 
@@ -258,10 +265,8 @@ async fn the_access_of_an_application_is_revoked_on_the_page_of_its_user() {
 
     let page = format!("/users/{}", ann.id);
     admin.get(&page).await.says("Revoke access for Orders");
-    admin
-        .post(&format!("{page}/revoke-access"), &[("client", &id)])
-        .await
-        .says("not connected to any application");
+    let revoked = admin.post(&format!("{page}/revoke-access"), &[("client", &id)]).await.says("were revoked");
+    assert!(!revoked.text.contains("Connected applications"));
     world.get(1, userinfo).by(&token).await.is(401);
 }
 

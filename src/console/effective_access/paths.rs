@@ -1,5 +1,7 @@
 //! The paths by which a user has something, with who granted each step and when.
 
+use std::collections::BTreeSet;
+
 use askama::Template;
 use askama::filters::HtmlSafe;
 
@@ -57,6 +59,11 @@ impl Paths {
     /// The same for paths with different ends, such as the roles that make somebody an administrator.
     pub(super) fn to_several(page: &Page<'_>, paths: &[Path], most: usize) -> Self {
         Self::new(page, paths, most, |steps| steps.iter().map(|step| Tag::new(page, &step.to)).collect())
+    }
+
+    /// Where the paths begin, each once: the user's own groups and roles, `Direct` or `Everyone`.
+    pub(crate) fn sources(&self) -> BTreeSet<&str> {
+        self.shown.iter().filter_map(|path| path.tags.first()).map(|tag| tag.name.as_str()).collect()
     }
 
     /// For a table that has a column for the end date of a direct membership.

@@ -44,11 +44,16 @@ impl Access {
         let page = about.page;
         let found = open_reader(page)?.access_of(about.user.id).await?;
         let held = |list: &[Holding], most| list.iter().take(most).map(|one| Held::new(page, one)).collect();
+
+        // Direct memberships are those that can be changed here.
+        let mut groups: Vec<Held> = held(&found.groups, usize::MAX);
+        groups.sort_by_key(|group| !group.is_direct);
+
         Ok(Self {
             roles: held(&found.roles, SHOWN),
             has_more_roles: found.is_cut || found.roles.len() > SHOWN,
             are_paths_cut: found.are_paths_cut,
-            groups: held(&found.groups, usize::MAX),
+            groups,
             applications: held(&found.applications, usize::MAX),
         })
     }

@@ -47,6 +47,16 @@ impl AttributeList {
             directory::of_user(about.permit.rows(), about.permit.account(), about.user.id)?.is_some();
         Ok(Self { list: list_of(&stored), may_edit: !is_managed && about.may(&set(about, stored))? })
     }
+
+    /// The job title and the department, as far as the user has attributes with their usual names.
+    pub(super) fn position(&self) -> Vec<&str> {
+        let find = |wanted: &str| self.list.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
+        ["title", "job_title", "department"]
+            .into_iter()
+            .filter_map(find)
+            .map(|(_, value)| value.as_str())
+            .collect()
+    }
 }
 
 impl AttributesForm {

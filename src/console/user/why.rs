@@ -90,6 +90,14 @@ impl Why {
     }
 }
 
+/// Everybody mistypes once or twice, so that is not worth a banner.
+pub(super) const fn is_typo(obstacle: &Obstacle) -> bool {
+    matches!(
+        obstacle,
+        Obstacle::WrongPasswords { failures: 0..=2, .. } | Obstacle::WrongCodes { failures: 0..=2, .. }
+    )
+}
+
 fn enabling(about: &About<'_>, label: &'static str) -> Result<Option<Button>, Problem> {
     let action = Action::SetUserStatus { user: about.user.id, status: UserStatus::Active };
     Ok(about.may(&action)?.then_some(Button { verb: "enable", label }))
