@@ -51,10 +51,10 @@ struct Entry {
     lines: Vec<Line>,
 }
 
-/// Such as "3 users keep it", "through the group Admins", and "Ann, Ben, Olu".
+/// Such as "3 users keep", "through the group Admins", and "Ann, Ben, Olu".
 struct Line {
     tone: &'static str,
-    count: String,
+    effect: String,
     way: String,
     names: Vec<String>,
     /// What follows the names, such as " and 12 more".
@@ -224,12 +224,12 @@ impl<'w> Wording<'w> {
 
     fn entry(&self, kind: &Kind, difference: &Difference, mut names: Vec<String>) -> Result<Entry, Problem> {
         names.sort_by_cached_key(|name| name.to_lowercase());
-        let (plural, object) = if names.len() == 1 { ("", "it") } else { ("s", "each") };
+        let plural = if names.len() == 1 { "" } else { "s" };
 
         let [loss, gain] = if kind.noun == PROVISIONED {
-            [("get", "deactivated there"), ("get", "activated there")]
+            [("Get", " deactivated in"), ("Get", " activated in")]
         } else {
-            [("lose", object), ("gain", object)]
+            [("Lose", ""), ("Gain", "")]
         };
 
         let mut lines = Vec::new();
@@ -243,18 +243,14 @@ impl<'w> Wording<'w> {
         let mut rest = Tally::default();
         for (at, (way, tally)) in difference.kept.iter().enumerate() {
             if at < MAX_WAYS {
-                lines.push(Line {
-                    way: self.describe_way(way)?,
-                    ..self.line("off", ("keep", object), tally)?
-                });
+                lines.push(Line { way: self.describe_way(way)?, ..self.line("off", ("Keep", ""), tally)? });
             } else {
                 rest.users += tally.users;
                 rest.services += tally.services;
             }
         }
         if rest.count() > 0 {
-            lines
-                .push(Line { way: "in other ways".to_owned(), ..self.line("off", ("keep", object), &rest)? });
+            lines.push(Line { way: "in other ways".to_owned(), ..self.line("off", ("Keep", ""), &rest)? });
         }
 
         Ok(Entry { icon: kind.icon, kind: format!("{}{plural}{}", kind.noun, kind.place), names, lines })
@@ -285,9 +281,16 @@ impl<'w> Wording<'w> {
         let unnamed = tally.count().saturating_sub(names.len());
         let has_more = unnamed > 0 && !names.is_empty();
 
+        // One person with a name needs no count.
+        let effect = if self.is_complete && names.len() == 1 && !has_more {
+            format!("{}s{}", predicate.0, predicate.1)
+        } else {
+            describe_count(tally, predicate, self.is_complete)
+        };
+
         Ok(Line {
             tone,
-            count: describe_count(tally, predicate, self.is_complete),
+            effect,
             way: String::new(),
             more: if has_more { format!(" and {} more", grouped(unnamed as u64)) } else { String::new() },
             names,
@@ -295,8 +298,8 @@ impl<'w> Wording<'w> {
     }
 }
 
-/// Such as "At least 1,200 users and 1 service account lose it".
-fn describe_count(tally: &Tally, (verb, object): (&str, &str), is_complete: bool) -> String {
+/// Such as "At least 1,200 users and 1 service account lose".
+fn describe_count(tally: &Tally, (verb, rest): (&str, &str), is_complete: bool) -> String {
     let counted = |count: usize, noun: &str| match count {
         0 => None,
         1 => Some(format!("1 {noun}")),
@@ -307,7 +310,7 @@ fn describe_count(tally: &Tally, (verb, object): (&str, &str), is_complete: bool
     let who = parts.into_iter().flatten().collect::<Vec<_>>().join(" and ");
     let bound = if is_complete { "" } else { "At least " };
     let ending = if tally.count() == 1 { "s" } else { "" };
-    format!("{bound}{who} {verb}{ending} {object}")
+    format!("{bound}{who} {}{ending}{rest}", verb.to_lowercase())
 }
 
 #[cfg(test)]
@@ -317,11 +320,11 @@ mod tests {
     #[test]
     fn a_count_of_a_cut_preview_is_a_lower_bound() {
         let tally = |users, services| Tally { users, services, first: Vec::new() };
-        assert_eq!(describe_count(&tally(1, 0), ("gain", "it"), true), "1 user gains it");
-        assert_eq!(describe_count(&tally(0, 2), ("keep", "each"), true), "2 service accounts keep each");
+        assert_eq!(describe_count(&tally(1, 0), ("Gain", ""), true), "1 user gains");
+        assert_eq!(describe_count(&tally(0, 2), ("Keep", ""), true), "2 service accounts keep");
         assert_eq!(
-            describe_count(&tally(1_200, 1), ("lose", "it"), false),
-            "At least 1,200 users and 1 service account lose it"
+            describe_count(&tally(1_200, 1), ("Lose", ""), false),
+            "At least 1,200 users and 1 service account lose"
         );
     }
 }

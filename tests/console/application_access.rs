@@ -29,7 +29,7 @@ async fn a_rule_is_previewed_saved_tested_and_undone() {
     ada.post(&assign, &[("assignee", "Carla Rossi")]).await.answers(422, &user_key);
     ada.post(&assign, &[("assignee", "sales")]).await.answers(422, "more than one match");
 
-    let question = ada.post(&assign, &[("assignee", "crossi")]).await.says("1 user loses it");
+    let question = ada.post(&assign, &[("assignee", "crossi")]).await.says("Loses:");
     assert_eq!(stored().await, json!(null));
     question.confirm(&mut ada).await.says("was saved").says("The rule allows 1 user.");
     // Nobody is in the group, so there is nothing to ask.

@@ -138,12 +138,12 @@ async fn an_application_is_changed_disabled_and_deleted() {
     ada.post(&revoke, &[]).await.says("The secret was revoked");
     assert!(!is_known(&world, &account, &id, &first).await && is_known(&world, &account, &id, &second).await);
 
-    let undo = ada.post(&at("disable"), &[]).await.says("1 user loses it").confirm(&mut ada).await;
+    let undo = ada.post(&at("disable"), &[]).await.says("Loses:").confirm(&mut ada).await;
     let undo = undo.says("was disabled").says("Undo").field("revision");
     assert!(!is_known(&world, &account, &id, &second).await);
     ada.post(&at("enable"), &[("revision", &undo), ("confirmed", "true")]).await.says("was enabled");
     assert!(is_known(&world, &account, &id, &second).await);
-    let question = ada.get(&at("delete")).await.says("Delete the application").says("1 user loses it");
+    let question = ada.get(&at("delete")).await.says("Delete the application").says("Loses:");
     question.says(&format!("/clients/{id} -H"));
     ada.post(&at("delete"), &[]).await.says("was deleted").says("No applications yet");
     ada.get(&at("edit")).await.answers(404, "This application does not exist");

@@ -41,7 +41,7 @@ async fn a_role_of_a_group_reaches_the_members_of_its_groups_and_pages_say_how()
     ada.get(check).await.says("Allowed.").says("<bdi>Staff</bdi>");
     ada.get("/check?permission=orders:read").await.says("through <bdi>Staff</bdi>");
     ada.get("/roles/clerk").await.says("<bdi>Staff</bdi>").says("All resources");
-    ada.get("/roles/clerk/delete").await.says("1 user loses it").says("1 binding to a group");
+    ada.get("/roles/clerk/delete").await.says("Loses:").says("1 binding to a group");
     ada.get(&format!("{sales}/delete")).await.says("<bdi>clerk</bdi>").says("Shop");
     let log = ada.get("/audit").await;
     log.says("added the group <b><bdi>Sales</bdi></b> to the group <b><bdi>Staff</bdi></b>")

@@ -62,7 +62,7 @@ async fn a_member_is_added_until_a_date_and_undo_brings_it_back_with_that_date()
     let rejected = ada.post(&add, &picked).await.answers(422, "This is not a date");
     let question = rejected.form("/add").with(&[("expires_at", "in 3 days")]).submit(&mut ada).await;
     question.says(" until ").confirm(&mut ada).await.says("was added to").says("Ends <time");
-    ada.get("").await.says("1 end date passes within 2 weeks");
+    ada.get("").await.says("1 user or membership expires within 2 weeks");
 
     let change = format!("{group}/end-date?member={member}");
     let form = ada.get(&change).await.form("/end-date").with(&[("expires_at", "2099-03-31")]);

@@ -14,7 +14,7 @@ async fn joining_a_group_shows_what_its_outer_groups_give_and_waits_for_the_conf
 
     let question = ada.post(&format!("/users/{}/add-group", cy.id), &[("group", "Ops")]).await;
     let question = question.says("Administrator rights").says("<bdi>Vault</bdi>").says("<bdi>boss</bdi>");
-    let question = question.says("1 user gains it</span> <bdi>cy</bdi>");
+    let question = question.says("Gains:").says("<bdi>cy</bdi></p>");
     ada.get(check).await.says("Denied.");
 
     let done = question.confirm(&mut ada).await.says("was added to the group");
@@ -31,8 +31,8 @@ async fn deleting_a_group_says_who_loses_and_who_keeps_access() {
     let path = format!("/groups/{ops}/delete");
 
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
-    let page = ada.get(&path).await.says("<bdi>Vault</bdi>").says("1 user loses it</span> <bdi>ann</bdi>");
-    page.says("1 user keeps it</span> through the group “\u{2068}Night\u{2069}”: <bdi>ben</bdi>");
+    let page = ada.get(&path).await.says("<bdi>Vault</bdi>").says("Loses:").says("<bdi>ann</bdi></p>");
+    page.says("Keeps:").says("<bdi>ben</bdi>, through the group “\u{2068}Night\u{2069}”");
 
     let mut kim = Visitor::sign_in(&world, &account, "kim").await;
     let page = kim.get(&path).await.says("Delete the group");
@@ -51,7 +51,7 @@ async fn a_bulk_change_names_what_is_gained_and_who_keeps_a_role() {
 
     let removal = [("user", ann.id.as_str()), ("user", &ben.id), ("do", "remove-role"), ("with", "boss")];
     let question = ada.post("/bulk", &removal).await.says("unassign_role");
-    let question = question.says("1 user keeps it</span> through the group").says("Keep the role boss");
+    let question = question.says("Keeps:").says("through the group").says("Keep the role boss");
     let question = question.says("1 user: not assigned directly, but through a group");
 
     let done = question.form("/bulk/run").submit(&mut ada).await.says("Role boss removed from 1 user");
@@ -65,7 +65,7 @@ async fn removing_the_last_permission_of_a_role_has_a_preview() {
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
 
     let form = ada.get("/roles/boss/edit").await.form("/edit").with(&[("permissions", "")]);
-    let page = form.submit(&mut ada).await.says("Administrator rights").says("2 users lose it");
+    let page = form.submit(&mut ada).await.says("Administrator rights").says("2 users lose:");
     page.confirm(&mut ada).await.says("The role boss was saved");
 }
 
@@ -75,11 +75,10 @@ async fn a_confirmation_does_not_hold_for_a_rule_that_has_changed() {
     let Company { account, .. } = Company::new(&world).await;
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
 
-    let question =
-        ada.post("/applications/vault/assign", &[("assignee", "cy")]).await.says("1 user gains it");
+    let question = ada.post("/applications/vault/assign", &[("assignee", "cy")]).await.says("Gains:");
     account.send(&world, 0, "PATCH", "/clients/vault", json!({"access": {"everyone": true}})).await.is(200);
 
-    let again = question.confirm(&mut ada).await.says("since the last preview").says("1 user loses it");
+    let again = question.confirm(&mut ada).await.says("since the last preview").says("Loses:");
     again.confirm(&mut ada).await.says("was saved");
 }
 

@@ -18,8 +18,7 @@ async fn who_loses_something_is_told_before_a_role_is_saved() {
     let revision = ada.get("/roles/clerk/edit").await.says("orders:write").field("revision");
     let change = [("revision", revision.as_str()), ("permissions", "orders:write")];
     let page = ada.post("/roles/clerk/edit", &change).await.says("<bdi>orders:read</bdi>");
-    let page =
-        page.says("1 user loses it</span> <bdi>ann</bdi>").says("through the role reader: <bdi>ben</bdi>");
+    let page = page.says("Loses:").says("<bdi>ann</bdi></p>").says("<bdi>ben</bdi>, through the role reader");
     ada.get("/roles/clerk").await.says("?permission=orders:read");
     let told = page.field("told");
     let page = ada.post("/roles/clerk/edit", &[&change[..], &[("told", told.as_str())]].concat()).await;
@@ -33,7 +32,7 @@ async fn who_loses_something_is_told_before_a_role_is_saved() {
     let late = ada.post("/roles/clerk/restore", &[("revision", &undo)]).await;
     late.answers(412, "Someone else has changed this").answers(412, "/roles/clerk\">View current state");
 
-    let page = ada.get("/roles/clerk/delete").await.says("<bdi>orders:write</bdi>").says("2 users lose it");
+    let page = ada.get("/roles/clerk/delete").await.says("<bdi>orders:write</bdi>").says("2 users lose:");
     let revision = page.field("revision");
     ada.post("/roles/clerk/delete", &[("revision", &revision)]).await.says("The role clerk was deleted");
     ada.get("/roles/clerk").await.answers(404, "There is no role");

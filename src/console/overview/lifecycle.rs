@@ -100,14 +100,14 @@ fn end_dates(page: &Page<'_>) -> Result<Option<Issue>, Problem> {
     let who = quoted(&Names::new(page)?.of(&principal)?.name);
     let (what, path) = match group {
         Some(id) => (format!("leaves {}", quoted(&GroupLink::new(page, id)?.name)), format!("groups/{id}")),
-        None => ("is disabled".to_owned(), format!("users/{}", principal.id())),
+        None => ("will be disabled".to_owned(), format!("users/{}", principal.id())),
     };
     Ok(Some(Issue {
         tone: "info",
         icon: "calendar",
         title: format!(
             "{at_least}{} within 2 weeks",
-            counted(next.len(), "end date passes", "end dates pass")
+            counted(next.len(), "user or membership expires", "users or memberships expire")
         ),
         hint: format!("{who} {what} on {}", end_field::show(page, time)),
         path,

@@ -3,7 +3,7 @@
 use askama::Template;
 
 use crate::api::Answer;
-use crate::api::recipes::{Category, Recipe};
+use crate::api::recipes::Recipe;
 use crate::applications::kind::Kind;
 use crate::domain::level;
 use crate::domain::search::Search;
@@ -17,10 +17,10 @@ struct Catalog {
     /// Whether all nodes can store the settings of recipes.
     has_recipes: bool,
     search: String,
-    /// The recipes that match the search or, without one, the common ones. Each has its icon.
-    products: Vec<(&'static Recipe, &'static str)>,
+    /// The recipes that match the search or, without one, the common ones.
+    products: Vec<&'static Recipe>,
     /// The recipes that are folded away.
-    others: Vec<(&'static Recipe, &'static str)>,
+    others: Vec<&'static Recipe>,
     kinds: Vec<Kind>,
 }
 
@@ -34,10 +34,10 @@ pub(super) fn show(page: &Page<'_>, text: String) -> Answer {
     let search = Search::new(&text);
     let offered = Recipe::all().iter().filter(|recipe| has_saml || !recipe.is_saml());
     let found = offered.filter(|recipe| search.matches(&recipe.label));
-    let mut products: Vec<_> = found.map(|recipe| (recipe, icon_of(recipe.category))).collect();
-    products.sort_by_cached_key(|(recipe, _)| recipe.label.to_lowercase());
+    let mut products: Vec<_> = found.collect();
+    products.sort_by_cached_key(|recipe| recipe.label.to_lowercase());
     let (products, others): (Vec<_>, Vec<_>) =
-        products.into_iter().partition(|(recipe, _)| !text.is_empty() || COMMON.contains(&recipe.name));
+        products.into_iter().partition(|recipe| !text.is_empty() || COMMON.contains(&recipe.name));
 
     page.show(&Catalog {
         frame: Frame::new(page, Section::Applications, "New application")?,
@@ -47,14 +47,4 @@ pub(super) fn show(page: &Page<'_>, text: String) -> Answer {
         others,
         kinds: Kind::ALL.into_iter().filter(|kind| *kind != Kind::Saml || has_saml).collect(),
     })
-}
-
-const fn icon_of(category: Category) -> &'static str {
-    match category {
-        Category::Development => "branch",
-        Category::Infrastructure => "cube",
-        Category::Collaboration => "chat",
-        Category::Frameworks => "code",
-        Category::Saml => "cloud",
-    }
 }
