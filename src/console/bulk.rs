@@ -223,7 +223,7 @@ impl BulkCommand {
         if self.all {
             filters.authorize(page)?;
             let after = self.after.as_deref().and_then(|id| id.parse().ok());
-            return Ok(Whom::Matching(filters.filter(page.now())?, after));
+            return Ok(Whom::Matching(filters.filter(page.now())?.fit_to(page.view, page.account), after));
         }
         Ok(Whom::These(users.iter().filter_map(|id| id.parse().ok()).collect()))
     }
@@ -272,7 +272,7 @@ async fn preview(page: &Page<'_>) -> Answer {
         if command.all {
             return redirect(&with(&format!("{list}.csv"), &filters.pairs()));
         }
-        return export::these(page, &permit, &users);
+        return export::these(page, &permit, &users, &filters.columns()?);
     }
     let whom = command.whom(page, &filters, &users)?;
     let mut hidden = fields_of(&whom, &filters);

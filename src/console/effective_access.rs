@@ -88,8 +88,9 @@ async fn export_role(page: &Page<'_>, role: &str) -> Answer {
 }
 
 fn export_users(page: &Page<'_>, audience: Audience) -> Answer {
-    let filter = AudienceFilters::parse(page, &audience)?.filter;
-    download(page.api, page.call, open_reader(page)?, Report::Users { audience, filter })
+    let AudienceFilters { filter, columns, .. } = AudienceFilters::parse(page, &audience)?;
+    let report = Report::Users { audience, filter: Box::new(filter), columns };
+    download(page.api, page.call, open_reader(page)?, report)
 }
 
 async fn export_user(page: &Page<'_>, user: &str) -> Answer {

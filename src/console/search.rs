@@ -14,7 +14,7 @@ use super::users::{Row, with};
 use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadUsers;
-use crate::app::user_list::{State, Wanted};
+use crate::app::user_list::{Listing, Order, SearchScope, State, Wanted, is_long};
 use crate::domain::authority::permission;
 use crate::domain::group::{self, Group};
 use crate::domain::openid::client::{self, Client, ClientId};
@@ -141,11 +141,19 @@ async fn search(page: &Page<'_>) -> Answer {
     if !q.is_empty() && page.holds(permission::READ_USERS)? {
         let permit = page.permit()?;
         let (verb, name) = Verb::split(&q);
-        let (found, has_more) = users_named(page, &permit, name).await?;
+        let search = Search::new(name);
+        let (mut found, mut has_more) = users_named(page, &permit, name).await?;
+        // `disable ann` must not offer those whose manager is Ann.
+        if verb.is_none() && !has_more && !is_long(view, account) {
+            has_more = add_by_attributes(page, &permit, &search, &mut found).await?;
+        }
+
         for Stored { value: user, .. } in found {
             let is_offered = verb.map(|verb| verb.is_offered(page, &user, now)).transpose()?;
             let verb = verb.filter(|_| is_offered == Some(true));
-            users.push((Row::new(view, account, &user, now)?, verb));
+            let mut row = Row::new(view, account, &user, now)?;
+            row.explain(view, account, &user, &search)?;
+            users.push((row, verb));
         }
         more = has_more.then(|| with(&format!("/console/{account}/users"), &[("q", name.to_owned())]));
     }
@@ -162,6 +170,23 @@ pub(super) async fn users_named(
     let filter = Wanted { search: Some(Search::new(text)), ..Wanted::default() };
     let found = page.app.list_users(permit, filter, None, SHOWN).await?;
     Ok((found.users, found.next.is_some()))
+}
+
+/// Fills up the users who were found by name with those whose attributes match. Returns whether there are more.
+async fn add_by_attributes(
+    page: &Page<'_>,
+    permit: &Permit<ReadUsers>,
+    search: &Search,
+    found: &mut Vec<Stored<User>>,
+) -> Result<bool, Problem> {
+    let wanted =
+        Wanted { search: Some(search.clone()), scope: SearchScope::NamesAndAttributes, ..Wanted::default() };
+    let listing = Listing { wanted, order: Order::FullName, is_descending: false, skipped: 0, size: SHOWN };
+    let (users, total) = page.app.list_users_by_number(permit, listing).await?;
+
+    found.extend(users.into_iter().filter(|user| !search.matches_user(&user.value)));
+    found.truncate(SHOWN);
+    Ok(total > found.len())
 }
 
 /// The link to all audit records from an IP address.

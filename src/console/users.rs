@@ -1,5 +1,6 @@
 //! `/console/{account}/users`: all users. The query contains the search, the filters and the order.
 
+mod attribute_chips;
 mod fields;
 mod filters;
 mod group_fields;
@@ -21,6 +22,7 @@ use crate::app::permit::ReadUsers;
 use crate::app::user_list::{Listing, MANY, Order, Part, Wanted, is_long};
 use crate::domain::authority::permission;
 use crate::domain::mail::invitation;
+use crate::domain::search::Search;
 use crate::domain::user::User;
 use crate::domain::user::list::Place;
 use crate::domain::{AccountId, Read, Stored, Timestamp, end_date};
@@ -80,6 +82,8 @@ struct Segment {
 /// A page of the list.
 struct List {
     rows: Vec<Row>,
+    /// The names of the attribute columns.
+    columns: Vec<String>,
     /// The position, such as `51–100 of 1,284`.
     range: String,
     /// The number of matching users, if there are more than on this page.
@@ -178,6 +182,7 @@ async fn find(
     let skipped = paging.number().saturating_sub(1).saturating_mul(PAGE);
     if is_long {
         let after = paging.after.as_deref().and_then(|after| after.parse().ok());
+        let wanted = wanted.fit_to(permit.rows(), permit.account());
         let Part { users, next } = page.app.list_users(&permit, wanted, after, PAGE).await?;
         // In long lists, the matches of the remaining filters are not counted.
         let without = if users.is_empty() { filters.each() } else { Vec::new() };
@@ -285,7 +290,9 @@ impl List {
         let shown = found.users.len();
         let users = found.users.iter().map(|row| Row::new(rows, account, &row.value, now));
         let without = found.without.into_iter();
+        let columns = filters.columns()?;
         let mut list = Self {
+            columns: columns.names().to_vec(),
             rows: users.collect::<Result<_, _>>()?,
             // In long lists, matches are not counted.
             range: if filters.pairs().is_empty() {
@@ -300,8 +307,13 @@ impl List {
             next: found.next.map(|next| here("after", next.to_string())),
             filters: without.map(|(label, others)| (label, with(path, &others.pairs()))).collect(),
         };
-        for row in &mut list.rows {
+        let search = filters.q.as_deref().map(Search::new);
+        for (row, user) in list.rows.iter_mut().zip(&found.users) {
             row.put_role_first(filters.role.as_deref());
+            row.cells = columns.read_cells(rows, account, row.id)?;
+            if let Some(search) = &search {
+                row.explain(rows, account, &user.value, search)?;
+            }
         }
         if let Some(total) = found.total {
             let before = (paging.number() - 1).saturating_mul(PAGE);

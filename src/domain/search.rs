@@ -49,9 +49,22 @@ impl Search {
 
     /// Whether each word is in one of the user's names or in the email address.
     pub fn matches_user(&self, user: &User) -> bool {
-        let mut folded = String::with_capacity(128);
+        self.matches_user_or(user, "")
+    }
+
+    /// The same, but a word may also be in `text`.
+    pub fn matches_user_or(&self, user: &User, text: &str) -> bool {
+        let mut folded = String::with_capacity(128 + text.len());
         fold_user(&user.into(), &mut folded);
+        fold(text, &mut folded);
         self.matches_folded(&folded)
+    }
+
+    /// Whether the text contains at least one word.
+    pub fn matches_partly(&self, text: &str) -> bool {
+        let mut folded = String::with_capacity(text.len());
+        fold(text, &mut folded);
+        self.words.iter().any(|word| folded.contains(word.as_str()))
     }
 
     fn matches_folded(&self, folded: &str) -> bool {

@@ -11,6 +11,7 @@
 mod application_access;
 mod application_groups;
 mod applications;
+mod attribute_search;
 mod audit;
 mod backup_target;
 mod bindings;

@@ -12,7 +12,7 @@ use super::users::list::{StatusFilter, parse_filter};
 use super::{Answer, Api, Call, Operation, find_user, references, resolve_group, route};
 use crate::app::effective_access::{AccessReader, Report, parse_unused_days};
 use crate::app::permit::{ReadClients, ReadGroups, ReadRoles, ReadUsers};
-use crate::app::user_list::Wanted;
+use crate::app::user_list::{AttributeColumns, AttributeFilter, Wanted};
 use crate::body::BodyLimit;
 use crate::call::{REVISION, bad_id};
 use crate::domain::RoleName;
@@ -69,6 +69,10 @@ struct UsersQuery {
     status: Option<StatusFilter>,
     /// Only users who have this role on `*`, directly or through a group.
     role: Option<String>,
+    /// `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches any value.
+    attribute: Option<String>,
+    /// With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a column `attributes.NAME`.
+    attribute_columns: Option<String>,
     /// For an application: only users without a known sign-in to it in so many days.
     #[param(value_type = Option<u32>)]
     unused_days: Option<String>,
@@ -164,12 +168,23 @@ async fn list_users(
     audience: Audience,
 ) -> Result<JsonOrCsv<Listed<ListedUserView>>, Problem> {
     let reader = AccessReader::new(&api.app, &signed.caller, &signed.now, &signed.rows)?;
-    let UsersQuery { search, without_mfa, status, role, unused_days, format, limit, cursor } =
-        query.parse()?;
+    let UsersQuery {
+        search,
+        without_mfa,
+        status,
+        role,
+        attribute,
+        attribute_columns,
+        unused_days,
+        format,
+        limit,
+        cursor,
+    } = query.parse()?;
     let filter = Wanted {
         lacks_mfa: without_mfa == Some(true),
         role: role.map(|text| references::role(&text, "role")).transpose()?,
         is_effective: true,
+        attribute: attribute.as_deref().map(AttributeFilter::parse),
         unused_in: unused_days.map(|days| parse_unused_days(&audience, &days)).transpose()?,
         ..parse_filter(search.as_deref(), None, status)?
     };
@@ -179,7 +194,9 @@ async fn list_users(
             let detail = "A CSV file has no pages: remove `limit` and `cursor`.";
             return Err(Problem::bad_request("invalid_value", detail).with("field", "format"));
         }
-        return download(api, call, reader, Report::Users { audience, filter }).map(JsonOrCsv::Csv);
+        let columns = AttributeColumns::parse(attribute_columns.as_deref())?;
+        let report = Report::Users { audience, filter: Box::new(filter), columns };
+        return download(api, call, reader, report).map(JsonOrCsv::Csv);
     }
 
     let query = PageQuery { limit, cursor };

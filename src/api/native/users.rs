@@ -10,6 +10,7 @@ use utoipa::ToSchema;
 use super::factors::named;
 use super::new_user::NewUser;
 use super::openid::language_of;
+use super::user_attributes::UserAttributes;
 use super::{Api, Operation, PASSWORDS, end_dates, location, route};
 use crate::app::passwords::WantedPassword;
 use crate::app::permit::ReadUsers;
@@ -47,7 +48,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .read("listUsers", "Lists the users")
             .about(
                 "With a filter, a page scans a limited number of users: it can be short or empty and still have a \
-                 `next`. With `search`, `role` or `group`, users are ordered by username, then by email address.",
+                 `next`. With `search`, `role`, `group` or `attribute`, users are ordered by username, then by email address.",
             ),
         route!(POST "/v1/accounts/{account}/users" => create)
             .write("createUser", "Creates a user")
@@ -150,6 +151,10 @@ pub(super) struct UserView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     expires_at: Option<Rfc3339>,
+    /// The user's attributes. Only the list of users has them, with `with_attributes=true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>, nullable = false)]
+    attributes: Option<UserAttributes>,
 }
 
 impl UserView {
@@ -177,6 +182,7 @@ impl UserView {
             deletion_due_at: deletion::find(rows, account, user.id)?
                 .map(|deletion| Rfc3339::from(deletion.due)),
             expires_at: end_dates::show(app, rows, end_date::of_user(rows, account, user.id)?),
+            attributes: None,
         })
     }
 }

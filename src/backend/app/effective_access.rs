@@ -202,7 +202,7 @@ impl AccessReader {
         // One user more than the page holds shows whether another page follows.
         let most = if filter.is_empty() { limit + 1 } else { MAX_EXAMINED.max(limit + 1) };
         // A search of all names finds one person among a million at once. Walking the audience would take hundreds of pages.
-        let candidates: Vec<UserId> = match &filter.search {
+        let candidates: Vec<UserId> = match filter.indexed_search() {
             Some(text) => {
                 let names = self.indexes.names(self.rows(), self.account())?;
                 names.search(text, after).take(most).map(|hit| hit.id).collect()

@@ -13,6 +13,7 @@
 //! A text in many names is soon found on the way through the list. Only a text in few names is looked up in the index of names
 //! ([`super::indexes`]).
 
+mod attributes;
 #[cfg(test)]
 mod tests;
 
@@ -35,6 +36,7 @@ use crate::domain::{
     AccountId, Email, GroupId, Label, Principal, Read, Rejection, RoleName, Stored, Timestamp, UserId,
     effective, factor, group, lockout, membership,
 };
+pub use attributes::{AttributeCatalog, AttributeColumns, AttributeFilter, AttributeTexts};
 
 /// The maximum number of users that are searched and sorted as a whole.
 pub const MANY: usize = 20_000;
@@ -50,6 +52,8 @@ const MAX_REFUSED: usize = if cfg!(test) { 2 } else { MANY };
 pub struct Wanted {
     /// Words in the name, the email address, or the first and last name.
     pub search: Option<Search>,
+    pub scope: SearchScope,
+    pub attribute: Option<AttributeFilter>,
     pub role: Option<RoleName>,
     pub group: Option<GroupId>,
     /// Whether `role` and `group` also match users who have them through a group.
@@ -63,6 +67,15 @@ pub struct Wanted {
     pub unused_since: Option<Timestamp>,
     /// Users without a known sign-in to this application in so many days.
     pub unused_in: Option<(ClientId, u64)>,
+}
+
+/// Where the words of a search may be.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum SearchScope {
+    #[default]
+    Names,
+    /// Also in the values of attributes. No index has those: see [`Wanted::fit_to`].
+    NamesAndAttributes,
 }
 
 /// Whether a user may sign in.
@@ -204,7 +217,7 @@ impl Listing {
         indexes: &Indexes,
         now: Timestamp,
     ) -> Result<NumberedPage, Rejection> {
-        if let Some(text) = &self.wanted.search {
+        if let Some(text) = self.wanted.indexed_search() {
             let names = indexes.names(rows, account)?;
             let found =
                 names.search(text, None).map(|hit| user::find(rows, account, hit.id).map(Vec::from_iter));
@@ -278,6 +291,8 @@ impl Wanted {
     pub const fn is_empty(&self) -> bool {
         let Self {
             search,
+            scope: _,
+            attribute,
             role,
             group,
             is_effective: _,
@@ -288,6 +303,7 @@ impl Wanted {
             unused_in,
         } = self;
         search.is_none()
+            && attribute.is_none()
             && role.is_none()
             && group.is_none()
             && state.is_none()
@@ -295,6 +311,20 @@ impl Wanted {
             && !*lacks_mfa
             && unused_since.is_none()
             && unused_in.is_none()
+    }
+
+    /// Limits the search to names in an account that is too large to search without the index.
+    #[must_use]
+    pub fn fit_to(mut self, rows: &dyn Read, account: AccountId) -> Self {
+        if self.search.is_some() && is_long(rows, account) {
+            self.scope = SearchScope::Names;
+        }
+        self
+    }
+
+    /// The search, if the index of names has all its matches.
+    pub(super) fn indexed_search(&self) -> Option<&Search> {
+        self.search.as_ref().filter(|_| self.scope == SearchScope::Names)
     }
 
     fn part_in(
@@ -306,7 +336,7 @@ impl Wanted {
         now: Timestamp,
     ) -> Result<Part, Rejection> {
         let (mut users, mut last, mut looked_at) = (Vec::new(), after, 0);
-        let mut unsearched = self.search.as_ref();
+        let mut unsearched = self.indexed_search();
         loop {
             // Without filters, these are the page and one more user, if there is one.
             let most = if looked_at == 0 { size + 1 } else { CHUNK };
@@ -448,7 +478,8 @@ impl Wanted {
             return Ok(false);
         }
         let principal = Principal::User(user.id);
-        if !self.search.as_ref().is_none_or(|text| text.matches_user(user))
+        if !self.matches_search(rows, account, user)?
+            || !self.matches_attribute(rows, account, user.id)?
             || !self.matches_role(rows, account, &principal)?
             || !self.matches_group(rows, account, &principal)?
         {
@@ -467,6 +498,27 @@ impl Wanted {
         let Some(since) = self.unused_since else { return Ok(true) };
         let last = lockout::find(rows, account, user.id)?.last_success;
         Ok(last.unwrap_or(user.created_at) < since)
+    }
+
+    fn matches_search(&self, rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+        let Some(search) = &self.search else { return Ok(true) };
+        let values = match self.scope {
+            SearchScope::Names => String::new(),
+            SearchScope::NamesAndAttributes => {
+                AttributeTexts::read(rows, account, user.id)?.into_search_text()
+            }
+        };
+        Ok(search.matches_user_or(user, &values))
+    }
+
+    fn matches_attribute(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        user: UserId,
+    ) -> Result<bool, Rejection> {
+        let Some(filter) = &self.attribute else { return Ok(true) };
+        Ok(filter.matches(&AttributeTexts::read(rows, account, user)?))
     }
 
     fn matches_role(&self, rows: &dyn Read, account: AccountId, user: &Principal) -> Result<bool, Rejection> {

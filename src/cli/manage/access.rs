@@ -18,6 +18,9 @@ pub(crate) struct Filter {
     /// Only users with this text in a name or in the email address.
     #[arg(short = 'S', long, value_name = "TEXT", value_parser = NonEmptyStringValueParser::new())]
     search: Option<String>,
+    /// Only users whose attribute has this value, ignoring case. A name alone matches any value.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = NonEmptyStringValueParser::new())]
+    attribute: Option<String>,
     /// Only users without MFA. Lists with the column MFA include those for whom it is optional.
     #[arg(long, alias = "no-mfa")]
     without_mfa: bool,
@@ -45,6 +48,9 @@ pub(crate) struct UsersArgs {
     /// Print all users as CSV for a spreadsheet, with one row for each path.
     #[arg(long, conflicts_with = "limit")]
     csv: bool,
+    /// Attributes to add to the CSV file as columns, separated by commas.
+    #[arg(long, value_name = "NAMES", requires = "csv")]
+    attribute_columns: Option<String>,
     #[command(flatten)]
     limit: Limit,
 }
@@ -84,17 +90,20 @@ impl Filter {
     /// For the list of all users, which finds only those without any factor.
     pub(super) fn apply_to_users(self, request: Request) -> Request {
         let second_factor = self.without_mfa.then_some("none");
-        self.apply_search_and_status(request).query("second_factor", second_factor)
+        self.apply_common(request).query("second_factor", second_factor)
     }
 
     fn apply_to_audience(self, request: Request) -> Request {
         let without_mfa = self.without_mfa.then_some(true);
-        self.apply_search_and_status(request).query("without_mfa", without_mfa)
+        self.apply_common(request).query("without_mfa", without_mfa)
     }
 
-    fn apply_search_and_status(self, request: Request) -> Request {
+    fn apply_common(self, request: Request) -> Request {
         let status = self.status.and_then(|status| status.to_possible_value());
-        request.query("search", self.search).query("status", status.as_ref().map(PossibleValue::get_name))
+        request
+            .query("search", self.search)
+            .query("attribute", self.attribute)
+            .query("status", status.as_ref().map(PossibleValue::get_name))
     }
 }
 
@@ -121,7 +130,7 @@ async fn print_users(
 ) -> Result<(), Failure> {
     let request = args.filter.apply_to_audience(request).query("role", args.with_role);
     if args.csv {
-        return print_csv(api, request).await;
+        return print_csv(api, request.query("attribute_columns", args.attribute_columns)).await;
     }
     if api.prints_json {
         return api.list(request, args.limit, columns).await;

@@ -128,6 +128,9 @@ pub(crate) struct ListArgs {
     /// Only users who have registered and wait for approval. `enable` approves them.
     #[arg(long, conflicts_with = "status")]
     waiting: bool,
+    /// Also print each user's attributes.
+    #[arg(long)]
+    with_attributes: bool,
     #[command(flatten)]
     limit: Limit,
 }
@@ -212,14 +215,16 @@ const RECOVER_EXAMPLES: &str = "Examples:
   conclave user recover maya --email maya@example.com
   conclave user recover tomas --generate-password --yes";
 
-const COLUMNS: Columns = &[
+const ALL_COLUMNS: Columns = &[
     ("USER", name),
     ("EMAIL", |user| text(user, "email")),
     ("STATUS", |user| text(user, "status")),
     ("MFA", |user| if text(user, "has_second_factor") == "true" { "yes" } else { "no" }.to_owned()),
     ("NAME", |user| format!("{} {}", text(user, "first_name"), text(user, "last_name")).trim().to_owned()),
     ("EXPIRES", |user| local_time(user, "expires_at")),
+    ("ATTRIBUTES", |user| text(user, "attributes")),
 ];
+const COLUMNS: Columns = ALL_COLUMNS.split_at(ALL_COLUMNS.len() - 1).0;
 
 pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<(), Failure> {
     match command {
@@ -310,7 +315,7 @@ impl Access {
 }
 
 async fn list(api: &mut Connection, args: ListArgs) -> Result<(), Failure> {
-    let ListArgs { role, group, effective, filter, waiting, limit } = args;
+    let ListArgs { role, group, effective, filter, waiting, with_attributes, limit } = args;
     if let Some(role) = &role {
         api.peek("role", role).await?;
     }
@@ -320,8 +325,9 @@ async fn list(api: &mut Connection, args: ListArgs) -> Result<(), Failure> {
         .query("role", role.as_ref())
         .query("group", group.as_ref())
         .query("effective", effective.then_some(true))
+        .query("with_attributes", with_attributes.then_some(true))
         .query("status", waiting.then_some("waiting"));
-    api.list(request, limit, COLUMNS).await?;
+    api.list(request, limit, if with_attributes { ALL_COLUMNS } else { COLUMNS }).await?;
 
     if effective || api.prints_json {
         return Ok(());

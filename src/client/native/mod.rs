@@ -174,7 +174,9 @@ pub use status_lists::StatusListSettings;
 pub use tokens::{Introspection, TokenCalls, Validity};
 pub use transactions::{Committed, Precondition, Step, StepResult, Transaction};
 pub use untyped::{Request, Response};
-pub use users::{NewUser, User, UserChanges, UserLanguage, UserLegacyId, UserStatus, Users};
+pub use users::{
+    NewUser, User, UserChanges, UserLanguage, UserLegacyId, UserStatus, UserWithAttributes, Users,
+};
 pub use webhooks::{
     CreatedWebhook, DeadLetter, NewWebhook, TestedWebhook, Webhook, WebhookChanges, WebhookHeader,
     WebhookHeaderName, WebhookSecret, WebhookState, Webhooks,

@@ -152,6 +152,18 @@ pub struct UserLegacyId {
     pub legacy_id: Option<String>,
 }
 
+/// A user in a list that includes attributes.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct UserWithAttributes {
+    /// The user.
+    #[serde(flatten)]
+    pub user: User,
+    /// The attributes by their names.
+    #[serde(default)]
+    pub attributes: serde_json::Map<String, serde_json::Value>,
+}
+
 #[derive(Serialize)]
 struct NewPassword {
     #[serde(skip_serializing_if = "Option::is_none", serialize_with = "wire::exposed_if_any")]
@@ -174,6 +186,15 @@ impl Users {
     /// Lists the users.
     pub fn list(&self) -> Pages<User> {
         Pages::new(&self.0, self.0.below("users"))
+    }
+
+    /// Lists the users with their attributes. With a filter, such as `department=Sales`, pages before the last one can be
+    /// incomplete or empty.
+    pub fn with_attributes(&self, filter: Option<&str>) -> Pages<UserWithAttributes> {
+        Pages::new(
+            &self.0,
+            self.0.below("users").query("with_attributes", Some(true)).query("attribute", filter),
+        )
     }
 
     /// Lists the users without an authenticator app, passkey or security key. Pages before the last one can be

@@ -15,7 +15,7 @@ use crate::api::reply::time;
 use crate::app::feed::SLOWEST;
 use crate::app::permit::{ReadGroups, ReadUsers};
 use crate::app::read_budget::spawn_stream;
-use crate::app::user_list::{Wanted, locked_until};
+use crate::app::user_list::{AttributeColumns, Wanted, locked_until};
 use crate::app::{App, Caller, Failure, Permit};
 use crate::csv;
 use crate::domain::authority::permission;
@@ -54,13 +54,14 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) async fn all(page: &Page<'_>) -> Answer {
     let filters: Filters = page.call.query()?;
     filters.authorize(page)?;
-    let filter = filters.filter(page.now())?;
+    let filter = filters.filter(page.now())?.fit_to(page.view, page.account);
+    let attributes = filters.columns()?;
     let has_groups = page.holds(permission::READ_GROUPS)?;
     let reading = page.begin_long_read()?;
     let (to, parts) = mpsc::channel(4);
     let (app, caller) = (Arc::clone(page.app), page.caller.clone());
     spawn_stream(async move {
-        let sent = send(&app, &caller, &filter, has_groups, &to).await;
+        let sent = send(&app, &caller, &filter, has_groups, &attributes, &to).await;
         // A stalled download must not block another one.
         drop(reading);
         if let Err(failure) = sent {
@@ -73,12 +74,17 @@ pub(super) async fn all(page: &Page<'_>) -> Answer {
 }
 
 /// Exports the users with these ids.
-pub(super) fn these(page: &Page<'_>, permit: &Permit<ReadUsers>, ids: &[String]) -> Answer {
+pub(super) fn these(
+    page: &Page<'_>,
+    permit: &Permit<ReadUsers>,
+    ids: &[String],
+    attributes: &AttributeColumns,
+) -> Answer {
     let has_groups = page.holds(permission::READ_GROUPS)?;
-    let mut text = head(has_groups);
+    let mut text = head(has_groups, attributes);
     for id in ids.iter().filter_map(|id| id.parse().ok()) {
         if let Some(row) = user::find(permit.rows(), permit.account(), id)? {
-            text.push_str(&line(permit, &row.value, has_groups, page.now())?);
+            text.push_str(&line(permit, &row.value, has_groups, attributes, page.now())?);
         }
     }
     let mut response = Response::new(text.into());
@@ -97,9 +103,10 @@ async fn send(
     caller: &Caller,
     filter: &Wanted,
     has_groups: bool,
+    attributes: &AttributeColumns,
     to: &mpsc::Sender<io::Result<Bytes>>,
 ) -> Result<(), Failure> {
-    let (mut after, mut text) = (None, head(has_groups));
+    let (mut after, mut text) = (None, head(has_groups, attributes));
     loop {
         let view = app.view(Consistency::Linearizable, Instant::now() + LEADER_TIMEOUT).await?;
         // The export ends with the session.
@@ -110,11 +117,12 @@ async fn send(
         }
         drop(view);
         let filter = filter.clone();
+        let attributes = attributes.clone();
         let reading = app.scans.run(caller.account(), move || -> Result<_, Rejection> {
             let (users, reached) = filter.by_id(&permit, after, PART, now)?;
             let mut lines = String::new();
             for user in &users {
-                lines.push_str(&line(&permit, user, has_groups, now)?);
+                lines.push_str(&line(&permit, user, has_groups, &attributes, now)?);
                 if lines.len() > PART_BYTES {
                     return Ok((lines, Some(user.id)));
                 }
@@ -132,15 +140,17 @@ async fn send(
     }
 }
 
-fn head(has_groups: bool) -> String {
+fn head(has_groups: bool, attributes: &AttributeColumns) -> String {
+    let titles = attributes.titles();
     let columns = COLUMNS.into_iter().chain(GROUP_COLUMNS.into_iter().filter(|_| has_groups));
-    format!("{}{}", csv::BEGINNING, csv::line(columns))
+    format!("{}{}", csv::BEGINNING, csv::line(columns.chain(titles.iter().map(String::as_str))))
 }
 
 fn line(
     permit: &Permit<ReadUsers>,
     user: &User,
     has_groups: bool,
+    attributes: &AttributeColumns,
     now: Timestamp,
 ) -> Result<String, Rejection> {
     let (rows, account) = (permit.rows(), permit.account());
@@ -172,6 +182,7 @@ fn line(
     if has_groups {
         cells.extend(group_cells(permit, &principal)?);
     }
+    cells.extend(attributes.read_cells(rows, account, user.id)?);
     Ok(csv::line(cells.iter().map(String::as_str)))
 }
 

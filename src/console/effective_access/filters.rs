@@ -3,7 +3,7 @@
 use serde::Deserialize;
 
 use crate::app::effective_access::parse_unused_days;
-use crate::app::user_list::Wanted;
+use crate::app::user_list::{AttributeColumns, Wanted};
 use crate::domain::effective::{Audience, Entitlement};
 use crate::domain::{RoleName, role};
 use crate::http::problem::Problem;
@@ -16,6 +16,7 @@ pub(super) struct AudienceFilters {
     /// The same as a query.
     pub(super) pairs: Vec<(&'static str, String)>,
     pub(super) search: String,
+    pub(super) columns: AttributeColumns,
 }
 
 #[derive(Deserialize)]
@@ -35,7 +36,7 @@ impl AudienceFilters {
 
         let mut pairs = common.pairs();
         pairs.extend(unused_days.map(|days| ("unused_days", days)));
-        Ok(Self { filter, pairs, search: common.q.unwrap_or_default() })
+        Ok(Self { filter, pairs, columns: common.columns()?, search: common.q.unwrap_or_default() })
     }
 }
 
@@ -52,6 +53,7 @@ pub(super) fn list_chips(
     if matches!(audience, Audience::Of(Entitlement::Application(_))) {
         chips.push(Chip::new("unused_days", "Last used here", path, query, &UNUSED));
     }
+    chips.extend(Chip::of_attributes(page, path, query)?);
     Ok(chips)
 }
 

@@ -35,6 +35,8 @@ pub(crate) struct UserList {
     /// The number of users that match the filters; unknown in long lists.
     matching: Option<usize>,
     rows: Vec<Row>,
+    /// The names of the attribute columns.
+    columns: Vec<String>,
     /// Whether the last column is about this application, and not about any sign-in.
     is_application: bool,
     /// The position, such as `1–50 of 112`.
@@ -54,6 +56,8 @@ struct Row {
     /// The email address or the username, unless it is the display name.
     login: String,
     paths: Paths,
+    /// One for each attribute column.
+    cells: Vec<String>,
     /// The CSS class and the label.
     status: (&'static str, &'static str),
     mfa: (&'static str, &'static str),
@@ -99,8 +103,11 @@ impl UserList {
 
         let number = paging.page.unwrap_or(1).clamp(1, found.users.len().div_ceil(PAGE).max(1));
         let before = (number - 1) * PAGE;
-        let rows: Vec<Row> =
+        let mut rows: Vec<Row> =
             found.users.iter().skip(before).take(PAGE).map(|one| Row::new(page, audience, one)).collect();
+        for row in &mut rows {
+            row.cells = filters.columns.read_cells(page.view, page.account, row.id)?;
+        }
         let end = before + rows.len();
 
         let Location { path, tab, export, advice } = Location::of(page.account, audience);
@@ -113,7 +120,7 @@ impl UserList {
             with(&path, &pairs)
         };
 
-        let is_filtered = !filters.pairs.is_empty();
+        let is_filtered = !filters.filter.is_empty();
         let is_whole = after.is_none() && found.next.is_none();
         let range = if is_whole {
             let [first, last, all] = [before + 1, end, found.users.len()].map(|count| grouped(count as u64));
@@ -133,6 +140,7 @@ impl UserList {
             unfiltered: is_filtered.then(|| with(&path, &fixed)),
             matching: is_whole.then_some(found.users.len()),
             rows,
+            columns: filters.columns.names().to_vec(),
             is_application: matches!(audience, Audience::Of(Entitlement::Application(_))),
             range,
             previous: (number > 1).then(|| link(after, number - 1)),
@@ -164,6 +172,7 @@ impl Row {
             login: if login == name { String::new() } else { login },
             name,
             paths,
+            cells: Vec::new(),
             status: match profile.status {
                 Status::Active => ("good", "Active"),
                 Status::Locked => ("bad", "Locked"),

@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use super::with;
 use crate::api::native::references;
-use crate::app::user_list::{State, Wanted};
+use crate::app::user_list::{AttributeColumns, AttributeFilter, SearchScope, State, Wanted};
 use crate::domain::authority::permission;
 use crate::domain::search::Search;
 use crate::domain::{GroupId, Rejection, RoleName, Timestamp, group};
@@ -16,7 +16,7 @@ use crate::picker::{self, Pick};
 /// All filters are optional.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub(crate) struct Filters {
-    /// A part of a name or an email address.
+    /// A part of a name, an email address or the value of an attribute.
     pub(crate) q: Option<String>,
     state: Option<String>,
     /// The ID of a group. The query of a list may have its name instead.
@@ -27,6 +27,12 @@ pub(crate) struct Filters {
     factor: Option<String>,
     /// The number of days without a sign-in.
     unused: Option<String>,
+    /// The name of an attribute that the users have.
+    attribute: Option<String>,
+    /// The value of that attribute.
+    value: Option<String>,
+    /// The attributes to show. This filters nothing, but goes wherever the filters go.
+    columns: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -85,6 +91,7 @@ impl Chip {
                 _ => None,
             };
         }
+        chips.extend(Self::of_attributes(page, "users", query)?);
         Ok(chips)
     }
 
@@ -201,6 +208,11 @@ impl Filters {
         let group = self.group.as_deref().map(str::parse::<GroupId>).transpose();
         Ok(Wanted {
             search: self.q.as_deref().map(Search::new),
+            scope: SearchScope::NamesAndAttributes,
+            attribute: self
+                .attribute
+                .as_deref()
+                .map(|name| AttributeFilter::new(name, self.value.as_deref())),
             role: self.role.as_deref().map(RoleName::parse).transpose()?,
             group: group.map_err(|_| Rejection::invalid("group", "the ID of a group"))?,
             is_effective: self.members == Some(Members::All),
@@ -212,9 +224,19 @@ impl Filters {
         })
     }
 
-    /// The same for a list of effective access, where "No MFA" also finds users with optional MFA.
+    /// The same for a list of effective access, where "No MFA" also finds users with optional MFA. Its search needs the
+    /// index of names.
     pub(crate) fn filter_for_access(&self, now: Timestamp) -> Result<Wanted, Problem> {
-        Ok(Wanted { lacks_factor: false, lacks_mfa: self.factor.is_some(), ..self.filter(now)? })
+        Ok(Wanted {
+            scope: SearchScope::Names,
+            lacks_factor: false,
+            lacks_mfa: self.factor.is_some(),
+            ..self.filter(now)?
+        })
+    }
+
+    pub(crate) fn columns(&self) -> Result<AttributeColumns, Rejection> {
+        AttributeColumns::parse(self.columns.as_deref())
     }
 
     /// The filters as pairs for a query or for hidden fields.
@@ -227,6 +249,9 @@ impl Filters {
             ("members", self.members().map(|members| members.name().to_owned())),
             ("factor", self.factor.clone()),
             ("unused", self.unused.clone()),
+            ("attribute", self.attribute.clone()),
+            ("value", self.value.clone()),
+            ("columns", self.columns.clone()),
         ];
         all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
     }
@@ -240,6 +265,7 @@ impl Filters {
             (self.role.as_ref().map(|role| format!("the role {role}")), Self { role: None, ..self.clone() }),
             (known(&FACTORS, self.factor.as_deref()), Self { factor: None, ..self.clone() }),
             (known(&UNUSED, self.unused.as_deref()), Self { unused: None, ..self.clone() }),
+            (self.attribute.as_deref().map(quoted), Self { attribute: None, value: None, ..self.clone() }),
         ];
         all.into_iter().filter_map(|(label, others)| Some((label?, others))).collect()
     }

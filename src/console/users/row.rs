@@ -1,7 +1,8 @@
 //! A user in a list: name, status, groups, roles, MFA and last sign-in.
 
-use crate::app::user_list::locked_until;
+use crate::app::user_list::{AttributeTexts, locked_until};
 use crate::domain::factor::{self, Factor};
+use crate::domain::search::Search;
 use crate::domain::user::{User, deletion};
 use crate::domain::{AccountId, Principal, Read, Timestamp, UserId, effective, group, lockout, membership};
 use crate::http::problem::Problem;
@@ -23,6 +24,10 @@ pub(crate) struct Row {
     pub(super) last: Option<Moment>,
     /// The end date, unless it has passed. Only the list of users fills it in.
     pub(super) end: Option<Moment>,
+    /// The attributes by which a search has found the user.
+    pub(crate) found_by: Vec<String>,
+    /// One for each attribute column.
+    pub(super) cells: Vec<String>,
 }
 
 /// Whether a user can sign in.
@@ -79,7 +84,24 @@ impl Row {
             },
             last: lockout::find(rows, account, user.id)?.last_success.map(|at| Moment::new(at, now)),
             end: None,
+            found_by: Vec::new(),
+            cells: Vec::new(),
         })
+    }
+
+    /// Says why a search has found the user, unless the names show that.
+    pub(crate) fn explain(
+        &mut self,
+        rows: &dyn Read,
+        account: AccountId,
+        user: &User,
+        search: &Search,
+    ) -> Result<(), Problem> {
+        if !search.matches_user(user) {
+            self.found_by = AttributeTexts::read(rows, account, user.id)?.explain(search);
+            self.found_by.truncate(3);
+        }
+        Ok(())
     }
 
     /// A list names only the first role, so that should be the one that it is filtered by.

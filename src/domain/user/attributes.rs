@@ -1,5 +1,7 @@
 //! Attributes of users: values that only administrators write, and that applications get as claims.
 
+use std::ops::ControlFlow;
+
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
@@ -98,6 +100,25 @@ pub fn find(
 /// The attributes of a user; an empty object if there are none.
 pub fn of(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Attributes, Rejection> {
     Ok(find(rows, account, user)?.map(|row| row.value).unwrap_or_default())
+}
+
+/// The attributes of the first users by ID, up to about `max_bytes`, and whether those are all.
+pub fn sample(
+    rows: &dyn Read,
+    account: AccountId,
+    max_bytes: usize,
+) -> Result<(Vec<Attributes>, bool), Rejection> {
+    /// Empty attributes take time to read too.
+    const ROW_BYTES: usize = 64;
+
+    let mut found = Vec::new();
+    let mut bytes = 0;
+    tables::USER_ATTRIBUTES.visit(rows, account, &mut |row| {
+        bytes += ROW_BYTES + row.as_ref().map_or(0, |row| row.value.0.len());
+        found.push(row.map(|row| row.value));
+        if bytes < max_bytes { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    });
+    Ok((found.into_iter().collect::<Result<_, _>>()?, bytes < max_bytes))
 }
 
 /// Attributes give rights in applications. Only a holder of `*` writes its own: it gains nothing, and no other user could write

@@ -4,14 +4,16 @@ use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
 use super::UserView;
+use crate::app::Permit;
 use crate::app::permit::{ReadGroups, ReadUsers};
-use crate::app::user_list::{Part, State, Wanted};
-use crate::app::{App, Permit};
+use crate::app::user_list::{AttributeFilter, Part, State, Wanted};
 use crate::domain::search::Search;
+use crate::domain::user::{User, attributes};
 use crate::domain::{Rejection, Stored, Timestamp, UserId, user};
 use crate::fields::{PageSizeText, RoleNameText};
 use crate::handler::{Listed, Query};
 use crate::http::problem::Problem;
+use crate::native::user_attributes::UserAttributes;
 use crate::native::{Api, references};
 use crate::reply::{self, Page, PageQuery};
 use crate::signed::Reader;
@@ -29,6 +31,10 @@ pub(super) struct UserQuery {
     group: Option<String>,
     /// `true`: `role` and `group` also match users who have them through a group, at any depth.
     effective: Option<bool>,
+    /// `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches any value.
+    attribute: Option<String>,
+    /// `true`: each user has `attributes`.
+    with_attributes: Option<bool>,
     /// `none`: only users without an authenticator app, passkey or security key.
     #[param(inline)]
     second_factor: Option<FactorFilter>,
@@ -96,14 +102,32 @@ pub(super) async fn list(
 ) -> Result<Listed<UserView>, Problem> {
     let Reader { signed, permit } = &by;
     let (rows, account) = (permit.rows(), permit.account());
-    let UserQuery { search, role, group, effective, second_factor, status, limit, cursor } = query.parse()?;
+    let UserQuery {
+        search,
+        role,
+        group,
+        effective,
+        attribute,
+        with_attributes,
+        second_factor,
+        status,
+        limit,
+        cursor,
+    } = query.parse()?;
     let page = PageQuery { limit, cursor };
     let limit = page.limit()?;
     let filter = parse_filter(search.as_deref(), second_factor, status)?;
     let now = api.app.now(rows);
+    let show = |user: &User| -> Result<UserView, Rejection> {
+        let mut view = UserView::new(&api.app, rows, account, user)?;
+        if with_attributes == Some(true) {
+            view.attributes = Some(UserAttributes::new(&attributes::of(rows, account, user.id)?)?);
+        }
+        Ok(view)
+    };
 
-    if search.is_none() && role.is_none() && group.is_none() {
-        let page = list_by_id(&api.app, permit, &filter, page.after()?, limit, now)?;
+    if search.is_none() && role.is_none() && group.is_none() && attribute.is_none() {
+        let page = list_by_id(permit, &filter, page.after()?, limit, now, &show)?;
         return Ok(Listed::new(signed.rows.revision(), &page));
     }
 
@@ -114,26 +138,24 @@ pub(super) async fn list(
         role: role.map(|text| references::role(&text, "role")).transpose()?,
         group: group.map(|text| references::group(rows, account, &text, "group")).transpose()?,
         is_effective: effective == Some(true),
+        attribute: attribute.as_deref().map(AttributeFilter::parse),
         ..filter
     };
 
     let Part { users, next } = api.app.list_users(permit, filter, page.after()?, limit).await?;
-    let items = users
-        .iter()
-        .map(|row| UserView::new(&api.app, rows, account, &row.value))
-        .collect::<Result<_, _>>()?;
+    let items = users.iter().map(|row| show(&row.value)).collect::<Result<_, _>>()?;
     Ok(Listed::new(signed.rows.revision(), &Page { items, next: next.map(reply::cursor) }))
 }
 
 /// The users after `after` that match the filters. With a filter, a page reads a limited number of users: otherwise one
 /// request could read all users to find a few.
 fn list_by_id(
-    app: &App,
     permit: &Permit<ReadUsers>,
     filter: &Wanted,
     after: Option<UserId>,
     limit: usize,
     now: Timestamp,
+    show: &dyn Fn(&User) -> Result<UserView, Rejection>,
 ) -> Result<Page<UserView>, Rejection> {
     let (rows, account) = (permit.rows(), permit.account());
     let most = if filter.is_empty() { limit } else { LOOKED_AT };
@@ -150,7 +172,7 @@ fn list_by_id(
         }
         last = Some(user.id);
         if is_wanted {
-            items.push(UserView::new(app, rows, account, &user)?);
+            items.push(show(&user)?);
         }
     }
     Ok(Page { items, next: last.filter(|_| has_more).map(reply::cursor) })

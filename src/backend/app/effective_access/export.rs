@@ -14,7 +14,7 @@ use super::{AccessReader, GrantedBy, Holding, Path, Profile, Step};
 use crate::app::admit::reads::LongRead;
 use crate::app::backups::Outgoing;
 use crate::app::download::TextParts;
-use crate::app::user_list::Wanted;
+use crate::app::user_list::{AttributeColumns, Wanted};
 use crate::app::{App, Failure};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::audit::{Observation, Trail};
@@ -25,7 +25,7 @@ use crate::domain::{Noun, Origin, Rejection, Resource, Timestamp, UserId, end_da
 #[derive(Clone, Debug)]
 pub enum Report {
     /// The users of an audience who match the filter.
-    Users { audience: Audience, filter: Wanted },
+    Users { audience: Audience, filter: Box<Wanted>, columns: AttributeColumns },
     /// Everything that one user has.
     User(UserId),
 }
@@ -127,18 +127,30 @@ impl Report {
 
 impl AccessReader {
     fn write_report(&self, report: &Report, mut file: TextParts) -> io::Result<()> {
+        let titles = match report {
+            Report::Users { columns, .. } => columns.titles(),
+            Report::User(_) => Vec::new(),
+        };
         file.push(spreadsheet::BEGINNING)?;
-        file.push(&spreadsheet::line(COLUMNS))?;
+        file.push(&spreadsheet::line(COLUMNS.into_iter().chain(titles.iter().map(String::as_str))))?;
         file.flush()?;
 
         match report {
-            Report::Users { audience, filter } => self.write_users(audience, filter, &mut file)?,
+            Report::Users { audience, filter, columns } => {
+                self.write_users(audience, filter, columns, &mut file)?
+            }
             Report::User(id) => self.write_user_access(*id, &mut file)?,
         }
         file.flush()
     }
 
-    fn write_users(&self, audience: &Audience, filter: &Wanted, file: &mut TextParts) -> io::Result<()> {
+    fn write_users(
+        &self,
+        audience: &Audience,
+        filter: &Wanted,
+        columns: &AttributeColumns,
+        file: &mut TextParts,
+    ) -> io::Result<()> {
         let Some(roster) = self.open_roster(audience).map_err(io::Error::other)? else { return Ok(()) };
         let mut after = None;
         loop {
@@ -150,8 +162,10 @@ impl AccessReader {
             for user in &page.users {
                 let id = user.profile.user.id;
                 let end = self.read_end_date(id).map_err(io::Error::other)?;
-                let mut write =
-                    |path: &Path| file.push(&format_row(&user.profile, end, user.last_used, path, None));
+                let cells = columns.read_cells(self.rows(), self.account(), id).map_err(io::Error::other)?;
+                let mut write = |path: &Path| {
+                    file.push(&format_row(&user.profile, end, user.last_used, path, None, &cells))
+                };
                 if user.are_paths_cut {
                     let tracer = Tracer::new(self.rows(), self.account(), id).map_err(io::Error::other)?;
                     self.write_paths(&tracer, &PathGoal::Audience(audience.clone()), &mut write)?;
@@ -179,7 +193,7 @@ impl AccessReader {
             for holding in holdings {
                 let last_used = self.find_last_use(id, &holding.goal).map_err(io::Error::other)?;
                 let mut write = |path: &Path| {
-                    file.push(&format_row(&access.profile, end, last_used, path, Some(holding)))
+                    file.push(&format_row(&access.profile, end, last_used, path, Some(holding), &[]))
                 };
                 self.write_paths(&tracer, &holding.goal, &mut write)?;
             }
@@ -232,6 +246,7 @@ fn format_row(
     last_used: Option<Timestamp>,
     path: &Path,
     holding: Option<&Holding>,
+    attributes: &[String],
 ) -> String {
     let user = &profile.user;
     let item = path.steps.last().map(|step| &step.to);
@@ -258,7 +273,7 @@ fn format_row(
         path.steps.iter().map(format_grant).collect::<Vec<_>>().join(" | "),
         or_empty(last_used.map(format_day)),
     ];
-    spreadsheet::line(cells.iter().map(String::as_str))
+    spreadsheet::line(cells.iter().chain(attributes).map(String::as_str))
 }
 
 /// `Platform: Ben Novak [ben.novak], 2026-03-02T09:14:07.000Z`.
