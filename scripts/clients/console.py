@@ -148,7 +148,12 @@ def use_script(visitor: Visitor) -> None:
         # A picker narrows its list as you type.
         visitor.press("Assign role")
         visitor.fill(role="deploy")
-        expect(page.locator("#picks-role button:visible").count() == 1, "the picker does not narrow its list")
+        page.locator("#picks-role[data-text=deploy] [aria-selected]").wait_for()
+        expect(page.locator("#picks-role label").count() == 1, "the picker does not narrow its list")
+        # Enter chooses, and never submits.
+        page.keyboard.press("Enter")
+        page.keyboard.press("Enter")
+        expect(page.locator("#pick-role :checked").input_value() == "deployer", "Enter does not choose")
         page.keyboard.press("Escape")
         visitor.press("More actions")
         visitor.press("Delete permanently", "link")
@@ -268,7 +273,8 @@ def give_role(visitor: Visitor) -> None:
     """Assign a role to a user."""
     visitor.find("anna", "Anna Meyer")
     visitor.press("Assign role")
-    visitor.press(re.compile("^deployer"))
+    visitor.pick("role", "deployer")
+    visitor.press("Assign role")
     visitor.press("Assign role")
     visitor.is_told("The role deployer was assigned")
 
@@ -417,7 +423,7 @@ OF_ADMINISTRATORS: Tasks = {
     2: (3, invite),
     3: (2, send_link),
     # The last click confirms what the user gains.
-    6: (4, give_role),
+    6: (5, give_role),
     4: (2, disable),
     5: (3, delete),
     7: (3, create_role),

@@ -37,7 +37,7 @@ FAULTS = """() => {
     while (texts.nextNode()) {
         const text = texts.currentNode, node = text.parentElement, range = document.createRange();
         // Some is only read aloud, and some is scrolled out of sight.
-        const isHidden = !node.checkVisibility() || node.closest('.only-read, .boxes, .picks, option, pre, textarea');
+        const isHidden = !node.checkVisibility() || node.closest('.only-read, .picks, option, pre, textarea');
         if (isHidden || !text.data.trim()) continue;
         range.selectNodeContents(text);
         // A long name is cut off at the edge of its box.
@@ -214,6 +214,17 @@ class Visitor:
                 if not target.is_checked():
                     self.page.keyboard.press("ArrowDown")
         expect(target.is_checked(), f"{label} cannot be chosen {self.way.value}")
+
+    def pick(self, field: str, name: str) -> None:
+        """Takes an entry of a picker that chooses one. It is one click."""
+        self.clicks += 1
+        entry = self._place().locator(f"#picks-{field} label").filter(has_text=re.compile(f"^{re.escape(name)} "))
+        if self.way is Way.KEYBOARD:
+            self.fill(**{field: name})
+            entry.and_(self.page.locator("[aria-selected]")).wait_for()
+            self.page.keyboard.press("Enter")
+        else:
+            entry.click()
 
     def find(self, text: str, name: str) -> None:
         """Searches for a part of a name or an address, and opens the user."""

@@ -22,8 +22,8 @@ mod saml;
 mod secrets;
 mod shared_groups;
 mod tab;
+mod tested_user;
 mod tile;
-mod user_picker;
 mod users;
 
 use super::forms::{ask_first, by_api};

@@ -14,7 +14,7 @@ use warp::http::StatusCode;
 use super::frame::{Frame, Section, Undo};
 use super::members::{FieldInput, called, find_role};
 use super::page::{Page, page};
-use super::picker::{self, Pick, Texts, find_group};
+use super::picker::{self, Picker, PickerField, Source, find_group};
 use super::preview::{AccessPreview, ask_if_revoking};
 use super::signed_in::SIGN_IN_FIRST;
 use super::users::{Filters, with};
@@ -52,7 +52,7 @@ struct Question {
     /// The fields that the next page needs.
     hidden: Vec<(&'static str, String)>,
     /// The field for the role or the group, as long as that is unknown.
-    choice: Option<Choice>,
+    choice: Option<Picker>,
     /// The label of the button that makes the change.
     button: &'static str,
     warning: String,
@@ -65,16 +65,6 @@ struct Question {
     keepers: Option<KeepersPanel>,
     /// The equivalent API request.
     same: String,
-}
-
-struct Choice {
-    texts: &'static Texts,
-    picks: Vec<Pick>,
-    /// Whether `picks` has all that there are. Otherwise the name can be typed.
-    is_complete: bool,
-    /// The notice that the picks lack some groups or roles.
-    cut: Option<&'static str>,
-    input: FieldInput,
 }
 
 /// A change that the list of users offers.
@@ -262,6 +252,7 @@ async fn reopened(page: &Page<'_>) -> Answer {
 async fn preview(page: &Page<'_>) -> Answer {
     let permit = page.current_permit::<ReadUsers>()?;
     let (users, rest) = query::split_off(page.call.form_text()?, "user");
+    let rest = picker::keep_last(&rest);
     let (command, filters): (BulkCommand, Filters) =
         (form::parse(rest.as_bytes())?, form::parse(rest.as_bytes())?);
     let list = format!("/console/{}/users", page.account);
@@ -279,7 +270,7 @@ async fn preview(page: &Page<'_>) -> Answer {
     hidden.push(("do", command.what.clone()));
     let change = match command.change(page)? {
         Ok(change) => change,
-        Err(input) => return ask_which(page, &command, hidden, input),
+        Err(input) => return ask_which(page, &command, hidden, &input),
     };
     let _reading = page.begin_long_read()?;
     let (caller, previewed, now) = (page.caller.clone(), change.clone(), page.now());
@@ -356,18 +347,20 @@ fn ask_which(
     page: &Page<'_>,
     command: &BulkCommand,
     hidden: Vec<(&'static str, String)>,
-    input: FieldInput,
+    input: &FieldInput,
 ) -> Answer {
     let status = if input.error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    let (title, texts, picks) = if command.what.ends_with("-group") {
-        ("Choose a group", &picker::GROUP, picker::joinable_groups(page)?)
+    let (title, label, source) = if command.what.ends_with("-group") {
+        ("Choose a group", "Group", Source::JoinableGroups)
     } else if command.what == "add-role" {
-        ("Choose a role", &picker::ROLE, picker::assignable_roles(page)?)
+        ("Choose a role", "Role", Source::AssignableRoles)
     } else {
-        ("Choose a role", &picker::ROLE, picker::roles(page)?)
+        ("Choose a role", "Role", Source::Roles)
     };
-    let cut =
-        if command.what.ends_with("-group") { picker::groups_cut(page)? } else { picker::roles_cut(page)? };
+    let mut choice =
+        Picker::one(page, PickerField::new("with", label, source, ""), &input.text)?.with_focus();
+    choice.set_error(input.error.is_some().then(|| input.sentence()));
+
     let frame = Frame::new(page, Section::Users, title)?;
     let template = Question {
         same: api_request(&frame, &command.what, None),
@@ -375,7 +368,7 @@ fn ask_which(
         access: None,
         keepers: None,
         hidden,
-        choice: Some(Choice { texts, is_complete: cut.is_none() && !picks.is_empty(), cut, picks, input }),
+        choice: Some(choice),
         button: "Continue",
         warning: String::new(),
         first: Vec::new(),

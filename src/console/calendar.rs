@@ -72,15 +72,20 @@ impl Date {
         format!("{} {} UTC", self.iso(), self.part(11, 19))
     }
 
-    /// `2026-11-12 16:30 UTC+02:00`, in the zone that is this many minutes east of Greenwich.
-    pub(super) fn in_zone(at: Timestamp, east_minutes: i16) -> String {
+    /// `2026-11-12 16:30`, in the zone that is this many minutes east of Greenwich.
+    pub(super) fn local(at: Timestamp, east_minutes: i16) -> String {
         let local = Self::new(Timestamp(at.0.saturating_add_signed(i64::from(east_minutes) * 60_000)));
+        format!("{} {}", local.iso(), local.clock())
+    }
+
+    /// The same with the zone: `2026-11-12 16:30 UTC+02:00`.
+    pub(super) fn in_zone(at: Timestamp, east_minutes: i16) -> String {
         let sign = if east_minutes < 0 { '-' } else { '+' };
         let offset = match east_minutes.unsigned_abs() {
             0 => String::new(),
             minutes => format!("{sign}{:02}:{:02}", minutes / 60, minutes % 60),
         };
-        format!("{} {} UTC{offset}", local.iso(), local.clock())
+        format!("{} UTC{offset}", Self::local(at, east_minutes))
     }
 
     /// The heading of a day in a list: `Today, November 12`, `November 10`, or with the year if that is not the current one.

@@ -19,6 +19,7 @@ use super::frame::{Frame, Section};
 use super::groups::GroupLink;
 use super::members::{FieldInput, Somebody, find, quoted};
 use super::page::{Page, page};
+use super::picker::{self, Picker, PickerField};
 use crate::api::{Answer, Route};
 use crate::app::permit::Check;
 use crate::domain::authority::permission;
@@ -40,6 +41,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[template(path = "check.html", config = "pages/askama.toml")]
 struct CheckPage {
     frame: Frame,
+    picker: Picker,
     who: FieldInput,
     permission: FieldInput,
     resource: FieldInput,
@@ -102,6 +104,7 @@ struct CheckQuery {
 
 /// The maximum number of rows in an answer, and of permissions to choose from.
 const MOST: usize = 200;
+const WHO: PickerField = PickerField::new("who", "User or service account", picker::Source::Members, "");
 
 impl CheckResult {
     const fn is_allowed(&self) -> bool {
@@ -118,7 +121,7 @@ impl Source {
 
 async fn check(page: &Page<'_>) -> Answer {
     let permit = page.permit::<Check>()?;
-    let CheckQuery { who, permission, resource, after } = page.call.query()?;
+    let CheckQuery { who, permission, resource, after } = picker::read_query(page)?;
     let all = known_to(page)?;
     let resolved = who.as_deref().map(|who| find(page, who)).transpose()?.transpose();
     let resource = resource.filter(|text| !text.trim().is_empty());
@@ -137,6 +140,7 @@ async fn check(page: &Page<'_>) -> Answer {
     });
     let mut template = CheckPage {
         frame,
+        picker: Picker::in_query(page, WHO, who.as_deref().unwrap_or_default())?,
         who: input(who),
         permission: input(permission),
         resource: input(resource),
@@ -176,6 +180,7 @@ async fn check(page: &Page<'_>) -> Answer {
     if let Some(known) = template.permission.nearest.take() {
         template.resolved.push((known.clone(), ask(&template.who.text, &known)));
     }
+    template.picker.set_error(template.who.error.take());
     template.known = all.into_iter().take(MOST).collect();
     page.render(status, &template)
 }

@@ -8,8 +8,10 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 
 use super::numbers::grouped;
-use super::picker::{GROUPS_CUT, MAX_PICKS, Pick};
+use super::page::Page;
+use super::picker::{Picker, PickerField, Source};
 use crate::api::openid::named_languages;
+use crate::http::problem::Problem;
 pub(super) use values::{Rejected, Values, entries, field_error, words};
 
 /// One setting in a form.
@@ -58,7 +60,7 @@ pub(super) enum Input {
     /// Any of the options.
     Checks(Options),
     Roles,
-    /// Any groups, by ID or name. [`Controls::with_groups`] gives the choices.
+    /// Any groups, by ID or name. [`Controls::with_pickers`] gives the choices, also of roles.
     Groups,
     Language,
 }
@@ -66,8 +68,6 @@ pub(super) enum Input {
 /// A switch for a boolean.
 pub(super) const FLAG: Input = Input::Switch(ON, "");
 pub(super) const ON: &str = "true";
-/// With more roles, a text field replaces the checkboxes.
-const MAX_ROLE_BOXES: usize = 30;
 
 /// The body of a form's panel. It is a template of its own, so that it is compiled once.
 #[derive(Template)]
@@ -98,10 +98,7 @@ struct Control {
     default: Option<String>,
     /// The value and the label of each option, and whether it is selected.
     options: Vec<(String, String, bool)>,
-    /// Whether the options are all groups that exist. Otherwise, a name can be typed.
-    lists_all: bool,
-    /// The notice that the options lack some groups.
-    cut: Option<&'static str>,
+    picker: Option<Picker>,
 }
 
 impl Field {
@@ -153,13 +150,8 @@ impl Field {
 }
 
 impl Controls {
-    /// Shows the stored values, or the typed ones if the form was rejected. `roles` are the names to choose from.
-    pub(super) fn new(
-        fields: &[Field],
-        stored: &Values,
-        rejected: Option<&Rejected>,
-        roles: &[String],
-    ) -> Self {
+    /// Shows the stored values, or the typed ones if the form was rejected.
+    pub(super) fn new(fields: &[Field], stored: &Values, rejected: Option<&Rejected>) -> Self {
         let (mut groups, mut theirs) = (Vec::<Group>::new(), Vec::new());
         for field in fields {
             let typed = rejected.map(|rejected| &rejected.typed).filter(|typed| typed.has(field.name));
@@ -171,7 +163,7 @@ impl Controls {
             let error = rejected.and_then(|rejected| rejected.errors.get(field.name).cloned());
             // A hidden field would hide its error too.
             let only = if error.is_some() { "" } else { field.only };
-            let control = Control::new(*field, shown.text(field.name), error, roles);
+            let control = Control::new(*field, shown.text(field.name), error);
             let are_switches = matches!(field.input, Input::Switch(..));
             match groups.last_mut().filter(|last| (last.are_switches, last.only) == (are_switches, only)) {
                 Some(last) => last.controls.push(control),
@@ -194,25 +186,31 @@ impl Controls {
         self
     }
 
-    /// Offers these groups, the selected ones first. A selected group that is not among them is shown as it was given.
-    pub(super) fn with_groups(mut self, picks: &[Pick]) -> Self {
-        let controls = self.groups.iter_mut().flat_map(|group| &mut group.controls);
-        for control in controls.filter(|control| matches!(control.field.input, Input::Groups)) {
-            let selected: Vec<&str> = entries(&control.value).collect();
-            let known = picks.iter().map(|pick| (pick.value.as_str(), pick.name.as_str()));
-            let others = selected.iter().filter(|one| !picks.iter().any(|pick| pick.value == **one));
-            let option =
-                |(value, name): (&str, &str)| (value.to_owned(), name.to_owned(), selected.contains(&value));
-            control.options = known.chain(others.map(|one| (*one, *one))).map(option).collect();
-            control.options.sort_by_key(|(_, _, is_selected)| !is_selected);
-            control.lists_all = (1..MAX_PICKS).contains(&picks.len());
-            control.cut = (picks.len() >= MAX_PICKS).then_some(GROUPS_CUT);
+    /// Gives the fields for groups and for `roles` their pickers. It follows [`Self::disabled_unless`].
+    pub(super) fn with_pickers(mut self, page: &Page<'_>, roles: Source) -> Result<Self, Problem> {
+        for control in self.groups.iter_mut().flat_map(|group| &mut group.controls) {
+            let Field { name, label, input, hint, .. } = control.field;
+            let field = |source| PickerField::new(name, label, source, hint);
+            let mut picker = if matches!(input, Input::Groups) {
+                Picker::many(page, field(Source::Groups), entries(&control.value))?
+            } else if matches!(input, Input::Roles) {
+                Picker::many(page, field(roles), words(&control.value))?
+            } else {
+                continue;
+            };
+            picker.set_error(control.error.clone());
+            control.picker = Some(picker.disabled_if(self.is_disabled));
         }
 
         for text in self.theirs.iter_mut().flat_map(|(_, saved, own)| [saved, own]) {
-            *text = picks.iter().fold(text.clone(), |text, pick| text.replace(&pick.value, &pick.name));
+            let values = text.clone();
+            for value in values.split(", ") {
+                if let Some(pick) = Source::Groups.find(page, value)? {
+                    *text = text.replace(&pick.value, &pick.name);
+                }
+            }
         }
-        self
+        Ok(self)
     }
 
     /// For a user who may only read.
@@ -227,15 +225,10 @@ impl Controls {
 }
 
 impl Control {
-    fn new(field: Field, text: &str, error: Option<String>, roles: &[String]) -> Self {
+    fn new(field: Field, text: &str, error: Option<String>) -> Self {
         let all: Vec<(&str, &str)> = match field.input {
             Input::Choice(options) | Input::Checks(options) => options.to_vec(),
             Input::Language => named_languages().collect(),
-            Input::Roles if (1..=MAX_ROLE_BOXES).contains(&roles.len()) => {
-                // A deleted role that is still stored must stay visible.
-                let deleted = words(text).filter(|word| !roles.iter().any(|role| role == word));
-                roles.iter().map(String::as_str).chain(deleted).map(|role| (role, role)).collect()
-            }
             Input::Text(_)
             | Input::Code(_)
             | Input::Lines(_)
@@ -255,9 +248,7 @@ impl Control {
             (value.to_owned(), label.to_owned(), words(text).any(|word| word == value))
         };
         let options = all.into_iter().map(option).collect();
-        let is_role_list = matches!(field.input, Input::Roles);
-        let value = if is_role_list { words(text).collect::<Vec<_>>().join(", ") } else { text.to_owned() };
-        Self { field, value, error, default: None, options, lists_all: false, cut: None }
+        Self { field, value: text.to_owned(), error, default: None, options, picker: None }
     }
 
     fn has_boxes(&self) -> bool {

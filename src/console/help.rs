@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn every_page_has_a_topic() {
-        let general = ["enter", "help", "search", "signed-in"];
+        let general = ["enter", "help", "lookup", "search", "signed-in"];
         for route in crate::routes().iter().filter(|route| route.method == "GET") {
             if let Some(path) = route.pattern.strip_prefix("/console/{account}/") {
                 assert!(general.contains(&path) || find_topic(route.name, "").is_some(), "{}", route.name);

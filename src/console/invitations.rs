@@ -147,7 +147,7 @@ impl Invitations {
         let last = found.last().filter(|_| has_more).map(|last| last.id.to_string());
 
         let groups = GroupFields::new(page, text)?;
-        let list = Invited::list(page, view, &found, &groups.offered)?;
+        let list = Invited::list(page, view, &found)?;
         let profile = ProfileFields {
             name: query::split_off(text, "name").0.into_iter().next().unwrap_or_default(),
             attributes: AttributeRows::typed(text),
@@ -162,7 +162,7 @@ impl Invitations {
             emails: query::split_off(text, "emails").0.join("\n"),
             error: None,
             note: None,
-            roles: RoleFields::new(page, rows, text)?,
+            roles: RoleFields::new(page, text)?,
             groups,
             language: LanguageField::new(text),
             profile: (level::of(rows)? >= level::INVITATION_PROFILES).then_some(profile),
@@ -217,7 +217,7 @@ async fn send(page: &Page<'_>) -> Answer {
     };
     let profile = template.resolve_profile(page, &emails, &request)?;
     let end = template.errors.check(end_field::FIELD, EndField::read(page, &END)?.parse(page));
-    let is_valid = template.error.is_none() && template.roles.is_valid() && template.groups.error.is_none();
+    let is_valid = template.error.is_none() && template.roles.is_valid() && template.groups.picker.is_valid();
     let Some((profile, end)) = profile.zip(end).filter(|_| is_valid) else {
         return page.invalid(&template);
     };

@@ -101,6 +101,7 @@ pub fn routes() -> Vec<Route> {
         bulk::routes(),
         invitations::routes(),
         search::routes(),
+        picker::routes(),
         help::routes(),
         user::routes(),
         offboarding::routes(),

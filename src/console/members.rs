@@ -8,8 +8,7 @@ use serde::Deserialize;
 use super::end_field::{self, EndField};
 use super::numbers::grouped;
 use super::page::Page;
-use super::picker::{self, Pick, Picker, Texts};
-use super::search::users_named;
+use super::picker::{DialogTexts, PickerDialog, PickerField, Source};
 use super::time::Moment;
 use super::users::with;
 use crate::api::permissions::nearest;
@@ -18,7 +17,6 @@ use crate::api::signed::role_and_group;
 use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::role::{self, Role};
-use crate::domain::search::Search;
 use crate::domain::service::{self, ServiceAccount};
 use crate::domain::user::{self, User, UserStatus};
 use crate::domain::{AccountId, GroupId, Principal, RoleName, Stored, end_date};
@@ -64,7 +62,7 @@ pub(super) struct Members {
     pub(super) previous: Option<String>,
     pub(super) next: Option<String>,
     /// `None` if the user may not change the members.
-    pub(super) picker: Option<Picker>,
+    pub(super) picker: Option<PickerDialog>,
     /// The end dates in `list`, by the key of the member.
     pub(super) ends: BTreeMap<String, Moment>,
 }
@@ -76,8 +74,6 @@ pub(super) struct Cursor {
     after: Option<String>,
     /// The page within the batch; starts at 1.
     page: Option<usize>,
-    /// The text that was typed into the picker.
-    find: Option<String>,
 }
 
 /// A form with a member.
@@ -87,9 +83,8 @@ pub(super) struct MemberInput {
     pub(super) who: String,
 }
 
-const MEMBER: Texts = Texts {
-    field: "members",
-    label: "User or service account",
+const MEMBER: DialogTexts = DialogTexts {
+    field: PickerField::new("members", "User or service account", Source::Members, ""),
     action: "Add member",
     hint: "Search by name or email address.",
 };
@@ -97,8 +92,6 @@ const MEMBER: Texts = Texts {
 const PAGE: usize = 50;
 /// Members are stored by ID, so they are sorted by name in batches of this size. Read one more to know if another follows.
 pub(super) const BATCH: usize = 2_000;
-/// The maximum number of service accounts in the picker.
-const MAX_SERVICES: usize = 10;
 /// The maximum number of names that are searched for a similar one.
 const MAX_NAMES: usize = 5_000;
 /// The length of the longest permission.
@@ -199,20 +192,13 @@ impl Members {
         mut found: Vec<Principal>,
         input: Option<FieldInput>,
     ) -> Result<Self, Problem> {
-        let Cursor { after, page: number, find } = page.call.query()?;
+        let Cursor { after, page: number } = page.call.query()?;
         let picker = match input {
             Some(input) => {
-                let picks = candidates(page, find.as_deref().unwrap_or(&input.text), &found).await?;
-                let search = Some(format!("{of}?find="));
-                Some(Picker {
-                    to: format!("{of}/add"),
-                    texts: &MEMBER,
-                    input,
-                    picks,
-                    search,
-                    cut: None,
-                    end: None,
-                })
+                let taken: Vec<String> = found.iter().map(ToString::to_string).collect();
+                let dialog =
+                    PickerDialog::new(page, &MEMBER, (of.as_str(), format!("{of}/add")), input, &taken)?;
+                Some(dialog.with_people(page, &taken).await?)
             }
             None => None,
         };
@@ -255,7 +241,7 @@ impl Members {
             self.ends.extend(end.map(|time| (member.to_string(), end_field::show(page, time))));
         }
 
-        self.picker = self.picker.map(|picker| Picker { end: field, ..picker });
+        self.picker = self.picker.map(|picker| PickerDialog { end: field, ..picker });
         Ok(self)
     }
 
@@ -266,26 +252,6 @@ impl Members {
     pub(super) fn may_set_ends(&self) -> bool {
         self.picker.as_ref().is_some_and(|picker| picker.end.is_some())
     }
-}
-
-/// The first users and service accounts that match a text and are not among `members`, as far as the user may see them.
-async fn candidates(page: &Page<'_>, text: &str, members: &[Principal]) -> Result<Vec<Pick>, Problem> {
-    let (names, mut found) = (Names::new(page)?, Vec::new());
-    if names.users {
-        let (users, _) = users_named(page, &page.current_permit()?, text).await?;
-        found.extend(users.iter().map(|row| Principal::User(row.value.id)));
-    }
-    if names.services {
-        let (search, all) = (Search::new(text), service::list(page.view, page.account, None, MAX_NAMES)?);
-        let matching = all.iter().filter(|row| search.matches(row.value.name.as_str()));
-        found.extend(matching.take(MAX_SERVICES).map(|row| Principal::Service(row.value.id)));
-    }
-    let mut picks = Vec::new();
-    for principal in found.iter().filter(|principal| !members.contains(principal)) {
-        let Somebody { key, name, about, .. } = names.of(principal)?;
-        picks.push(Pick { value: key, name, about });
-    }
-    Ok(picks)
 }
 
 impl Cursor {
@@ -371,27 +337,8 @@ pub(super) fn find_role(
     Ok(Err(FieldInput::unknown(text, error, nearest)))
 }
 
-/// The names of the first roles, to choose from; empty if the user may not see them.
-pub(super) fn some_roles(page: &Page<'_>, view: &View) -> Result<Vec<String>, Problem> {
-    if !page.holds(permission::READ_ROLES)? {
-        return Ok(Vec::new());
-    }
-    let roles = role::list(view, page.account, None, picker::MAX_PICKS)?;
-    Ok(roles.into_iter().map(|row| String::from(row.value.name)).collect())
-}
-
-/// The same, but only the roles that the user may give to others.
-pub(super) fn assignable_roles(page: &Page<'_>, view: &View) -> Result<Vec<String>, Problem> {
-    Ok(picker::assignable_matching(page, view, "")?.into_iter().map(|pick| pick.value).collect())
-}
-
-/// The same, but empty if that list is cut: a control then has a field for names instead of checkboxes.
-pub(super) fn all_assignable_roles(page: &Page<'_>, view: &View) -> Result<Vec<String>, Problem> {
-    if picker::roles_cut(page)?.is_some() { Ok(Vec::new()) } else { assignable_roles(page, view) }
-}
-
 /// Reads [`Somebody::key`].
-fn by_key(text: &str) -> Option<Principal> {
+pub(super) fn by_key(text: &str) -> Option<Principal> {
     match text.split_once('/')? {
         ("user", id) => id.parse().ok().map(Principal::User),
         ("service-account", id) => id.parse().ok().map(Principal::Service),

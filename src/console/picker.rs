@@ -1,247 +1,216 @@
-//! Pickers: dialogs in which a role, a group or a member is chosen from a list, or typed by its name.
+//! The field in which every form chooses users, groups or roles.
+//!
+//! A picker has three parts: what is chosen, a text field, and the first matches. All three are native controls that send the
+//! field's name, so an exact name can always be typed. `console.js` makes a combobox of them.
 
-use conclave_cluster::state::View;
-use serde::Deserialize;
+mod dialog;
+mod lookup;
+mod source;
+mod submitted;
 
-use super::end_field::EndField;
+use askama::Template;
+use askama::filters::HtmlSafe;
+
+use super::forms::Errors;
 use super::members::{FieldInput, quoted};
 use super::page::Page;
-use crate::app::permit::{ReadGroups, ReadRoles};
+use crate::domain::GroupId;
 use crate::domain::authority::permission;
 use crate::domain::group::{self, Group};
-use crate::domain::role::{self, Role};
-use crate::domain::search::Search;
-use crate::domain::{GroupId, Rejection, Stored, directory};
 use crate::http::problem::Problem;
-use crate::http::query::all_pairs;
+pub(super) use dialog::{DialogTexts, PickerDialog};
+pub(super) use lookup::routes;
+use source::Matches;
+pub(super) use source::{Pick, Source};
+pub(super) use submitted::{chosen, keep_last, read_form, read_lines, read_query};
 
-/// A form with one field. After an error, the page shows it in place, because only a script could open the dialog.
+#[derive(Clone, Template)]
+#[template(path = "picker_field.html", config = "pages/askama.toml")]
 pub(super) struct Picker {
-    /// The URL of the form.
-    pub(super) to: String,
-    pub(super) texts: &'static Texts,
-    pub(super) input: FieldInput,
-    pub(super) picks: Vec<Pick>,
-    /// For lists that are too long to send: the URL that has the picks for a typed text, which is appended.
-    pub(super) search: Option<String>,
-    /// The notice that the list lacks some groups or roles.
-    pub(super) cut: Option<&'static str>,
-    /// The end date of a new membership. The picks then belong to the form of the fields.
-    pub(super) end: Option<EndField>,
+    field: PickerField,
+    id: String,
+    name: String,
+    mode: Mode,
+    chosen: Vec<Pick>,
+    /// What was typed, if it is none of `chosen`.
+    text: String,
+    matches: Matches,
+    /// The URL of the page that searches the source. `None` if the user may list none of it.
+    lookup: Option<String>,
+    /// Where the script searches instead, because that page knows what is taken.
+    own_search: Option<String>,
+    error: Option<String>,
+    has_focus: bool,
+    is_disabled: bool,
 }
 
-/// The query with which a picker of groups or roles asks its page for other picks.
-#[derive(Deserialize)]
-struct Typed {
-    pick: Option<String>,
+impl HtmlSafe for Picker {}
+
+#[derive(Clone, Copy)]
+pub(super) struct PickerField {
+    name: &'static str,
+    label: &'static str,
+    source: Source,
+    hint: &'static str,
 }
 
-/// The name of a picker's field, and its labels.
-pub(super) struct Texts {
-    pub(super) field: &'static str,
-    pub(super) label: &'static str,
-    /// The title of the dialog, and the label of its button.
-    pub(super) action: &'static str,
-    pub(super) hint: &'static str,
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    One,
+    Many,
+    /// One, in a GET form. A query cannot repeat a name, so the parts have suffixes.
+    Query,
+    /// One, in each row of a list. It has no visible label, and the page has no matches for it.
+    Row,
 }
 
-/// An entry of a picker's list.
-pub(super) struct Pick {
-    pub(super) value: String,
-    pub(super) name: String,
-    pub(super) about: String,
-}
+pub(super) const ROLE: PickerField = PickerField::new("role", "Role", Source::AssignableRoles, "");
+pub(super) const GROUP: PickerField = PickerField::new("group", "Group", Source::JoinableGroups, "");
+pub(super) const ROLES: PickerField = PickerField::new("roles", "Roles", Source::AssignableRoles, "");
 
-pub(super) const ROLE: Texts = Texts {
-    field: "role",
-    label: "Role",
-    action: "Assign role",
-    hint: "Choose a role or type its name. Its permissions apply at once.",
-};
-pub(super) const GROUP: Texts = Texts {
-    field: "group",
-    label: "Group",
-    action: "Add to group",
-    hint: "Choose a group or type its name.",
-};
-
-/// The maximum number of roles or groups in a list. Others can be typed.
-pub(super) const MAX_PICKS: usize = 200;
-/// The number of roles or groups that a page searches for a typed text.
-const SEARCHED: usize = 5_000;
-
-pub(super) const GROUPS_CUT: &str = "Only the first 200 groups by name are listed.";
-const ROLES_CUT: &str = "Only the first 200 roles by name are listed.";
-
-/// The notice for a list of groups, if the user may see more than it has. The length of the list does not tell, because most
-/// lists leave out groups that cannot be chosen.
-pub(super) fn groups_cut(page: &Page<'_>) -> Result<Option<&'static str>, Problem> {
-    let Ok(listing) = page.caller.authorize_listing::<ReadGroups>(page.view, page.view) else {
-        return Ok(None);
-    };
-    Ok((listing.groups(None, MAX_PICKS + 1)?.len() > MAX_PICKS).then_some(GROUPS_CUT))
-}
-
-/// The same for roles.
-pub(super) fn roles_cut(page: &Page<'_>) -> Result<Option<&'static str>, Problem> {
-    let Ok(listing) = page.caller.authorize_listing::<ReadRoles>(page.view, page.view) else {
-        return Ok(None);
-    };
-    Ok((listing.roles(None, MAX_PICKS + 1)?.len() > MAX_PICKS).then_some(ROLES_CUT))
-}
-
-/// The text for which a picker asks for picks; empty if it does not.
-pub(super) fn typed_text(page: &Page<'_>) -> Result<String, Problem> {
-    Ok(page.call.query::<Typed>()?.pick.unwrap_or_default())
-}
-
-/// What was chosen in a picker whose field has one of these names. A pick follows the text that was typed to find it.
-pub(super) fn chosen(page: &Page<'_>, names: &[&str]) -> Result<String, Problem> {
-    let mut pairs = all_pairs(page.call.form_text()?).into_iter();
-    Ok(pairs.rfind(|(name, _)| names.contains(&name.as_str())).map(|(_, text)| text).unwrap_or_default())
-}
-
-/// The first rows whose names match a text. `read` gets the number of rows to read.
-fn read_matching<T>(
-    text: &str,
-    read: impl Fn(usize) -> Result<Vec<Stored<T>>, Rejection>,
-    name_of: impl Fn(&T) -> &str,
-) -> Result<Vec<Stored<T>>, Rejection> {
-    let search = Search::new(text);
-    let rows = read(if text.is_empty() { MAX_PICKS } else { SEARCHED })?;
-    Ok(rows.into_iter().filter(|row| search.matches(name_of(&row.value))).take(MAX_PICKS).collect())
-}
-
-/// The first roles; none if the user may not see them.
-pub(super) fn roles(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
-    if !page.holds(permission::READ_ROLES)? {
-        return Ok(Vec::new());
-    }
-    Ok(role::list(page.view, page.account, None, MAX_PICKS)?.into_iter().map(role_pick).collect())
-}
-
-/// Those of the first roles that the user may see and give to others.
-pub(super) fn assignable_roles(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
-    assignable_matching(page, page.view, "")
-}
-
-/// The same for the roles that match a text, in the rows of any revision.
-pub(super) fn assignable_matching(page: &Page<'_>, view: &View, text: &str) -> Result<Vec<Pick>, Problem> {
-    let Ok(listing) = page.caller.authorize_listing::<ReadRoles>(page.view, view) else {
-        return Ok(Vec::new());
-    };
-    let found = read_matching::<Role>(text, |limit| listing.roles(None, limit), |role| role.name.as_str())?;
-    let assignable = page.caller.assignable(view, &found)?;
-    Ok(found.into_iter().filter(|row| assignable.contains(&row.value.name)).map(role_pick).collect())
-}
-
-fn role_pick(row: Stored<Role>) -> Pick {
-    Pick {
-        value: row.value.name.to_string(),
-        name: row.value.name.to_string(),
-        about: row.value.description.map(String::from).unwrap_or_default(),
+impl PickerField {
+    pub(super) const fn new(
+        name: &'static str,
+        label: &'static str,
+        source: Source,
+        hint: &'static str,
+    ) -> Self {
+        Self { name, label, source, hint }
     }
 }
 
-/// The first groups by name; none if the user may not see them.
-pub(super) fn groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
-    if !page.holds(permission::READ_GROUPS)? {
-        return Ok(Vec::new());
-    }
-    listed_groups(page)
-}
-
-/// The same, but a manager gets the groups that they manage.
-pub(super) fn listed_groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
-    listed_matching(page, "")
-}
-
-/// The same for the groups that match a text.
-pub(super) fn listed_matching(page: &Page<'_>, text: &str) -> Result<Vec<Pick>, Problem> {
-    let Ok(listing) = page.caller.authorize_listing::<ReadGroups>(page.view, page.view) else {
-        return Ok(Vec::new());
-    };
-    let found =
-        read_matching::<Group>(text, |limit| listing.groups_by_name(limit), |group| group.name.as_str())?;
-    Ok(found.into_iter().map(group_pick).collect())
-}
-
-pub(super) fn group_pick(row: Stored<Group>) -> Pick {
-    Pick {
-        value: row.value.id.to_string(),
-        name: row.value.name.to_string(),
-        about: row.value.description.map(String::from).unwrap_or_default(),
-    }
-}
-
-/// The first groups, without those whose members a directory sets.
-pub(super) fn joinable_groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
-    joinable_matching(page, "")
-}
-
-/// The same for the groups that match a text.
-pub(super) fn joinable_matching(page: &Page<'_>, text: &str) -> Result<Vec<Pick>, Problem> {
-    if !page.holds(permission::READ_GROUPS)? {
-        return Ok(Vec::new());
+impl Picker {
+    fn blank(page: &Page<'_>, field: PickerField, mode: Mode) -> Result<Self, Problem> {
+        Ok(Self {
+            field,
+            id: field.name.to_owned(),
+            name: field.name.to_owned(),
+            mode,
+            chosen: Vec::new(),
+            text: String::new(),
+            matches: Matches::default(),
+            lookup: field.source.is_visible(page)?.then(|| lookup::url_of(page, field.source)),
+            own_search: None,
+            error: None,
+            has_focus: false,
+            is_disabled: false,
+        })
     }
 
-    let mut joinable = Vec::new();
-    for pick in listed_matching(page, text)? {
-        if let Ok(id) = pick.value.parse()
-            && directory::groups::manager_of(page.view, page.account, id)?.is_none()
-        {
-            joinable.push(pick);
+    fn with_value(mut self, page: &Page<'_>, value: &str) -> Result<Self, Problem> {
+        match self.field.source.find(page, value)? {
+            Some(pick) => self.chosen.push(Pick { value: value.to_owned(), ..pick }),
+            None => value.clone_into(&mut self.text),
         }
-    }
-    Ok(joinable)
-}
-
-/// The first groups and the first roles whose names match a text, as far as the user may see them.
-pub(super) async fn search_groups_and_roles(
-    page: &Page<'_>,
-    text: &str,
-) -> Result<(Vec<Pick>, Vec<Pick>), Problem> {
-    let reads_groups = page.holds(permission::READ_GROUPS)?;
-    let reads_roles = page.holds(permission::READ_ROLES)?;
-    let (rows, account, search) = (page.view.clone(), page.account, Search::new(text));
-
-    let searching = page.app.scans.run(account, move || -> Result<_, Rejection> {
-        let (mut groups, mut roles) = (Vec::new(), Vec::new());
-        if reads_groups {
-            groups = first_matches::<Stored<Group>>(
-                |last| {
-                    group::list_by_name(&rows, account, last.map(|row| row.value.name.as_str()), MAX_PICKS)
-                },
-                |row| search.matches(row.value.name.as_str()),
-            )?;
-        }
-        if reads_roles {
-            roles = first_matches::<Stored<Role>>(
-                |last| role::list(&rows, account, last.map(|row| &row.value.name), MAX_PICKS),
-                |row| search.matches(row.value.name.as_str()),
-            )?;
-        }
-        let groups: Vec<Pick> = groups.into_iter().map(group_pick).collect();
-        Ok((groups, roles.into_iter().map(role_pick).collect::<Vec<_>>()))
-    });
-    Ok(searching.await??)
-}
-
-/// Reads a list page by page until it has [`MAX_PICKS`] matches.
-fn first_matches<T: Clone>(
-    read_after: impl Fn(Option<&T>) -> Result<Vec<T>, Rejection>,
-    is_match: impl Fn(&T) -> bool,
-) -> Result<Vec<T>, Rejection> {
-    let (mut found, mut last) = (Vec::new(), None);
-    while found.len() < MAX_PICKS {
-        let rows = read_after(last.as_ref())?;
-        let Some(end) = rows.last() else { break };
-        last = Some(end.clone());
-        found.extend(rows.into_iter().filter(&is_match));
+        Ok(self)
     }
 
-    found.truncate(MAX_PICKS);
-    Ok(found)
+    /// Chooses at most one. `value` is what is stored or was submitted. Read its form with [`read_form`].
+    pub(super) fn one(page: &Page<'_>, field: PickerField, value: &str) -> Result<Self, Problem> {
+        let picker = Self::blank(page, field, Mode::One)?.with_value(page, value)?;
+        let matches = field.source.search(page, &picker.text, &[])?;
+        Ok(Self { matches, ..picker })
+    }
+
+    /// The same in a GET form, which [`read_query`] reads.
+    pub(super) fn in_query(page: &Page<'_>, field: PickerField, value: &str) -> Result<Self, Problem> {
+        Ok(Self { mode: Mode::Query, ..Self::one(page, field, value)? })
+    }
+
+    /// One picker for each value of a list whose rows `forms::rows` reads.
+    pub(super) fn in_rows(
+        page: &Page<'_>,
+        list: &str,
+        field: PickerField,
+        values: &[&str],
+    ) -> Result<Vec<Self>, Problem> {
+        let blank = Self::blank(page, field, Mode::Row)?;
+        let in_row = |(index, value): (usize, &&str)| {
+            let name = format!("{list}.{}.{}", index + 1, field.name);
+            Self { id: name.clone(), name, ..blank.clone() }.with_value(page, value)
+        };
+        values.iter().enumerate().map(in_row).collect()
+    }
+
+    /// Chooses any number. Each of `values` stays chosen, even if it is unknown or hidden: saving must not drop it.
+    pub(super) fn many<'v>(
+        page: &Page<'_>,
+        field: PickerField,
+        values: impl Iterator<Item = &'v str>,
+    ) -> Result<Self, Problem> {
+        let mut picker = Self::blank(page, field, Mode::Many)?;
+        let mut taken = Vec::new();
+        let mut unknown = "";
+        for value in values {
+            let pick = field.source.find(page, value)?.unwrap_or_else(|| {
+                unknown = value;
+                Pick::unknown(value)
+            });
+            if !taken.contains(&pick.value) {
+                taken.push(pick.value.clone());
+                picker.chosen.push(Pick { value: value.to_owned(), ..pick });
+            }
+        }
+
+        // Without the script, a part of a name is searched by submitting it.
+        picker.matches = field.source.search(page, unknown, &taken)?;
+        if picker.matches.picks.is_empty() && !unknown.is_empty() {
+            picker.matches = field.source.search(page, "", &taken)?;
+        }
+        Ok(picker)
+    }
+
+    /// Adds the users and service accounts that match a typed text.
+    pub(super) async fn with_people(mut self, page: &Page<'_>) -> Result<Self, Problem> {
+        if !self.text.is_empty() {
+            self.field.source.add_people(page, &mut self.matches, &[]).await?;
+        }
+        Ok(self)
+    }
+
+    /// For a form that opens above a page with a field of the same name.
+    pub(super) fn with_id(self, id: &str) -> Self {
+        Self { id: id.to_owned(), ..self }
+    }
+
+    pub(super) fn with_focus(self) -> Self {
+        Self { has_focus: true, ..self }
+    }
+
+    pub(super) fn disabled_if(self, is_disabled: bool) -> Self {
+        Self { is_disabled, ..self }
+    }
+
+    pub(super) fn with_errors(&self, errors: &Errors) -> Self {
+        Self { error: errors.at(&self.name).map(str::to_owned), ..self.clone() }
+    }
+
+    pub(super) fn set_error(&mut self, error: Option<String>) {
+        self.error = error;
+    }
+
+    pub(super) const fn is_valid(&self) -> bool {
+        self.error.is_none()
+    }
+
+    /// Whether it has a list to choose from, or something chosen.
+    pub(super) fn is_useful(&self) -> bool {
+        self.lookup.is_some() || !self.chosen.is_empty()
+    }
+
+    pub(super) fn values(&self) -> Vec<String> {
+        self.chosen.iter().map(|pick| pick.value.clone()).collect()
+    }
+
+    /// What is chosen, and then the matches.
+    pub(super) fn entries(&self) -> Vec<Pick> {
+        self.chosen.iter().chain(&self.matches.picks).cloned().collect()
+    }
+
+    fn search_url(&self) -> Option<&str> {
+        let lookup = self.lookup.as_deref().filter(|_| !self.is_disabled)?;
+        Some(self.own_search.as_deref().unwrap_or(lookup))
+    }
 }
 
 /// The group that a text names, by its name or its ID. A name may look like the ID of another group.
@@ -257,24 +226,8 @@ pub(super) fn find_group(page: &Page<'_>, text: &str) -> Result<Result<Group, Fi
             format!("{} matches two groups. Rename one of them.", quoted(text))
         }
         (Some(found), _) | (None, Some(found)) => return Ok(Ok(found.value)),
+        (None, None) if text.is_empty() => "Choose a group.".to_owned(),
         (None, None) => format!("There is no group {}.", quoted(text)),
     };
     Ok(Err(FieldInput { text: text.to_owned(), error: Some(error), nearest: None }))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_notices_state_the_limit() {
-        assert!([GROUPS_CUT, ROLES_CUT].iter().all(|text| text.contains(&format!(" {MAX_PICKS} "))));
-    }
-
-    #[test]
-    fn the_limit_applies_to_matches() {
-        let read_after = |last: Option<&usize>| Ok((last.map_or(0, |n| n + 1)..1_000).take(150).collect());
-        assert_eq!(first_matches(read_after, |n| *n == 999).unwrap(), [999]);
-        assert_eq!(first_matches(read_after, |_| true).unwrap(), (0..MAX_PICKS).collect::<Vec<_>>());
-    }
 }

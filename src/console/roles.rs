@@ -15,6 +15,7 @@ use super::listed::{ListQuery, Listed, MAX_ROWS};
 use super::members::{BATCH, Cursor, FieldInput, MemberInput, Members, Names, find, find_role, quoted};
 use super::numbers::grouped;
 use super::page::{Page, page};
+use super::picker;
 use super::preview::{AccessPreview, Question};
 use super::undo::{Irreversible, Reversible};
 use crate::api::{Answer, Route};
@@ -227,7 +228,7 @@ fn page_of(page: &Page<'_>, role: &RoleName) -> String {
 }
 
 async fn add(page: &Page<'_>, name: &str) -> Answer {
-    let MemberInput { who } = page.form()?;
+    let MemberInput { who } = picker::read_form(page)?;
     match find(page, &who)? {
         Ok(member) => change_member(page, name, member, true).await,
         Err(input) => show_role(page, name, Some(input)).await,

@@ -14,6 +14,7 @@ use super::groups::groups_of;
 use super::listed::{ListQuery, Listed, MAX_ROWS};
 use super::members::{FieldInput, find_role, page_of, quoted};
 use super::page::{Page, page};
+use super::picker;
 use super::preview::Question;
 use super::roles::held::HeldRoles;
 use super::time::Moment;
@@ -271,7 +272,7 @@ async fn end_sessions(page: &Page<'_>) -> Answer {
 async fn change_role(page: &Page<'_>, is_added: bool) -> Answer {
     let permit = page.current_permit::<ReadServices>()?;
     let service = existing(&permit, page.call)?;
-    let OneRole { role } = page.form()?;
+    let OneRole { role } = picker::read_form(page)?;
     let role = match find_role(permit.rows(), permit.account(), &role)? {
         Ok(found) => found.value.name,
         Err(input) => return show_service(page, Some(input)).await,

@@ -13,9 +13,10 @@ use super::branding;
 use super::controls::{Controls, Rejected, field_error};
 use super::forms::{Change, undo_of};
 use super::frame::{Frame, Section, Undo};
-use super::members::{all_assignable_roles, quoted, some_roles};
+use super::members::quoted;
 use super::numbers::grouped;
 use super::page::{Page, Saved, page};
+use super::picker::Source;
 use super::time::Moment;
 use super::undo::{offered, seen};
 use crate::api::{Answer, Route};
@@ -111,20 +112,19 @@ fn show(page: &Page<'_>, rows: &View, tab: &str, rejected: Option<(Part, &Reject
     let has_openid = may_write || page.holds(permission::READ_CLIENTS)?;
     let tabs = || TABS.into_iter().filter(|(name, _)| *name != OPENID || has_openid);
     let tab = tabs().find(|(name, _)| *name == tab).map_or(MFA, |(name, _)| name);
-    let roles = if tab == Part::Registration.tab() {
-        all_assignable_roles(page, rows)?
-    } else {
-        some_roles(page, rows)?
-    };
-    let panel = |part: Part| -> Result<Panel, Rejection> {
+    let roles = if tab == Part::Registration.tab() { Source::AssignableRoles } else { Source::Roles };
+    let panel = |part: Part| -> Result<Panel, Problem> {
         let rejected = rejected.filter(|(of, _)| *of == part).map(|(_, rejected)| rejected);
-        let controls = Controls::new(&part.fields(), &part.values(&known), rejected, &roles);
+        let controls = Controls::new(&part.fields(), &part.values(&known), rejected);
         Ok(Panel {
             name: part.name(),
             title: part.title(),
             about: if part == Part::Retention { kept(rows, account)? } else { String::new() },
             revision: part.resource().revision(rows, account)?,
-            controls: controls.with_defaults(&part.values(&Known::default())).disabled_unless(may_write),
+            controls: controls
+                .with_defaults(&part.values(&Known::default()))
+                .disabled_unless(may_write)
+                .with_pickers(page, roles)?,
         })
     };
     let template = SettingsPage {

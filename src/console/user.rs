@@ -32,6 +32,7 @@ use super::frame::{Frame, Section};
 use super::members::{FieldInput, called, email_or_login};
 use super::offboarding::{self, OffboardingPanel};
 use super::page::{Page, page};
+use super::picker::Picker;
 use super::roles::held::HeldRoles;
 use super::time::Moment;
 use super::users::Status;
@@ -134,7 +135,7 @@ struct UserPage {
     access: Access,
     roles: HeldRoles,
     /// The field for another user whose roles are copied.
-    copying: FieldInput,
+    copying: Picker,
     groups: Option<Groups>,
     powers: Powers,
     attributes: AttributeList,
@@ -347,7 +348,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         app_passwords: AppPasswordRow::list(&about)?,
         access,
         roles: HeldRoles::new(page, about.principal(), &about.path, InvalidInput::at("role", &mut invalid))?,
-        copying: InvalidInput::at("colleague", &mut invalid),
+        copying: memberships::pick_colleague(page, InvalidInput::at("colleague", &mut invalid))?,
         groups: Groups::new(&about, &mut invalid)?,
         powers,
         attributes: AttributeList::new(&about)?,

@@ -87,13 +87,19 @@ async fn a_manager_nests_their_groups_and_binds_their_role() {
 
     let page = lena.get(&format!("/groups/{team}")).await.says(&format!("value=\"{inner}\""));
     assert!(!page.text.contains("Board"));
+    for source in ["groups", "roles", "grantees", "assignees"] {
+        for hidden in ["Board", "payer", "tom"] {
+            lena.get(&format!("/lookup?source={source}&find={hidden}")).await.says("No matches.");
+        }
+    }
+    assert_eq!(lena.get("/lookup?source=users").await.status, 403);
     let [nest, unnest] = ["add-group", "remove-group"].map(|verb| format!("/groups/{team}/{verb}"));
     lena.post(&nest, &[("group", &board)]).await.answers(422, "You manage no group");
     lena.post(&nest, &[("group", "Night")]).await.says("was added to");
     lena.post(&unnest, &[("group", &inner)]).await.says("was removed from");
     assert_eq!(lena.post(&format!("/groups/{board}/add-group"), &[("group", "Night")]).await.status, 403);
 
-    let form = lena.get("/roles/deployer/bind").await.says("<option value=\"Team\">").form("/bind");
+    let form = lena.get("/roles/deployer/bind").await.says("<bdi>Team</bdi>").form("/bind");
     form.clone()
         .with(&[("principal", "nobody")])
         .submit(&mut lena)

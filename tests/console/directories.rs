@@ -80,6 +80,7 @@ async fn managed_users_and_groups_are_read_only() {
 
     ada.get(&user).await.says("<dt>Source").says(">Entra</a>");
     ada.get(&format!("{user}/edit")).await.says("Managed by a directory");
+    ada.get("/new-user").await.says("disabled><span><bdi>Staff</bdi> <small>Managed by Entra (SCIM)");
     let members = ada.get(&group).await.says("sets the name and the members");
     assert!(members.forms().iter().all(|form| !form.action.ends_with("/add")));
     let edit = ada.get(&format!("{group}/edit")).await.form("/edit");

@@ -65,7 +65,8 @@ async fn a_member_is_added_until_a_date_and_undo_brings_it_back_with_that_date()
     ada.get("").await.says("1 user or membership expires within 2 weeks");
 
     let change = format!("{group}/end-date?member={member}");
-    let form = ada.get(&change).await.form("/end-date").with(&[("expires_at", "2099-03-31")]);
+    let form =
+        ada.get(&change).await.form("/end-date").with(&[("expires_at", "2099-03-31"), ("expires_time", "")]);
     form.submit(&mut ada).await.says("until 2099-03-31 23:59 UTC");
     ada.get(&user).await.says("Membership ends").says(END);
 

@@ -95,12 +95,12 @@ async fn the_forms_give_groups_and_attributes_and_need_no_password() {
     let account = world.account().await;
     let staff = account.send(&world, 0, "POST", "/groups", json!({"name": "Staff"})).await.is(201).text("id");
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
-    let form = ada.get("/new-user").await.form("/new-user");
-    let form = form.with(&[("name", "ann"), ("passwordless", "true"), ("groups", &staff)]);
+    let form = ada.get("/new-user").await.says("value=\"link\"").form("/new-user");
+    let form = form.with(&[("name", "ann"), ("sign_in", "without"), ("groups", &staff)]);
     let wrong = form.clone().with(&[("attributes", "[]"), ("password", PASSWORD)]).submit(&mut ada).await;
     wrong
         .answers(422, "not a JSON object")
-        .answers(422, "Leave this empty")
+        .answers(422, "value=\"without\" checked")
         .answers(422, &format!("{staff}\" checked"));
     form.with(&[("attributes", r#"{"level": 3}"#)])
         .submit(&mut ada)

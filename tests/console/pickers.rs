@@ -5,8 +5,7 @@ use support::access_preview::Company;
 use support::console::Visitor;
 use support::harness::World;
 
-const GROUPS_CUT: &str = "Only the first 200 groups by name are listed.";
-const ROLES_CUT: &str = "Only the first 200 roles by name are listed.";
+const MORE: &str = "There are more.";
 
 /// The company with the groups `Team 000` to `Team 209` and the roles `team-000` to `team-209`, and its root user.
 async fn large_company(world: &World) -> (Company, Visitor) {
@@ -36,12 +35,14 @@ async fn a_list_is_cut_by_name_and_says_so() {
     let (_, mut ada) = large_company(&world).await;
 
     for path in ["/new-user", "/invitations", "/users"] {
-        let page = ada.get(path).await.says(GROUPS_CUT).says(ROLES_CUT);
+        let page = ada.get(path).await.says(MORE).says("Search in a new tab");
         // Admins, Night and Ops come first.
         let listed: Vec<_> = (0..210).filter(|n| page.text.contains(&format!("<bdi>Team {n:03}<"))).collect();
-        assert_eq!(listed, (0..197).collect::<Vec<_>>(), "{path}");
+        assert_eq!(listed, (0..22).collect::<Vec<_>>(), "{path}");
     }
-    ada.post("/bulk", &[("all", "true"), ("do", "add-group")]).await.says(GROUPS_CUT).says("list=\"known\"");
+    ada.post("/bulk", &[("all", "true"), ("do", "add-group")]).await.says(MORE);
+    let found = ada.get("/lookup?source=joinable-groups&find=209+TEAM").await.says("<bdi>Team 209</bdi>");
+    assert!(!found.text.contains(MORE));
 }
 
 #[tokio::test]
@@ -62,6 +63,9 @@ async fn groups_and_roles_past_the_cut_are_chosen_by_name() {
         .await
         .answers(422, "There is no group")
         .answers(422, ">Team 999<");
+    // Without the script, a part of a name brings its matches, and other choices stay.
+    let searched = ada.post("/new-user", &form("208", "team-209")).await;
+    searched.answers(422, "<bdi>Team 208</bdi> <small").answers(422, "value=\"team-209\" checked");
     ada.post("/new-user", &form("", "team-999")).await.answers(422, "There is no role");
     ada.post("/new-user", &form("Team 208\r\nteam 209", "team-208, team-209"))
         .await
@@ -72,10 +76,24 @@ async fn groups_and_roles_past_the_cut_are_chosen_by_name() {
     }
     ada.get("/users?group=team%20209").await.says("Group: <bdi>Team 209</bdi>").says("1–1 of 1");
 
+    ada.get("/users?role.kept=team-000&role=team&role.picked=team-209").await.says("<bdi>zoe</bdi>");
+
     let zoe = account.ask(&world, 0, "GET", "/users/zoe").await.is(200).text("id");
-    let page = ada.get(&format!("/users/{zoe}?pick=207")).await.says("?pick=\"");
+    let page = ada.get(&format!("/users/{zoe}?find=207")).await.says("?find=\"");
     page.says("<bdi>Team 207</bdi> <small").says("<bdi>team-207</bdi> <small");
-    ada.get(&format!("/groups/{ops}?pick=207")).await.says("<bdi>Team 207</bdi> <small");
+    ada.get(&format!("/groups/{ops}?find=207")).await.says("<bdi>Team 207</bdi> <small");
+}
+
+#[tokio::test]
+async fn an_unchanged_form_keeps_choices_that_its_list_lacks() {
+    let world = World::new();
+    let (Company { account, .. }, mut ada) = large_company(&world).await;
+    let lead = json!({"name": "steward", "permissions": ["record:read"], "manages": {"roles": ["team-208", "team-209"], "groups": ["Team 209"]}});
+    account.send(&world, 0, "POST", "/roles", lead).await.is(201);
+
+    let form = ada.get("/roles/steward/edit").await.form("/edit").with(&[("description", "Leads")]);
+    form.submit(&mut ada).await.says("Leads");
+    ada.get("/roles/steward").await.says("Leads").says("team-208").says("team-209").says("Team 209");
 }
 
 #[tokio::test]
@@ -85,6 +103,6 @@ async fn a_short_list_has_no_notice() {
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
 
     for path in ["/new-user", "/invitations", "/users"] {
-        assert!(!ada.get(path).await.says("<bdi>Ops</bdi>").text.contains("Only the first"), "{path}");
+        assert!(!ada.get(path).await.says("<bdi>Ops</bdi>").text.contains(MORE), "{path}");
     }
 }

@@ -95,6 +95,12 @@ impl Listing<ReadRoles> {
         let names = only.roles.iter().filter(|name| after.is_none_or(|after| *name > after));
         names.filter_map(|name| role::find(rows, account, name).transpose()).take(limit).collect()
     }
+
+    pub fn role_named(&self, name: &str) -> Result<Option<Stored<Role>>, Rejection> {
+        let Ok(name) = RoleName::parse(name) else { return Ok(None) };
+        let found = role::find(self.permit.rows(), self.permit.account(), &name)?;
+        Ok(found.filter(|_| self.only.as_ref().is_none_or(|only| only.roles.contains(&name))))
+    }
 }
 
 impl Listing<ReadGroups> {
@@ -106,16 +112,22 @@ impl Listing<ReadGroups> {
         ids.filter_map(|id| group::find(rows, account, *id).transpose()).take(limit).collect()
     }
 
-    /// The first `limit` groups by name, ignoring case.
-    pub fn groups_by_name(&self, limit: usize) -> Result<Vec<Stored<Group>>, Rejection> {
+    /// At most `limit` groups whose names follow `after`, ignoring case.
+    pub fn groups_by_name(&self, after: Option<&str>, limit: usize) -> Result<Vec<Stored<Group>>, Rejection> {
         let Some(only) = &self.only else {
-            return group::list_by_name(self.permit.rows(), self.permit.account(), None, limit);
+            return group::list_by_name(self.permit.rows(), self.permit.account(), after, limit);
         };
 
         let mut managed = self.groups(None, only.groups.len())?;
+        managed.retain(|row| after.is_none_or(|after| row.value.name.folded() > after.to_lowercase()));
         managed.sort_by_cached_key(|row| row.value.name.folded());
         managed.truncate(limit);
         Ok(managed)
+    }
+
+    pub fn find_group(&self, id: GroupId) -> Result<Option<Stored<Group>>, Rejection> {
+        let found = group::find(self.permit.rows(), self.permit.account(), id)?;
+        Ok(found.filter(|_| self.only.as_ref().is_none_or(|only| only.groups.contains(&id))))
     }
 
     /// The group with this name, ignoring case.

@@ -10,7 +10,7 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 use conclave_cluster::state::View;
 
-use super::user_picker::UserPicker;
+use super::tested_user::TestedUser;
 use super::{page_of, shared_groups};
 use crate::api::Route;
 use crate::api::native::client_access::Decision;
@@ -25,7 +25,7 @@ use crate::effective_access::{self, Count, UserList};
 use crate::http::problem::Problem;
 use crate::members::{FieldInput, Names};
 use crate::page::{Page, page};
-use crate::picker::Picker;
+use crate::picker::PickerDialog;
 use denials::Denials;
 pub(super) use denials::recent_checks;
 use entries::Entry;
@@ -55,12 +55,12 @@ pub(super) struct AccessTab {
     shares_rule_groups: bool,
     entries: Vec<Entry>,
     /// `None` if the signed-in user may not change the rule.
-    picker: Option<Picker>,
+    picker: Option<PickerDialog>,
     /// The users whom the rule allows; `None` for a client that users do not reach.
     allowed: Option<Count>,
     /// `None` also if the signed-in user may not read users.
     users: Option<UserList>,
-    tested: UserPicker,
+    tested: TestedUser,
     result: Option<TestResult>,
     /// `None` if the signed-in user may not read the audit log.
     denials: Option<Denials>,
@@ -109,7 +109,7 @@ impl AccessTab {
             None
         };
         let tested =
-            UserPicker::new(page, rows, here.clone(), vec![("tab", "access".to_owned())], "Test").await?;
+            TestedUser::new(page, rows, here.clone(), vec![("tab", "access".to_owned())], "Test").await?;
         let result =
             tested.user.as_ref().map(|user| TestResult::new(page, rows, client, user.id)).transpose()?;
 

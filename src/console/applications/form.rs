@@ -46,7 +46,7 @@ impl SettingsForm {
         let rejected = context.rejected.filter(|rejected| fields.iter().any(|field| rejected.has(field)));
 
         Ok(Self {
-            controls: Controls::new(fields, &stored, rejected, &[]).disabled_unless(context.may_edit),
+            controls: Controls::new(fields, &stored, rejected).disabled_unless(context.may_edit),
             heading,
             here: context.here(),
             once: context.once()?,

@@ -175,7 +175,7 @@ impl MappingsTab {
             once: context.once()?,
             revision: context.revision,
             rows: entries.iter().map(Row::new).collect(),
-            error: Controls::new(&[], &Values::default(), rejected, &[]),
+            error: Controls::new(&[], &Values::default(), rejected),
             may_write,
             groups: GroupsPanel::new(context)?,
             tokens,

@@ -163,7 +163,7 @@ impl SamlTab {
             connected: details
                 .map(|details| SamlForm::new(context).map(|form| (details, form)))
                 .transpose()?,
-            controls: Controls::new(fields, &connection::blank(), rejected, &[]).disabled_unless(may_edit),
+            controls: Controls::new(fields, &connection::blank(), rejected).disabled_unless(may_edit),
             shows_import: rejected.is_some() || Status::of(page, rows, client)? == Status::Incomplete,
             has_metadata_url: saml.is_some_and(|saml| saml.metadata_url.is_some()),
             rejections,

@@ -6,7 +6,6 @@ use conclave_cluster::state::View;
 use serde_json::{Map, Value, json};
 
 use super::detail::Context;
-use super::fields::values_of;
 use super::form::SettingsForm;
 use super::kind::Kind;
 use super::tab::Tab;
@@ -21,7 +20,7 @@ use crate::domain::{GroupId, group, level};
 use crate::http::problem::Problem;
 use crate::members::quoted;
 use crate::page::Page;
-use crate::picker::{self, Pick};
+use crate::picker;
 
 const SHARE: Field = Field::new(
     "share",
@@ -77,9 +76,8 @@ impl GroupsPanel {
         } else {
             "Groups in tokens"
         };
-        let offered = list_offered(page, rows, values_of(page, rows, client)?.text(SELECTED.name))?;
         let mut form = SettingsForm::further(context, heading, &FIELDS)?;
-        form.controls = form.controls.with_groups(&offered);
+        form.controls = form.controls.with_pickers(page, picker::Source::Roles)?;
 
         let lists_roles = tab == Tab::Claims && client.groups_claim == GroupsClaim::Roles;
         let warnings = warnings(page, rows, client)?.into_iter().map(|one| Warning { form: None, ..one });
@@ -195,23 +193,4 @@ fn list_missing(
         }
     }
     Ok(missing)
-}
-
-/// The first groups, and the selected ones that are not among them.
-fn list_offered(page: &Page<'_>, rows: &View, selected: &str) -> Result<Vec<Pick>, Problem> {
-    let mut picks = picker::groups(page)?;
-    if !page.holds(permission::READ_GROUPS)? {
-        return Ok(picks);
-    }
-
-    for value in entries(selected) {
-        if !picks.iter().any(|pick| pick.value == value)
-            && let Ok(id) = value.parse()
-            && let Some(row) = group::find(rows, page.account, id)?
-        {
-            let name = row.value.name.to_string();
-            picks.push(Pick { value: value.to_owned(), name, about: String::new() });
-        }
-    }
-    Ok(picks)
 }

@@ -17,7 +17,7 @@ use crate::groups::GroupLink;
 use crate::http::problem::Problem;
 use crate::members::{Names, find_role, quoted};
 use crate::page::Page;
-use crate::picker::{self, Pick};
+use crate::picker::{self, Picker};
 use crate::preview::{Question, Review, ask_if_access_changes, confirmed};
 use crate::resources::trim_unless_known;
 use crate::undo::offered;
@@ -30,8 +30,7 @@ struct BindingForm {
     input: BindingInput,
     end: EndField,
     errors: Errors,
-    /// Roles to choose from.
-    roles: Vec<Pick>,
+    picker: Picker,
 }
 
 /// The group, user or service account that a form is about.
@@ -133,10 +132,10 @@ impl BindingForm {
         Ok(Self {
             frame: Frame::new(page, owner.section, title)?,
             owner,
+            picker: Picker::one(page, picker::ROLE, &input.role)?.with_id("bound-role").with_focus(),
             input,
             end: EndField::read(page, &END)?,
             errors: Errors::default(),
-            roles: picker::assignable_roles(page)?,
         })
     }
 
@@ -189,7 +188,7 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
 }
 
 pub(super) async fn bind(page: &Page<'_>) -> Answer {
-    let mut form = BindingForm::new(page, page.form()?)?;
+    let mut form = BindingForm::new(page, picker::read_form(page)?)?;
     let Some((key, end)) = form.validate(page)? else { return page.invalid(&form) };
     match create_binding(page, &form.owner, key, end).await? {
         Ok(response) => Ok(response),

@@ -13,7 +13,7 @@ use crate::groups::GroupLink;
 use crate::http::problem::Problem;
 use crate::members::{self, Names, find_role, quoted};
 use crate::page::Page;
-use crate::picker::{self, Pick};
+use crate::picker::{self, Picker, PickerField, Source};
 
 #[derive(Template)]
 #[template(path = "role_binding_form.html", config = "pages/askama.toml")]
@@ -23,10 +23,15 @@ struct RoleBindingForm {
     input: BindingInput,
     end: EndField,
     errors: Errors,
-    /// Groups to choose from.
-    groups: Vec<Pick>,
+    picker: Picker,
 }
 
+const GRANTEE: PickerField = PickerField::new(
+    "principal",
+    "Group, user or service account",
+    Source::Grantees,
+    "All current and future members of a group get the role.",
+);
 const GROUP_PREFIX: &str = "group/";
 
 impl RoleBindingForm {
@@ -36,10 +41,10 @@ impl RoleBindingForm {
         Ok(Self {
             frame: Frame::new(page, Section::Roles, format!("Assign the role {}", role.value.name))?,
             role: role.value.name,
+            picker: Picker::one(page, GRANTEE, &input.principal)?.with_focus(),
             input,
             end: EndField::read(page, &END)?,
             errors: Errors::default(),
-            groups: picker::listed_groups(page)?,
         })
     }
 }
@@ -87,7 +92,7 @@ pub(super) async fn show(page: &Page<'_>, role: &str) -> Answer {
 }
 
 pub(super) async fn bind(page: &Page<'_>, role: &str) -> Answer {
-    let mut form = RoleBindingForm::new(page, role, page.form()?)?;
+    let mut form = RoleBindingForm::new(page, role, picker::read_form(page)?)?;
     let grantee = form.errors.check("principal", find_grantee(page, &form.input.principal)?);
     let is_principal = matches!(grantee, Some(Grantee::Principal(_)));
     let scope = form.input.validate_scope(page, &form.end, !is_principal, &mut form.errors);

@@ -18,6 +18,7 @@ use crate::forms::Errors;
 use crate::frame::{Frame, Section, Undo};
 use crate::http::problem::Problem;
 use crate::page::Page;
+use crate::picker::{self, Picker, PickerField, Source};
 use crate::preview::{AccessPreview, ask_if_revoking};
 
 #[derive(Template)]
@@ -30,7 +31,7 @@ struct Operators {
     /// The page to add a second factor, for an operator who may change the cluster but has none.
     add_factor: Option<String>,
     /// The typed values, and their errors.
-    user: String,
+    user: Picker,
     operate: bool,
     errors: Errors,
 }
@@ -50,6 +51,8 @@ struct Form {
     operate: bool,
 }
 
+const USER: PickerField =
+    PickerField::new("user", "User", Source::Users, "Adding an operator again changes their access.");
 const HOME: &str = "/console/cluster/operators";
 const SET: &str = "/console/cluster/operators/set";
 
@@ -86,7 +89,7 @@ fn show_list(
         rows,
         may_order: operator.may_order() && add_factor.is_none(),
         add_factor,
-        user,
+        user: Picker::one(page, USER, &user)?,
         operate,
         errors,
     };
@@ -95,7 +98,7 @@ fn show_list(
 
 pub(super) async fn set(page: &Page<'_>, operator: &Operator) -> Answer {
     operator.must_order()?;
-    let Form { user: input, operate } = page.form()?;
+    let Form { user: input, operate } = picker::read_form(page)?;
     let input = input.unwrap_or_default();
     let me = Some(page.caller.principal());
     let error = match named::user(page.view, page.account, me, input.trim()) {

@@ -4,11 +4,12 @@ use serde::Deserialize;
 
 use crate::app::effective_access::parse_unused_days;
 use crate::app::user_list::{AttributeColumns, Wanted};
+use crate::domain::authority::permission;
 use crate::domain::effective::{Audience, Entitlement};
-use crate::domain::{RoleName, role};
+use crate::domain::role;
 use crate::http::problem::Problem;
 use crate::page::Page;
-use crate::picker::{self, Pick};
+use crate::picker::Pick;
 use crate::users::{Chip, Filters};
 
 pub(super) struct AudienceFilters {
@@ -24,6 +25,8 @@ struct UseQuery {
     unused_days: Option<String>,
 }
 
+/// The number of roles among which the filter finds the administrative ones.
+const MAX_ROLES: usize = 200;
 const UNUSED: [(&str, &str); 3] =
     [("30", "Not in 30 days"), ("90", "Not in 90 days"), ("365", "Not in a year")];
 
@@ -59,11 +62,13 @@ pub(super) fn list_chips(
 
 fn list_administrative_roles(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
     let mut roles = Vec::new();
-    for pick in picker::roles(page)? {
-        if let Ok(name) = RoleName::parse(&pick.value)
-            && role::is_administrative(page.view, page.account, &name)?
-        {
-            roles.push(pick);
+    if !page.holds(permission::READ_ROLES)? {
+        return Ok(roles);
+    }
+
+    for row in role::list(page.view, page.account, None, MAX_ROLES)? {
+        if role::is_administrative(page.view, page.account, &row.value.name)? {
+            roles.push(Pick::of_role(&row.value.name));
         }
     }
     Ok(roles)

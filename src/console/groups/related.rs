@@ -11,7 +11,7 @@ use crate::frame::{Section, Undo};
 use crate::http::problem::Problem;
 use crate::members::{FieldInput, quoted};
 use crate::page::Page;
-use crate::picker::{self, Picker, Texts, find_group};
+use crate::picker::{self, DialogTexts, PickerDialog, PickerField, Source, find_group};
 use crate::preview::Question;
 use crate::undo::Reversible;
 
@@ -28,7 +28,7 @@ pub(super) struct Nesting {
     pub(super) children: Vec<GroupLink>,
     pub(super) parents: Vec<GroupLink>,
     /// `None` if the signed-in user may not change the groups inside.
-    pub(super) picker: Option<Picker>,
+    pub(super) picker: Option<PickerDialog>,
 }
 
 #[derive(Deserialize)]
@@ -37,10 +37,10 @@ struct OneGroup {
     group: String,
 }
 
-const CHILD: Texts = Texts {
+const CHILD: DialogTexts = DialogTexts {
+    field: PickerField::new("group", "Group", Source::Groups, ""),
     action: "Add group",
     hint: "Its members get the roles of this group, and access to its applications.",
-    ..picker::GROUP
 };
 
 impl GroupLink {
@@ -78,20 +78,13 @@ impl Nesting {
             return Ok(Self { children, parents, picker: None });
         }
         let above = nested::above(rows, account, group)?;
-        let mut picks = picker::listed_matching(page, &picker::typed_text(page)?)?;
-        picks.retain(|pick| {
-            pick.value
-                .parse()
-                .is_ok_and(|id| !above.contains(id) && !nested::is_child(rows, account, group, id))
-        });
-        let (to, input) = (format!("{}/add-group", page_of(page, group)), input.unwrap_or_default());
-        let cut = picker::groups_cut(page)?;
-        let search = cut.map(|_| format!("{}?pick=", page_of(page, group)));
-        Ok(Self {
-            children,
-            parents,
-            picker: Some(Picker { to, texts: &CHILD, input, picks, search, cut, end: None }),
-        })
+        let taken: Vec<String> =
+            above.ids().chain(children.iter().map(|child| child.id)).map(|id| id.to_string()).collect();
+
+        let here = page_of(page, group);
+        let urls = (here.as_str(), format!("{here}/add-group"));
+        let picker = PickerDialog::new(page, &CHILD, urls, input.unwrap_or_default(), &taken)?;
+        Ok(Self { children, parents, picker: Some(picker) })
     }
 }
 
@@ -117,7 +110,7 @@ fn find_child(page: &Page<'_>, parent: GroupId, text: &str) -> Result<Result<Gro
 
 pub(super) async fn change_child(page: &Page<'_>, is_added: bool) -> Answer {
     let parent = existing(&page.current_permit()?, page.call)?.value;
-    let OneGroup { group: text } = page.form()?;
+    let OneGroup { group: text } = picker::read_form(page)?;
     let child = match find_child(page, parent.id, &text)? {
         Ok(child) => child,
         Err(input) => return show_group(page, Some(InvalidInput::Group(input))).await,

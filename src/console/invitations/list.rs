@@ -10,7 +10,6 @@ use crate::end_field;
 use crate::http::problem::Problem;
 use crate::members::Names;
 use crate::page::Page;
-use crate::picker::Pick;
 use crate::time::Moment;
 
 pub(super) struct Invited {
@@ -31,21 +30,16 @@ pub(super) struct Invited {
 }
 
 impl Invited {
-    /// `offered` are the groups that the form shows to the signed-in user anyway.
-    pub(super) fn list(
-        page: &Page<'_>,
-        rows: &View,
-        found: &[Invitation],
-        offered: &[Pick],
-    ) -> Result<Vec<Self>, Problem> {
+    pub(super) fn list(page: &Page<'_>, rows: &View, found: &[Invitation]) -> Result<Vec<Self>, Problem> {
         let names = Names::new(page)?;
         let may_read_groups = page.holds(permission::READ_GROUPS)?;
+        let managed = page.caller.managed(page.view)?.groups;
 
         let mut list = Vec::new();
         for invitation in found {
             let mut groups = Vec::new();
             for id in invitation::groups_of(rows, page.account, invitation.id)? {
-                let is_known = may_read_groups || offered.iter().any(|pick| pick.value == id.to_string());
+                let is_known = may_read_groups || managed.contains(&id);
                 let stored = group::find(rows, page.account, id)?.filter(|_| is_known);
                 groups.push((id, stored.map(|row| row.value.name.to_string())));
             }

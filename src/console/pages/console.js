@@ -44,15 +44,30 @@ const showTimes = (root) => {
   }
 };
 
-// A typed date is in that time zone too, whose offset depends on the date.
-document.addEventListener("submit", ({ target }) => {
-  const { expires_at: date, utc_offset: offset } = target.elements;
-  if (date && offset) {
-    const text = date.value.replace(/(\d+)\.(\d+)\.(\d+)/, "$3-$2-$1").replace(/ \d+ ?[ap]m/i, "");
-    const at = new Date(text.includes(":") ? text : `${text} 23:59`);
-    offset.value = -(at > Date.now() ? at : new Date()).getTimezoneOffset();
+// data-end: an end date is in that time zone too. Its offset depends on the date, and changes only with an edit: a local
+// time can occur twice, and an untouched one must keep its meaning.
+const enhanceEnd = (field) => {
+  const { expires_at: day, expires_time: time, utc_offset: offset } = field.closest("form").elements;
+  const setOffset = (at) => (offset.value = -(isNaN(at) ? new Date() : at).getTimezoneOffset());
+  const stored = new Date(`${day.value}T${time?.value}Z`);
+  if (!offset.value && !isNaN(stored)) {
+    const local = new Date(+stored + 60000 * setOffset(stored)).toISOString();
+    // The calendar ends with the year 9999, and a later day would clear it.
+    if (local.startsWith("+")) {
+      offset.value = 0;
+    } else {
+      [day.value, time.value] = local.slice(0, 16).split("T");
+    }
   }
-});
+  field.addEventListener("input", () => setOffset(new Date(`${day.value}T${time?.value || "23:59"}`)));
+};
+
+// Prepares the page, or a new part of it.
+const enhance = (root) => {
+  showTimes(root);
+  root.querySelectorAll("[data-end]").forEach(enhanceEnd);
+  root.querySelectorAll("[data-search]").forEach(enhancePicker);
+};
 
 // Tells users of screen readers what a list contains now. An open dialog has its own element for that, which is the
 // last.
@@ -95,7 +110,7 @@ const replace = async (id, address, isNew) => {
   }
   const field = document.activeElement?.matches("input, select") ? document.activeElement : undefined;
   old.replaceWith(document.adoptNode(part));
-  showTimes(part);
+  enhance(part);
   tell(part);
   // The filters have changed, so the feed needs another address.
   feed?.close();
@@ -140,7 +155,7 @@ const ask = async (address) => {
   });
   document.querySelector("dialog[open]")?.close();
   document.body.append(dialog);
-  showTimes(dialog);
+  enhance(dialog);
   dialog.showModal();
   // Does not focus the button of an irreversible command.
   dialog.querySelector("input:not([type=hidden]), .actions a")?.focus();
@@ -169,7 +184,7 @@ document.addEventListener("submit", (event) => {
     // If a field is called `action`, `form.action` returns that field.
     const address = form.getAttribute("action") ?? location.pathname;
     // A search in a dialog does not change the address of the page below it.
-    replace(form.dataset.part, `${address}?${new URLSearchParams(fields)}`, !form.closest("dialog"));
+    replace(form.dataset.part, `${address}?${new URLSearchParams(fields)}`, !form.closest("dialog[open]"));
   } else if (!event.submitter?.formTarget) {
     // A form that opens another tab is not saved yet.
     changed.delete(form);
@@ -246,7 +261,7 @@ setInterval(() => {
         }
         next.dataset.shown = String(Date.now());
         part.replaceWith(document.adoptNode(next));
-        showTimes(next);
+        enhance(next);
       });
     }
   }
@@ -265,28 +280,131 @@ document.addEventListener("change", (event) => {
   }
 });
 
-// data-picks="ID": a field that narrows the buttons of a picker. A list with data-search="URL" asks the server.
-let typing;
-document.addEventListener("input", ({ target }) => {
-  const list = document.getElementById(target.dataset.picks);
-  if (!list) {
-    return;
-  }
-  const text = target.value.trim().toLowerCase();
-  if (!list.dataset.search) {
-    for (const pick of list.querySelectorAll("button")) {
-      pick.hidden = !pick.textContent.toLowerCase().includes(text);
+// data-search="URL": a picker, which becomes a combobox. With data-many, it chooses several. Its list has the matches for
+// data-text, each with a data-value unless it is disabled. What is chosen is a checkbox before the text field.
+const create = (tag, properties) => Object.assign(document.createElement(tag), properties);
+const enhancePicker = (picker) => {
+  const input = picker.querySelector(".chosen > input");
+  const list = picker.querySelector(".picks");
+  const status = create("p", { className: "only-read", role: "status" });
+  const { name } = input;
+  const label = input.labels[0].textContent;
+  const isMany = "many" in picker.dataset;
+  const boxes = () => [...picker.querySelectorAll(".chosen [type=checkbox]")];
+  let active;
+  let timer;
+
+  const activate = (option) => {
+    active?.removeAttribute("aria-selected");
+    active = option;
+    active?.setAttribute("aria-selected", "true");
+    active?.scrollIntoView({ block: "nearest" });
+    input.setAttribute("aria-activedescendant", active?.id ?? "");
+  };
+  const setOpen = (isOpen) => {
+    list.hidden = !isOpen;
+    input.ariaExpanded = isOpen;
+    activate();
+  };
+  const markOptions = () => {
+    [...list.children].forEach((option, index) => {
+      option.querySelector("input")?.remove();
+      Object.assign(option, { id: `${list.id}-${index}`, role: "option", ariaDisabled: !option.dataset.value });
+    });
+  };
+  const search = async () => {
+    const text = input.value;
+    if (list.dataset.text !== text) {
+      const page = await load(picker.dataset.search + encodeURIComponent(text));
+      if (text !== input.value) {
+        return;
+      }
+      const found = page.getElementById(list.id) ?? page.getElementById("picks-found");
+      const failure = create("p", { className: "error", textContent: "The search failed. You may be signed out." });
+      list.replaceChildren(...(found?.children ?? [failure]));
+      list.dataset.text = text;
+      list.toggleAttribute("data-text", Boolean(found));
+      markOptions();
     }
-    return;
-  }
-  clearTimeout(typing);
-  typing = setTimeout(async () => {
-    const found = (await loadLast(list.dataset.search + encodeURIComponent(text)))?.getElementById(list.id);
-    if (found) {
-      list.replaceChildren(...found.childNodes);
+    status.textContent = list.querySelector("p")?.textContent ?? `Matches: ${list.children.length}.`;
+    activate(text && !list.hidden ? list.firstElementChild : undefined);
+  };
+  const open = () => {
+    setOpen(true);
+    search();
+  };
+  const close = () => {
+    clearTimeout(timer);
+    setOpen(false);
+    if (isMany) {
+      input.value = "";
     }
-  }, 200);
-});
+  };
+  const removeChosen = (value) => boxes().forEach((box) => (!isMany || box.value === value) && box.parentNode.remove());
+  const choose = (option) => {
+    const value = option?.dataset.value;
+    if (!value) {
+      return;
+    }
+    const chip = create("label");
+    chip.append(create("input", { type: "checkbox", name, value, checked: true }), option.querySelector("bdi").cloneNode(true));
+    removeChosen(value);
+    input.before(chip);
+    input.value = "";
+    close();
+    status.textContent = `Selected: ${chip.textContent}`;
+    chip.control.dispatchEvent(new Event("input", { bubbles: true }));
+  };
+
+  input.addEventListener("input", () => {
+    removeChosen();
+    setOpen(true);
+    clearTimeout(timer);
+    timer = setTimeout(search, 200);
+  });
+  input.addEventListener("click", open);
+  input.addEventListener("focus", () => input.autofocus && boxes().length === 0 && open());
+  input.addEventListener("keydown", (event) => {
+    if (event.isComposing) {
+      return;
+    }
+    if (event.key === "Tab") {
+      close();
+      return;
+    }
+    if (event.key === "Enter") {
+      choose(active);
+    } else if (event.key === "Escape" && !list.hidden) {
+      close();
+    } else if (event.key === "ArrowDown" && list.hidden) {
+      open();
+    } else if (event.key === "ArrowDown") {
+      activate(active?.nextElementSibling ?? list.firstElementChild);
+    } else if (event.key === "ArrowUp" && !list.hidden) {
+      activate(active?.previousElementSibling ?? list.lastElementChild);
+    } else {
+      return;
+    }
+    event.preventDefault();
+  });
+  // The focus stays in the text field.
+  list.addEventListener("mousedown", (event) => event.preventDefault());
+  list.addEventListener("click", ({ target }) => choose(target.closest("label")));
+  // Not when the focus leaves: the form would move between pressing a button and releasing it.
+  input.form.addEventListener("click", ({ target }) => picker.contains(target) || close());
+
+  // An abandoned search must not add a role or a group.
+  if (isMany) {
+    input.removeAttribute("name");
+  }
+  Object.assign(input, { role: "combobox", ariaAutoComplete: "list", placeholder: "Search" });
+  Object.assign(list, { role: "listbox", ariaLabel: label, tabIndex: -1 });
+  input.setAttribute("aria-controls", list.id);
+  picker.querySelector("[data-fallback]")?.remove();
+  picker.append(status);
+  markOptions();
+  setOpen(document.activeElement === input);
+};
 
 // data-copy="ID": copies the text of an element.
 document.addEventListener("click", async (event) => {
@@ -342,7 +460,7 @@ const upload = (address, fields, button) => {
       document.title = page.title;
       history.pushState({}, "", request.responseURL);
       current = here();
-      showTimes(main);
+      enhance(main);
     } else {
       // Other errors come as a page of their own.
       const note = document.getElementById("upload-error");
@@ -406,7 +524,7 @@ document.addEventListener("keydown", (event) => {
   }
 });
 
-showTimes(document);
+enhance(document);
 
 // data-run: a form that submits itself until nothing is left to do. This must come last, because it uses the code
 // above.

@@ -14,16 +14,15 @@ use crate::forms::{self, SPARE_ROWS};
 use crate::http::problem::Problem;
 use crate::members::quoted;
 use crate::page::Page;
-use crate::picker::{self, Pick};
+use crate::picker::{Picker, PickerField, Source};
 
 pub(super) struct MappingRows {
-    /// Each value with its group, and then blank rows.
-    pub(super) rows: Vec<(String, String)>,
-    /// The groups to suggest.
-    pub(super) groups: Vec<Pick>,
+    /// Each value with its group, and whether the row is blank.
+    pub(super) rows: Vec<(String, Picker, bool)>,
     pub(super) error: Option<String>,
 }
 
+const GROUP: PickerField = PickerField::new("group", "Group", Source::JoinableGroups, "");
 /// Separates a value from its group. Neither can contain a tab.
 const ARROW: &str = "\t→\t";
 /// The separator in forms of earlier releases, which have one text field for all rows.
@@ -31,10 +30,13 @@ const TYPED_ARROW: &str = "->";
 
 impl MappingRows {
     pub(super) fn new(page: &Page<'_>, text: &str, error: Option<&str>) -> Result<Self, Problem> {
-        let rows = split(text).chain(std::iter::repeat_n(("", ""), SPARE_ROWS));
+        let rows: Vec<_> = split(text).chain(std::iter::repeat_n(("", ""), SPARE_ROWS)).collect();
+        let groups: Vec<&str> = rows.iter().map(|(_, group)| *group).collect();
+        let pickers = Picker::in_rows(page, MAP.name, GROUP, &groups)?;
+
+        let rows = rows.into_iter().zip(pickers);
         Ok(Self {
-            rows: rows.map(|(value, group)| (value.to_owned(), group.to_owned())).collect(),
-            groups: picker::joinable_groups(page)?,
+            rows: rows.map(|(row, picker)| (row.0.to_owned(), picker, row == ("", ""))).collect(),
             error: error.map(str::to_owned),
         })
     }
@@ -63,9 +65,11 @@ pub(super) fn named(
     let (mut named, may_read) = (Vec::new(), page.holds(permission::READ_GROUPS)?);
     for (value, id) in provider.groups.iter().flat_map(|mapping| &mapping.map) {
         if let Some(row) = group::find(rows, page.account, *id)? {
+            // In the form, a name that looks like an ID would stand for another group.
+            let is_named = may_read && row.value.name.as_str().parse::<GroupId>().is_err();
             named.push((
                 value.to_string(),
-                if may_read { row.value.name.to_string() } else { id.to_string() },
+                if is_named { row.value.name.to_string() } else { id.to_string() },
             ));
         }
     }
@@ -116,6 +120,6 @@ fn entry(rows: &View, account: AccountId, value: &str, name: &str) -> Result<(La
 
     let value = Label::parse(value).map_err(forms::rule)?;
     let by_name = group::find_named(rows, account, name).map_err(|rejection| rejection.to_string())?;
-    let id = by_name.map(|row| row.value.id).or_else(|| name.parse().ok());
+    let id = name.parse::<GroupId>().ok().or(by_name.map(|row| row.value.id));
     Ok((value, id.ok_or_else(|| format!("There is no group {}.", quoted(name)))?))
 }

@@ -12,6 +12,7 @@ use crate::api::permissions::{misspelt, nearest};
 use crate::api::signed::atomically;
 use crate::app::permit::ReadRoles;
 use crate::app::{Failure, Permit};
+use crate::controls::{entries, words};
 use crate::domain::authority::permission;
 use crate::domain::delegation::{self, DelegationCommand, Manages};
 use crate::domain::role::{self, NewRole, Role, RoleChanges};
@@ -21,6 +22,7 @@ use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::members::quoted;
 use crate::page::{Page, Saved};
+use crate::picker::{self, Picker, PickerField, Source};
 use crate::preview::{AccessPreview, ask_if_revoking};
 use crate::time::Moment;
 use crate::undo::offered;
@@ -34,6 +36,8 @@ struct RoleForm {
     back: String,
     back_label: String,
     is_new: bool,
+    managed_roles: Picker,
+    managed_groups: Picker,
     input: RoleInput,
     errors: Errors,
     theirs: Option<Theirs>,
@@ -91,6 +95,8 @@ const MAX_ROLES: usize = 1_000;
 const LOOKED_AT: usize = 10_000;
 /// The maximum number of new permissions that are compared with the known ones.
 const COMPARED: usize = 100;
+const MANAGED_ROLES: PickerField = PickerField::new("manages_roles", "Managed roles", Source::Roles, "");
+const MANAGED_GROUPS: PickerField = PickerField::new("manages_groups", "Managed groups", Source::Groups, "");
 
 impl RoleForm {
     /// `role` is the edited role.
@@ -110,6 +116,8 @@ impl RoleForm {
             back,
             back_label,
             is_new: role.is_none(),
+            managed_roles: Picker::many(page, MANAGED_ROLES, words(&input.manages_roles))?,
+            managed_groups: Picker::many(page, MANAGED_GROUPS, entries(&input.manages_groups))?,
             input,
             errors: Errors::default(),
             theirs: None,
@@ -165,6 +173,14 @@ impl RoleForm {
 }
 
 impl RoleInput {
+    fn read(page: &Page<'_>) -> Result<Self, Problem> {
+        Ok(Self {
+            manages_roles: picker::read_lines(page, "manages_roles")?,
+            manages_groups: picker::read_lines(page, "manages_groups")?,
+            ..picker::read_form(page)?
+        })
+    }
+
     /// The values that a preview depends on. It is never empty, as the field of a form without a preview is.
     fn summarize(&self, content: &RoleContent, before: &RoleContent) -> String {
         let permissions = joined(&content.permissions, " ");
@@ -317,7 +333,7 @@ pub(super) async fn new_form(page: &Page<'_>) -> Answer {
 pub(super) async fn create(page: &Page<'_>) -> Answer {
     let request = page.request()?;
     let none = BTreeSet::new();
-    let mut form = RoleForm::new(page, None, page.form()?)?;
+    let mut form = RoleForm::new(page, None, RoleInput::read(page)?)?;
     let rule = "A name has 1 to 64 ASCII letters, digits or _ - . :";
     let name = form.errors.check("name", RoleName::parse(form.input.name.trim()).map_err(|_| rule));
     let Some((content, name)) = form.validate(page, &none)?.zip(name) else { return page.invalid(&form) };
@@ -360,7 +376,7 @@ pub(super) async fn update(page: &Page<'_>, name: &str) -> Answer {
     let permit = page.permit::<ReadRoles>()?;
     let stored = existing(&permit, name)?;
     let role = stored.value.name.clone();
-    let mut form = RoleForm::new(page, Some(&role), page.form()?)?;
+    let mut form = RoleForm::new(page, Some(&role), RoleInput::read(page)?)?;
     let Some(content) = form.validate(page, &stored.value.permissions)? else { return page.invalid(&form) };
     // Before the preview, which would compare the input with a version that the user has not seen.
     if form.input.revision != stored.revision {

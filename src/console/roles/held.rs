@@ -5,13 +5,16 @@ use crate::domain::{Action, Principal, effective, membership};
 use crate::http::problem::Problem;
 use crate::members::FieldInput;
 use crate::page::Page;
-use crate::picker::{self, Picker};
+use crate::picker::{self, DialogTexts, PickerDialog};
 
 pub(crate) struct HeldRoles {
     pub(crate) assignments: Assignments,
     /// `None` if the signed-in user may not change the roles.
-    pub(crate) picker: Option<Picker>,
+    pub(crate) picker: Option<PickerDialog>,
 }
+
+const TEXTS: DialogTexts =
+    DialogTexts { field: picker::ROLE, action: "Assign role", hint: "Its permissions apply at once." };
 
 impl HeldRoles {
     /// `path` is the page of the principal. The caller has checked that the signed-in user may read the roles.
@@ -27,20 +30,8 @@ impl HeldRoles {
             return Ok(Self { assignments, picker: None });
         }
         let direct = membership::roles_of(page.view, page.account, &principal)?;
-        let mut picks = picker::assignable_matching(page, page.view, &picker::typed_text(page)?)?;
-        picks.retain(|pick| direct.iter().all(|name| name.as_str() != pick.value));
-
-        let cut = picker::roles_cut(page)?;
-        let search = cut.map(|_| format!("{path}?pick="));
-        let picker = Picker {
-            to: format!("{path}/add-role"),
-            texts: &picker::ROLE,
-            input,
-            picks,
-            search,
-            cut,
-            end: None,
-        };
+        let taken: Vec<String> = direct.iter().map(ToString::to_string).collect();
+        let picker = PickerDialog::new(page, &TEXTS, (path, format!("{path}/add-role")), input, &taken)?;
         Ok(Self { assignments, picker: Some(picker) })
     }
 }

@@ -42,8 +42,7 @@ fn named(page: &Page<'_>, ids: &BTreeSet<GroupId>) -> Result<Vec<(GroupId, Strin
     let (may_read, mut groups) = (page.holds(permission::READ_GROUPS)?, Vec::new());
     for id in ids {
         let name = group::find(page.view, page.account, *id)?.map(|row| row.value.name.to_string());
-        // In the form, a name that looks like an ID would stand for another group.
-        let name = name.filter(|name| may_read && name.parse::<GroupId>().is_err());
+        let name = name.filter(|_| may_read);
         groups.push((*id, name.unwrap_or_else(|| id.to_string())));
     }
     groups.sort_by_cached_key(|(_, name)| name.to_lowercase());
@@ -57,7 +56,7 @@ pub(super) fn texts(page: &Page<'_>, manages: Option<&Manages>) -> Result<[Strin
         Some(Manages::All) => [ALL.to_owned(), String::new(), String::new()],
         Some(Manages::Named { roles, groups }) => {
             let roles: Vec<&str> = roles.iter().map(RoleName::as_str).collect();
-            let groups: Vec<String> = named(page, groups)?.into_iter().map(|(_, name)| name).collect();
+            let groups: Vec<String> = named(page, groups)?.iter().map(|(id, _)| id.to_string()).collect();
             [NAMED.to_owned(), roles.join("\n"), groups.join("\n")]
         }
     })

@@ -11,14 +11,16 @@ use crate::app::Failure;
 use crate::app::permit::ReadServices;
 use crate::app::users::MintedKey;
 use crate::auth::mint::ApiKeyForm;
+use crate::controls::words;
 use crate::domain::authority::permission;
 use crate::domain::service::{self, ApiKey, ServiceAccount};
 use crate::domain::{Action, ApiKeyId, Label, Lifetime, Rejection, RoleName, ServiceId, UserName};
 use crate::forms::{Errors, ask_first, by_api};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
-use crate::members::{assignable_roles, find_role, page_of, quoted};
+use crate::members::{find_role, page_of, quoted};
 use crate::page::Page;
+use crate::picker::{self, Picker};
 
 #[derive(Template)]
 #[template(path = "service_form.html", config = "pages/askama.toml")]
@@ -26,8 +28,7 @@ struct ServiceForm {
     frame: Frame,
     input: ServiceInput,
     errors: Errors,
-    /// The names of roles to choose from.
-    known: Vec<String>,
+    roles: Picker,
 }
 
 #[derive(Default, Deserialize)]
@@ -62,8 +63,8 @@ struct KeyInput {
 impl ServiceForm {
     fn new(page: &Page<'_>, input: ServiceInput) -> Result<Self, Problem> {
         let frame = Frame::new(page, Section::Services, "Create service account")?;
-        let known = assignable_roles(page, page.view)?;
-        Ok(Self { frame, input, errors: Errors::default(), known })
+        let roles = Picker::many(page, picker::ROLES, words(&input.roles))?;
+        Ok(Self { frame, input, errors: Errors::default(), roles })
     }
 
     /// The values of the fields, if all are valid.
@@ -100,7 +101,8 @@ pub(super) async fn new_form(page: &Page<'_>) -> Answer {
 
 pub(super) async fn create(page: &Page<'_>) -> Answer {
     let request = page.request()?;
-    let mut form = ServiceForm::new(page, page.form()?)?;
+    let input = ServiceInput { roles: picker::read_lines(page, "roles")?, ..picker::read_form(page)? };
+    let mut form = ServiceForm::new(page, input)?;
     let Some((name, roles)) = form.validate(page)? else { return page.invalid(&form) };
     let key_form = if form.input.key_form == "uuid" { ApiKeyForm::Uuid4 } else { ApiKeyForm::Prefixed };
     let made =

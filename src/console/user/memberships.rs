@@ -15,7 +15,7 @@ use crate::http::problem::Problem;
 use crate::http::query;
 use crate::members::{FieldInput, Names, find_role, quoted};
 use crate::page::Page;
-use crate::picker::{self, Picker, find_group};
+use crate::picker::{self, DialogTexts, Picker, PickerDialog, PickerField, Source, find_group};
 use crate::preview::Question;
 use crate::undo::Reversible;
 
@@ -25,8 +25,15 @@ pub(super) struct Groups {
     /// Those in which the membership can have an end date.
     datable: Vec<GroupId>,
     /// `None` if the signed-in user may not change them.
-    pub(super) picker: Option<Picker>,
+    pub(super) picker: Option<PickerDialog>,
 }
+
+const TEXTS: DialogTexts = DialogTexts {
+    field: picker::GROUP,
+    action: "Add to group",
+    hint: "The user gets its roles and applications.",
+};
+const COLLEAGUE: PickerField = PickerField::new("colleague", "User", Source::Users, "");
 
 impl Groups {
     /// `None` if the signed-in user may not see groups.
@@ -51,16 +58,11 @@ impl Groups {
         if !about.page.holds(permission::WRITE_GROUPS)? {
             return Ok(Some(Self { managed, datable, picker: None }));
         }
-        let mut picks = picker::joinable_matching(about.page, &picker::typed_text(about.page)?)?;
-        picks.retain(|pick| list.iter().all(|(_, name)| *name != pick.name));
-        let (to, input) = (format!("{}/add-group", about.path), InvalidInput::at("group", invalid));
-        let cut = picker::groups_cut(about.page)?;
-        let search = cut.map(|_| format!("{}?pick=", about.path));
-        Ok(Some(Self {
-            managed,
-            datable,
-            picker: Some(Picker { to, texts: &picker::GROUP, input, picks, search, cut, end }),
-        }))
+
+        let taken: Vec<String> = list.iter().map(|(id, _)| id.to_string()).collect();
+        let urls = (about.path.as_str(), format!("{}/add-group", about.path));
+        let dialog = PickerDialog::new(about.page, &TEXTS, urls, InvalidInput::at("group", invalid), &taken)?;
+        Ok(Some(Self { managed, datable, picker: Some(PickerDialog { end, ..dialog }) }))
     }
 
     pub(super) fn is_managed(&self, id: &str) -> bool {
@@ -72,9 +74,16 @@ impl Groups {
     }
 }
 
+/// The field for another user whose roles are copied.
+pub(super) fn pick_colleague(page: &Page<'_>, input: FieldInput) -> Result<Picker, Problem> {
+    let mut picker = Picker::one(page, COLLEAGUE, &input.text)?.with_focus();
+    picker.set_error(input.error);
+    Ok(picker)
+}
+
 /// The value of a form's only field.
 fn field(call: &Call, name: &str) -> Result<String, Problem> {
-    let (given, _) = query::split_off(call.form_text()?, name);
+    let (given, _) = query::split_off(&picker::keep_last(call.form_text()?), name);
     Ok(given.into_iter().next().unwrap_or_default().trim().to_owned())
 }
 
@@ -119,7 +128,8 @@ pub(super) async fn same_roles(page: &Page<'_>) -> Answer {
     let error = match named::user(&rows, account, Some(page.caller.principal()), &text) {
         Ok(colleague) if Principal::User(colleague).exists(&rows, account)? => {
             let roles = membership::roles_of(&rows, account, &Principal::User(colleague))?;
-            let message = format!("The user now has the same roles as {}.", quoted(&text));
+            let name = Source::Users.find(page, &text)?.map_or(text, |pick| pick.name);
+            let message = format!("The user now has the same roles as {}.", quoted(&name));
             return replace_roles(page, roles, message).await;
         }
         Ok(_) | Err(NotNamed::Missing) => format!("There is no user {}.", quoted(&text)),

@@ -1,28 +1,21 @@
 //! The fields that the forms for a new user and for invitations share: roles and language.
 
-use conclave_cluster::state::View;
-
 use crate::api::openid::named_languages;
+use crate::controls::words;
 use crate::domain::authority::permission;
 use crate::domain::{Label, Rejection, RoleName, membership};
 use crate::http::problem::Problem;
 use crate::http::query;
-use crate::members::{assignable_roles, find, find_role};
+use crate::members::{find, find_role};
 use crate::page::Page;
-use crate::picker;
+use crate::picker::{self, Picker, PickerField, Source};
 
 /// The part of a form that assigns roles.
 pub(crate) struct RoleFields {
-    /// Each role, and whether it is selected.
-    pub(crate) names: Vec<(String, bool)>,
-    /// The notice that more roles exist. The form then has a field for their names.
-    pub(crate) cut: Option<&'static str>,
-    /// The names in that field, and its error.
-    pub(crate) typed: Vec<String>,
-    pub(crate) typed_error: Option<String>,
-    /// The user whose roles the new user gets too.
-    pub(crate) like: String,
-    pub(crate) error: Option<String>,
+    pub(crate) picker: Picker,
+    /// The user whose roles the new user gets too, and its field.
+    like: String,
+    pub(crate) colleague: Picker,
 }
 
 /// The language of emails and hosted pages. Without one, the default of the account applies.
@@ -30,34 +23,27 @@ pub(crate) struct LanguageField {
     chosen: Option<String>,
 }
 
+const LIKE: PickerField = PickerField::new(
+    "like",
+    "Copy roles from (optional)",
+    Source::Members,
+    "A colleague whose roles are added.",
+);
+
 impl RoleFields {
     /// The selection in a submitted form, or an empty one.
-    pub(crate) fn new(page: &Page<'_>, view: &View, text: &str) -> Result<Self, Problem> {
+    pub(crate) fn new(page: &Page<'_>, text: &str) -> Result<Self, Problem> {
         let (given, rest) = Self::split_off(text);
-        let words = given.iter().flat_map(|value| value.split(',')).flat_map(str::split_whitespace);
-        let chosen: Vec<String> = words.map(str::to_owned).collect();
-        let (like, _) = query::split_off(&rest, "like");
-        // The form offers only the first roles, but may contain others.
-        let mut names = assignable_roles(page, view)?;
-        let mut typed = chosen.iter().filter(|name| !names.contains(name)).cloned().collect::<Vec<_>>();
-        let cut = picker::roles_cut(page)?;
-        if cut.is_none() {
-            names.append(&mut typed);
-        }
-
-        let names = names.into_iter().map(|name| (chosen.contains(&name), name));
+        let like = query::split_off(&rest, "like").0.pop().unwrap_or_default();
         Ok(Self {
-            names: names.map(|(is_chosen, name)| (name, is_chosen)).collect(),
-            cut,
-            typed,
-            typed_error: None,
-            like: like.into_iter().next().unwrap_or_default(),
-            error: None,
+            picker: Picker::many(page, picker::ROLES, words(&given.join("\n")))?,
+            colleague: Picker::one(page, LIKE, &like)?,
+            like,
         })
     }
 
     /// The selected roles of a form, and its other fields. Pages that were opened before an upgrade send `role`.
-    pub(super) fn split_off(text: &str) -> (Vec<String>, String) {
+    fn split_off(text: &str) -> (Vec<String>, String) {
         let (mut chosen, rest) = query::split_off(text, "roles");
         let (more, rest) = query::split_off(&rest, "role");
         chosen.extend(more);
@@ -66,18 +52,22 @@ impl RoleFields {
 
     /// Whether [`Self::resolve`] has found all names.
     pub(crate) const fn is_valid(&self) -> bool {
-        self.error.is_none() && self.typed_error.is_none()
+        self.picker.is_valid() && self.colleague.is_valid()
     }
 
     /// The roles to assign. If a typed role or the user in `like` is unknown, keeps the error for that field.
     pub(crate) fn resolve(&mut self, page: &Page<'_>) -> Result<Vec<RoleName>, Problem> {
-        let chosen = self.names.iter().filter(|(_, is_chosen)| *is_chosen);
-        let mut roles = chosen.map(|(name, _)| RoleName::parse(name)).collect::<Result<Vec<_>, _>>()?;
-        for name in &self.typed {
+        let mut roles = Vec::new();
+        for name in &self.picker.values() {
+            // The error for an unknown role suggests a name, which only a reader of roles may learn.
+            if !page.holds(permission::READ_ROLES)? {
+                roles.push(RoleName::parse(name)?);
+                continue;
+            }
             match find_role(page.view, page.account, name)? {
                 Ok(role) => roles.push(role.value.name),
                 Err(input) => {
-                    self.typed_error = Some(input.sentence());
+                    self.picker.set_error(Some(input.sentence()));
                     break;
                 }
             }
@@ -88,7 +78,7 @@ impl RoleFields {
                 Ok(principal) => {
                     roles.extend(membership::roles_of(page.view, page.account, &principal)?);
                 }
-                Err(input) => self.error = Some(input.sentence()),
+                Err(input) => self.colleague.set_error(Some(input.sentence())),
             }
         }
         roles.sort_unstable();

@@ -7,11 +7,11 @@ use crate::api::native::references;
 use crate::app::user_list::{AttributeColumns, AttributeFilter, SearchScope, State, Wanted};
 use crate::domain::authority::permission;
 use crate::domain::search::Search;
-use crate::domain::{GroupId, Rejection, RoleName, Timestamp, group};
+use crate::domain::{GroupId, Rejection, RoleName, Timestamp};
 use crate::http::problem::Problem;
 use crate::members::quoted;
 use crate::page::Page;
-use crate::picker::{self, Pick};
+use crate::picker::{self, Pick, Picker, PickerField, Source};
 
 /// All filters are optional.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -55,8 +55,12 @@ pub(crate) struct Chip {
     pub(crate) options: Vec<(String, String)>,
     /// The notice that more options exist. The filter then has a field for a name.
     pub(crate) cut: Option<&'static str>,
+    /// Replaces the options, if the page has its dialog.
+    pub(crate) picker: Option<Picker>,
 }
 
+const GROUP: PickerField = PickerField::new("group", "Group", Source::Groups, "");
+const ROLE: PickerField = PickerField::new("role", "Role", Source::Roles, "");
 const STATES: [(&str, &str); 5] = [
     ("active", "Active"),
     ("locked", "Locked"),
@@ -75,21 +79,15 @@ impl Chip {
         filters: &Filters,
         query: &[(&'static str, String)],
     ) -> Result<Vec<Self>, Problem> {
-        let mut groups = picker::groups(page)?;
-        if let Some(chosen) = &filters.group
-            && groups.iter().all(|pick| pick.value != *chosen)
-            && let Ok(id) = chosen.parse()
-        {
-            groups.extend(group::find(page.view, page.account, id)?.map(picker::group_pick));
-        }
+        let group = Picker::in_query(page, GROUP, filters.group.as_deref().unwrap_or_default())?;
+        let role = Picker::in_query(page, ROLE, filters.role.as_deref().unwrap_or_default())?;
+        let groups = if page.holds(permission::READ_GROUPS)? { group.entries() } else { Vec::new() };
 
-        let mut chips = Self::all("users", query, &groups, &picker::roles(page)?);
-        for chip in &mut chips {
-            chip.cut = match chip.name {
-                "group" => picker::groups_cut(page)?,
-                "role" => picker::roles_cut(page)?,
-                _ => None,
-            };
+        let mut chips = Self::all("users", query, &groups, &role.entries());
+        for (name, picker) in [("group", group), ("role", role)] {
+            if let Some(chip) = chips.iter_mut().find(|chip| chip.name == name) {
+                chip.picker = Some(picker.with_focus());
+            }
         }
         chips.extend(Self::of_attributes(page, "users", query)?);
         Ok(chips)
@@ -137,6 +135,7 @@ impl Chip {
             chosen: known(options, value),
             cleared: link(None),
             cut: None,
+            picker: None,
             options: options.iter().map(|(value, label)| (link(Some(value)), (*label).to_owned())).collect(),
         }
     }
@@ -168,7 +167,7 @@ impl Members {
 impl Filters {
     /// The filters of a list, which finds inherited members unless its query says otherwise.
     pub(crate) fn of_list(page: &Page<'_>) -> Result<Self, Problem> {
-        let mut filters: Self = page.call.query()?;
+        let mut filters: Self = picker::read_query(page)?;
         filters.authorize(page)?;
         if let Some(name) = filters.group.as_mut().filter(|text| text.parse::<GroupId>().is_err()) {
             *name = references::group(page.view, page.account, name, "group")?.to_string();

@@ -1,4 +1,4 @@
-//! `/console/{account}/new-user`: creates a user with an initial password, which the administrator passes on, or without one.
+//! `/console/{account}/new-user`: creates a user who gets an emailed link, a password, or neither.
 
 use askama::Template;
 use serde::Deserialize;
@@ -18,10 +18,11 @@ use crate::domain::{Email, Label, UserId, UserName, level, mail, sign_in};
 use crate::end_field::{self, EndField, EndTexts};
 use crate::forms::{Errors, rule};
 use crate::frame::{Frame, Section};
+use crate::http::form;
 use crate::http::problem::Problem;
-use crate::http::{form, query};
 use crate::members::{called, quoted};
 use crate::page::Page;
+use crate::picker;
 use crate::secret::Secret;
 
 #[derive(Template)]
@@ -29,6 +30,7 @@ use crate::secret::Secret;
 struct UserForm {
     frame: Frame,
     input: UserInput,
+    sign_in: SignIn,
     errors: Errors,
     roles: RoleFields,
     groups: GroupFields,
@@ -52,8 +54,19 @@ struct UserInput {
     last_name: String,
     password: Option<Secret<String>>,
     password_hash: Option<Secret<String>>,
+    sign_in: Option<SignIn>,
+    /// These two are sent instead by pages that were opened before an upgrade.
     passwordless: bool,
     invite: bool,
+}
+
+/// How the user gets a password.
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum SignIn {
+    Link,
+    Set,
+    Without,
 }
 
 const END: EndTexts = EndTexts {
@@ -66,17 +79,27 @@ impl UserForm {
     /// `text` is a submitted form, or empty.
     fn new(page: &Page<'_>, text: &str) -> Result<Self, Problem> {
         let level = level::of(page.view)?;
-        let (_, single) = query::split_off(&RoleFields::split_off(text).1, "groups");
+        let has_mail = mail::is_configured(page.view)?;
+        let input: UserInput = form::parse(picker::keep_last(text).as_bytes())?;
+        let implied = if input.invite || (text.is_empty() && has_mail && level >= level::ONBOARDING) {
+            SignIn::Link
+        } else if input.passwordless {
+            SignIn::Without
+        } else {
+            SignIn::Set
+        };
+
         Ok(Self {
             frame: Frame::new(page, Section::Users, "Create user")?,
-            input: form::parse(single.as_bytes())?,
+            sign_in: input.sign_in.unwrap_or(implied),
+            input,
             errors: Errors::default(),
-            roles: RoleFields::new(page, page.view, text)?,
+            roles: RoleFields::new(page, text)?,
             groups: GroupFields::new(page, text)?,
             attributes: AttributeRows::typed(text),
             may_omit_password: level >= level::ONBOARDING,
             may_set_attributes: level >= level::ATTRIBUTES && page.holds(permission::ASSIGN_ROLES)?,
-            has_mail: mail::is_configured(page.view)?,
+            has_mail,
             language: (level >= level::HOSTED_FLOWS).then(|| LanguageField::new(text)),
             end: (level >= level::END_DATES).then(|| EndField::read(page, &END)).transpose()?,
         })
@@ -101,11 +124,12 @@ impl UserForm {
 
     fn password(&mut self, policy: PasswordPolicy) -> Option<FirstPassword> {
         match (self.input.password.take(), self.input.password_hash.take()) {
-            (None, None) if self.input.invite => Some(FirstPassword::Invited),
-            (None, None) if self.input.passwordless => Some(FirstPassword::Absent),
-            _ if self.input.invite || self.input.passwordless => {
-                self.errors.check("password", Err("Leave this empty to create the user without a password."))
+            // The other choices hide both fields, which may still have a text.
+            _ if self.sign_in == SignIn::Without => Some(FirstPassword::Absent),
+            _ if self.sign_in == SignIn::Link && self.input.email.is_empty() => {
+                self.errors.check("email", Err("Enter the email address that gets the link."))
             }
+            _ if self.sign_in == SignIn::Link => Some(FirstPassword::Invited),
             (Some(password), None) => {
                 let detail = |failure: Failure| Problem::from(failure).detail().to_owned();
                 let parsed = WantedPassword::parse(password, policy).map_err(detail);
@@ -138,7 +162,7 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
         .zip(form.password(policy))
         .zip(form.attributes.resolve())
         .zip(end)
-        .filter(|_| form.roles.is_valid() && form.groups.error.is_none());
+        .filter(|_| form.roles.is_valid() && form.groups.picker.is_valid());
     let Some((((names, password), attributes), end)) = valid else { return page.invalid(&form) };
     let outcome = match password {
         FirstPassword::Clear(_) | FirstPassword::Hashed(_) => "and can sign in now",

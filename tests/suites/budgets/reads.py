@@ -41,6 +41,7 @@ QUERIES = {
     "/console/{account}/check": ["who=dev", "who=dev&permission=record:read&resource=record/42", "permission=orders:read"],
     "/check.csv": ["permission=orders:read"],
     "/search": ["q=e"],
+    "/lookup": ["source=assignees&find=zzz"],
     "/resource": ["type=record&id=42"],
     "/resources/delete": ["type=record&id=42"],
     "/resources/edit": ["type=record&id=42"],

@@ -22,7 +22,7 @@ use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::members::{FieldInput, quoted};
 use crate::page::Page;
-use crate::picker::Picker;
+use crate::picker::{self, PickerDialog};
 use crate::preview::{Question, Review, ask_if_access_changes};
 
 /// The picker on a page of its own: after an error, and as the source of the picks for a typed text.
@@ -31,7 +31,7 @@ use crate::preview::{Question, Review, ask_if_access_changes};
 struct AssignPage {
     frame: Frame,
     back: String,
-    picker: Picker,
+    picker: PickerDialog,
 }
 
 /// An application and its rule, as a form finds them.
@@ -156,7 +156,7 @@ pub(super) async fn find_assignees(page: &Page<'_>) -> Answer {
 
 pub(super) async fn assign(page: &Page<'_>) -> Answer {
     let current = Current::read(page)?;
-    let assignee = match Assignee::find(page, &page.form::<AssigneeInput>()?.assignee)? {
+    let assignee = match Assignee::find(page, &picker::chosen(page, &["assignee"])?)? {
         Ok(assignee) => assignee,
         Err(input) => return current.show_picker(page, input).await,
     };

@@ -10,8 +10,7 @@ use crate::groups::GroupLink;
 use crate::http::problem::Problem;
 use crate::members::{FieldInput, Names, Somebody, quoted};
 use crate::page::Page;
-use crate::picker::{self, Pick, Picker, Texts};
-use crate::search::users_named;
+use crate::picker::{DialogTexts, PickerDialog, PickerField, Source};
 
 /// Whom an application is assigned to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,14 +36,15 @@ pub(super) struct Entry {
     pub(super) applies_to: String,
 }
 
-const ASSIGNEE: Texts = Texts {
-    field: "assignee",
-    label: "Group, role or user",
+const ASSIGNEE: DialogTexts = DialogTexts {
+    field: PickerField::new("assignee", "Group, role or user", Source::Assignees, ""),
     action: "Assign",
     hint: "Members of nested groups count too, and so do roles through a group.",
 };
-const FIRST_ASSIGNEE: Texts =
-    Texts { hint: "Everyone can sign in now. After this, only those who are assigned can.", ..ASSIGNEE };
+const FIRST_ASSIGNEE: DialogTexts = DialogTexts {
+    hint: "Everyone can sign in now. After this, only those who are assigned can.",
+    ..ASSIGNEE
+};
 
 impl Assignee {
     fn all_of(rule: &Access) -> Vec<Self> {
@@ -185,36 +185,11 @@ pub(super) async fn picker(
     here: &str,
     rule: &Access,
     input: FieldInput,
-) -> Result<Picker, Problem> {
-    let (groups, roles) = picker::search_groups_and_roles(page, &input.text).await?;
-    let mut picks = Vec::new();
-    for (kind, label, found) in [("group", "Group", groups), ("role", "Role", roles)] {
-        picks.extend(found.into_iter().map(|pick| Pick {
-            value: format!("{kind}/{}", pick.value),
-            name: pick.name,
-            about: label.to_owned(),
-        }));
-    }
-
-    if page.holds(permission::READ_USERS)? {
-        let (users, _) = users_named(page, &page.current_permit()?, &input.text).await?;
-        for row in users {
-            let Entry { key, name, about, .. } = Entry::new(page, &Assignee::User(row.value.id))?;
-            picks.push(Pick { value: key, name, about });
-        }
-    }
-
+) -> Result<PickerDialog, Problem> {
     let assigned: Vec<String> = Assignee::all_of(rule).iter().map(Assignee::key).collect();
-    picks.retain(|pick| !assigned.contains(&pick.value));
-
     let texts = if rule.everyone { &FIRST_ASSIGNEE } else { &ASSIGNEE };
-    Ok(Picker {
-        to: format!("{here}/assign"),
-        texts,
-        input,
-        picks,
-        search: Some(format!("{here}/assign?find=")),
-        cut: picker::groups_cut(page)?.or(picker::roles_cut(page)?),
-        end: None,
-    })
+    let to = format!("{here}/assign");
+
+    let dialog = PickerDialog::new(page, texts, (to.as_str(), to.clone()), input, &assigned)?;
+    dialog.with_people(page, &assigned).await
 }

@@ -8,9 +8,8 @@ use crate::applications::{first_rule, proxy};
 use crate::controls::{Controls, Field, Rejected, Values};
 use crate::domain::level;
 use crate::http::problem::Problem;
-use crate::members::all_assignable_roles;
 use crate::page::Page;
-use crate::picker;
+use crate::picker::Source;
 
 #[derive(Template)]
 #[template(path = "application_new_controls.html", config = "pages/askama.toml")]
@@ -49,12 +48,10 @@ impl NewControls {
         let (more, main): (Vec<Field>, Vec<Field>) =
             offered.partition(|field| folded.iter().any(|one| one.name == field.name));
 
-        let roles = all_assignable_roles(page, page.view)?;
-        let groups = picker::groups(page)?;
-        let controls = |fields: &[Field]| Controls::new(fields, initial, rejected, &roles);
+        let controls = |fields: &[Field]| Controls::new(fields, initial, rejected);
         Ok(Self {
             notes: controls(fields).without_fields(),
-            main: controls(&main).without_notes().with_groups(&groups),
+            main: controls(&main).without_notes().with_pickers(page, Source::AssignableRoles)?,
             recipe_groups: &[],
             more: (!more.is_empty()).then(|| controls(&more).without_notes()),
             is_open: rejected.is_some(),

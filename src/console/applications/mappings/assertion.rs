@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use crate::app::saml::Preview;
 use crate::applications::detail::Context;
-use crate::applications::user_picker::UserPicker;
+use crate::applications::tested_user::TestedUser;
 use crate::controls::field_error;
 use crate::domain::UserId;
 use crate::http::problem::Problem;
@@ -15,7 +15,7 @@ use crate::users::with;
 #[derive(Template)]
 #[template(path = "application_saml_preview.html", config = "pages/askama.toml")]
 pub(super) struct AssertionPreview {
-    picker: UserPicker,
+    picker: TestedUser,
     /// The URL of the preview for this user.
     url: String,
     shows_xml: bool,
@@ -37,7 +37,7 @@ impl AssertionPreview {
         let query: Query = page.call.query()?;
         let tab = ("tab", context.tab.name().to_owned());
         let kept = vec![tab.clone(), ("view", query.view.clone())];
-        let picker = UserPicker::new(page, rows, context.here(), kept, "Preview").await?.or_me(page, rows)?;
+        let picker = TestedUser::new(page, rows, context.here(), kept, "Preview").await?.or_me(page, rows)?;
 
         let (result, error) = match picker.user.as_ref().map(|user| run(context, user.id)).transpose() {
             Ok(result) => (result, None),

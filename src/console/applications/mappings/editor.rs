@@ -15,10 +15,9 @@ use crate::domain::{RoleName, Stored, role};
 use crate::forms::{Change, Errors};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
-use crate::http::{form, query};
 use crate::members::quoted;
 use crate::page::Page;
-use crate::picker::{self, Pick};
+use crate::picker::{self, Picker, PickerField, Source};
 
 #[derive(Template)]
 #[template(path = "application_mapping.html", config = "pages/askama.toml")]
@@ -36,8 +35,8 @@ struct MappingForm {
     /// The heading and the options of each group of sources.
     sources: [(&'static str, Options); 2],
     destinations: Options,
-    groups: Vec<Pick>,
-    roles: Vec<Pick>,
+    group: Picker,
+    role: Picker,
 }
 
 /// The position of the mapping; `None` for a new one.
@@ -45,6 +44,9 @@ struct MappingForm {
 struct Position {
     edit: Option<usize>,
 }
+
+const GROUP: PickerField = PickerField::new("if_group", "Only for this group (optional)", Source::Groups, "");
+const ROLE: PickerField = PickerField::new("if_role", "Only for this role (optional)", Source::Roles, "");
 
 impl MappingForm {
     fn new(
@@ -67,12 +69,12 @@ impl MappingForm {
             back: format!("{here}?tab={tab}"),
             revision: client.revision,
             is_new: position.is_none(),
+            group: Picker::one(page, GROUP, &input.if_group)?,
+            role: Picker::one(page, ROLE, &input.if_role)?,
             input,
             errors: Errors::default(),
             sources: [("From the user", entry::OF_USER), ("Constant", entry::constants(protocol))],
             destinations: entry::DESTINATIONS,
-            groups: picker::groups(page)?,
-            roles: picker::roles(page)?,
         })
     }
 }
@@ -113,7 +115,7 @@ pub(in crate::applications) fn open(page: &Page<'_>, protocol: Protocol) -> Answ
 async fn save(page: &Page<'_>, protocol: Protocol) -> Answer {
     let Position { edit } = page.call.query()?;
     let text = page.call.form_text()?;
-    let Change { revision } = form::parse(query::split_off(text, "in").1.as_bytes())?;
+    let Change { revision } = picker::read_form(page)?;
     let rows = page.rows()?;
     let client = existing(&page.permit_at(&rows)?, page.call)?;
     let mut entries = protocol.list_entries(page, &rows, &client.value)?;

@@ -126,7 +126,7 @@ impl MappingInput {
         let all = |field: &str| -> Vec<String> {
             pairs.iter().filter(|(name, _)| name == field).map(|(_, text)| text.trim().to_owned()).collect()
         };
-        let text = |field: &str| all(field).into_iter().next().unwrap_or_default();
+        let text = |field: &str| all(field).pop().unwrap_or_default();
         Self {
             name: text("name"),
             from: text("from"),

@@ -7,18 +7,19 @@ use serde_json::Value;
 
 use crate::app::openid::preview::{Preview, PreviewRequest};
 use crate::applications::detail::Context;
-use crate::applications::user_picker::UserPicker;
+use crate::applications::tested_user::TestedUser;
 use crate::controls::field_error;
 use crate::domain::UserId;
 use crate::domain::openid::mapping::{self, Destination, Mapping};
 use crate::http::problem::Problem;
+use crate::picker::read_query;
 use crate::users::with;
 
 #[derive(Template)]
 #[template(path = "application_tokens.html", config = "pages/askama.toml")]
 pub(super) struct TokenPreview {
     here: String,
-    picker: UserPicker,
+    picker: TestedUser,
     query: Query,
     error: Option<String>,
     /// The label and the URL of each token that the request gets, and whether it is shown.
@@ -53,13 +54,13 @@ const USUAL_SCOPES: &str = "openid profile email groups";
 impl TokenPreview {
     pub(super) async fn new(context: &Context<'_>) -> Result<Self, Problem> {
         let Context { page, rows, .. } = *context;
-        let mut query: Query = page.call.query()?;
+        let mut query: Query = read_query(page)?;
         if query.user.is_empty() && query.scope.is_empty() {
             USUAL_SCOPES.clone_into(&mut query.scope);
         }
 
         let kept = query.pairs(&query.token);
-        let picker = UserPicker::new(page, rows, context.here(), kept, "Preview").await?.or_me(page, rows)?;
+        let picker = TestedUser::new(page, rows, context.here(), kept, "Preview").await?.or_me(page, rows)?;
         let result = picker.user.as_ref().map(|user| query.run(context, user.id));
 
         let mut preview = Self {

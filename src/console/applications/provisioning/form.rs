@@ -63,7 +63,7 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
 
     let mut form = ProvisioningForm::new(page, &target, stored, input)?;
     if let Some(stored) = stored {
-        form.groups.select(&stored.groups);
+        form.groups = GroupFields::stored(page, &stored.groups)?;
         form.attributes = MappingRows::stored(&stored.attributes);
     }
     page.show(&form)
@@ -104,7 +104,6 @@ impl ProvisioningForm {
     ) -> Result<Self, Problem> {
         let text = page.call.form_text()?;
         let verb = if stored.is_some() { "Edit the" } else { "Set up the" };
-        let listed = stored.map(|stored| stored.groups.as_slice()).unwrap_or_default();
         Ok(Self {
             frame: Frame::new(
                 page,
@@ -115,7 +114,7 @@ impl ProvisioningForm {
             back: target.tab.clone(),
             is_new: stored.is_none(),
             input,
-            groups: GroupFields::among_all(page, text, listed)?,
+            groups: GroupFields::among_all(page, text)?,
             attributes: MappingRows::typed(text),
             errors: Errors::default(),
             theirs: None,

@@ -147,7 +147,7 @@ impl SamlForm {
         let Context { page, rows, client, revision, tab, may_edit, .. } = *context;
         let fields = fields_of(Some(tab));
         let rejected = context.rejected.filter(|rejected| fields.iter().any(|field| rejected.has(field)));
-        let controls = Controls::new(&fields, &values_of(page, rows, client)?, rejected, &[]);
+        let controls = Controls::new(&fields, &values_of(page, rows, client)?, rejected);
 
         Ok(Self {
             here: context.here(),

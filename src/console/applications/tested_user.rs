@@ -9,43 +9,38 @@ use crate::api::native::references;
 use crate::domain::authority::permission;
 use crate::domain::user::{self, User};
 use crate::http::problem::Problem;
-use crate::members::{called, email_or_login, quoted};
+use crate::members::quoted;
 use crate::page::Page;
-use crate::picker::Pick;
+use crate::picker::{self, Picker, PickerField, Source};
 use crate::search::users_named;
-use crate::users::with;
 
-/// A search field that sets the parameter `user`, and the users who match. Without the permission to read users, it
+/// A form whose picker sets the parameter `user`. Without the permission to read users, it
 /// finds only an exact name, and shows none.
 #[derive(Template)]
-#[template(path = "user_picker.html", config = "pages/askama.toml")]
-pub(super) struct UserPicker {
+#[template(path = "tested_user.html", config = "pages/askama.toml")]
+pub(super) struct TestedUser {
     /// The path of the page, and the other parameters of its query.
     here: String,
     kept: Vec<(&'static str, String)>,
-    /// The URL that has the picks for a typed text, which is appended.
-    search: String,
     button: &'static str,
     /// The parameter `user`. It may be empty.
     text: String,
     /// `None` if the text matches no user, or several.
     pub(super) user: Option<User>,
-    picks: Vec<Pick>,
-    error: Option<String>,
-    may_read_users: bool,
+    picker: Picker,
 }
 
-impl HtmlSafe for UserPicker {}
+impl HtmlSafe for TestedUser {}
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Query {
     user: String,
-    /// What has been typed so far. Scripts send it.
-    find: String,
 }
 
-impl UserPicker {
+const USER: PickerField = PickerField::new("user", "User", Source::Users, "");
+
+impl TestedUser {
     pub(super) async fn new(
         page: &Page<'_>,
         rows: &View,
@@ -53,10 +48,10 @@ impl UserPicker {
         kept: Vec<(&'static str, String)>,
         button: &'static str,
     ) -> Result<Self, Problem> {
-        let query: Query = page.call.query()?;
+        let query: Query = picker::read_query(page)?;
         let text = query.user.trim().to_owned();
         let mut found = if text.is_empty() {
-            search_users(page, query.find.trim()).await?
+            Vec::new()
         } else if let Ok(id) = references::user(rows, page.caller, &text, "user") {
             user::find(rows, page.account, id)?.into_iter().map(|row| row.value).collect()
         } else {
@@ -65,22 +60,9 @@ impl UserPicker {
 
         let is_unknown = !text.is_empty() && found.is_empty();
         let user = if !text.is_empty() && found.len() == 1 { found.pop() } else { None };
-        let pick = |user: &User| Pick {
-            value: user.id.to_string(),
-            name: called(user),
-            about: email_or_login(user),
-        };
-        Ok(Self {
-            search: format!("{}&find=", with(&here, &kept)),
-            here,
-            kept,
-            button,
-            error: is_unknown.then(|| format!("There is no user {}.", quoted(&text))),
-            text,
-            user,
-            may_read_users: page.holds(permission::READ_USERS)?,
-            picks: found.iter().map(pick).collect(),
-        })
+        let mut picker = show_user(page, user.as_ref(), &text)?.with_people(page).await?;
+        picker.set_error(is_unknown.then(|| format!("There is no user {}.", quoted(&text))));
+        Ok(Self { here, kept, button, text, user, picker })
     }
 
     /// Starts with the signed-in user, if no other is requested.
@@ -88,6 +70,7 @@ impl UserPicker {
         if self.text.is_empty() {
             let id = references::user(rows, page.caller, "me", "user")?;
             self.user = user::find(rows, page.account, id)?.map(|row| row.value);
+            self.picker = show_user(page, self.user.as_ref(), "")?;
         }
         Ok(self)
     }
@@ -96,15 +79,19 @@ impl UserPicker {
     pub(super) fn key(&self) -> String {
         self.user.as_ref().map_or_else(|| self.text.clone(), |user| user.id.to_string())
     }
+}
 
-    /// What the field shows.
-    fn value(&self) -> String {
-        self.user.as_ref().filter(|_| self.may_read_users).map_or_else(|| self.text.clone(), User::login)
+fn show_user(page: &Page<'_>, user: Option<&User>, text: &str) -> Result<Picker, Problem> {
+    match user {
+        Some(user) if page.holds(permission::READ_USERS)? => {
+            Picker::in_query(page, USER, &user.id.to_string())
+        }
+        Some(_) | None => Picker::in_query(page, USER, text),
     }
 }
 
 async fn search_users(page: &Page<'_>, text: &str) -> Result<Vec<User>, Problem> {
-    if text.is_empty() || !page.holds(permission::READ_USERS)? {
+    if !page.holds(permission::READ_USERS)? {
         return Ok(Vec::new());
     }
     let permit = page.current_permit()?;
