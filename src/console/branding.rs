@@ -6,6 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use conclave_cluster::state::View;
 use warp::http::StatusCode;
 
+use super::assets;
 use super::controls::{Controls, Rejected};
 use super::frame::{Frame, Section};
 use super::numbers::grouped;
@@ -15,12 +16,12 @@ use crate::api::openid::brand::style_of;
 use crate::api::{Answer, Route};
 use crate::domain::authority::permission;
 use crate::domain::openid::OpenIdCommand;
-use crate::domain::openid::brand::{Brand, Logo};
+use crate::domain::openid::brand::{Brand, Logo, MAX_LOGO_BYTES};
 use crate::domain::openid::client::parse_name;
 use crate::domain::openid::settings::OpenIdSetting;
-use crate::domain::{Action, Reply, Resource};
+use crate::domain::{Action, Reply, Resource, level};
 use crate::http::query::split_off;
-use crate::upload::SMALL_FILE;
+use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -28,13 +29,16 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/branding", permission::WRITE_SETTINGS => settings::save, "branding"),
         page!(GET "/console/{account}/branding/preview.css", permission::READ_SETTINGS => preview_style),
         page!(POST "/console/{account}/branding/logo", permission::WRITE_SETTINGS => upload_logo)
-            .upload(SMALL_FILE),
+            .upload(SMALL_FILE)
+            .body_limit(METADATA_LIMIT),
         page!(POST "/console/{account}/branding/remove-logo", permission::WRITE_SETTINGS => remove_logo),
     ]
 }
 
 /// What to do about a file that cannot be a logo.
-pub(super) const LOGO_RULE: &str = "A logo is a PNG or WebP file of at most 8 KiB. Scale it to about 100 pixels in height and save it as WebP.";
+pub(super) const LOGO_RULE: &str =
+    "A logo is a PNG, JPEG or WebP file of at most 192 KiB. About 200 pixels in height are enough.";
+const DURING_UPGRADE: &str = "Until all nodes are upgraded, a logo is a PNG or WebP file of at most 8 KiB.";
 
 #[derive(Template)]
 #[template(path = "branding.html", config = "pages/askama.toml")]
@@ -43,6 +47,7 @@ struct BrandingPage {
     controls: Controls,
     revision: u64,
     has_logo: bool,
+    logo_script: &'static str,
     logo_error: Option<String>,
     /// The labels of the links below the hosted pages.
     links: Vec<&'static str>,
@@ -73,9 +78,10 @@ pub(super) fn show(
         if logo_error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { Rejected::status(rejected) };
     let template = BrandingPage {
         frame,
-        controls: Controls::new(&Part::Branding.fields(), &stored, rejected, &[]).disabled_unless(may_write),
+        controls: Controls::new(&Part::Branding.fields(), &stored, rejected).disabled_unless(may_write),
         revision,
         has_logo: brand.is_some_and(|brand| brand.logo.is_some()),
+        logo_script: assets::LOGO_SCRIPT.path(),
         logo_error,
         links: links
             .into_iter()
@@ -98,9 +104,15 @@ async fn preview_style(page: &Page<'_>) -> Answer {
 async fn upload_logo(page: &Page<'_>) -> Answer {
     let (files, _) = split_off(page.call.form_text()?, "logo");
     let bytes = files.first().and_then(|file| STANDARD.decode(file).ok()).unwrap_or_default();
-    match logo_of(bytes) {
+
+    let why = explain_rejection(&bytes, MAX_LOGO_BYTES);
+    let is_upgrading = level::of(page.view)? < level::LARGE_LOGOS;
+    match Logo::for_brand(bytes) {
+        Ok(logo) if is_upgrading && logo.needs_own_rows() => {
+            show(page, page.view, None, Some(DURING_UPGRADE.to_owned()))
+        }
         Ok(logo) => set_logo(page, Some(logo), "The logo was uploaded.").await,
-        Err(error) => show(page, page.view, None, Some(error)),
+        Err(_) => show(page, page.view, None, Some(format!("{why} {LOGO_RULE}"))),
     }
 }
 
@@ -125,20 +137,16 @@ async fn set_logo(page: &Page<'_>, logo: Option<Logo>, message: &str) -> Answer 
     page.done(&format!("/console/{}/branding", page.account), message, undo)
 }
 
-/// The logo in a file, or why it cannot be one.
-pub(super) fn logo_of(bytes: Vec<u8>) -> Result<Logo, String> {
-    let start = String::from_utf8_lossy(bytes.get(..1_024).unwrap_or(&bytes)).into_owned();
-    let why = if bytes.is_empty() {
+/// What is wrong with a file, in case it is rejected as an image.
+pub(super) fn explain_rejection(bytes: &[u8], max_bytes: usize) -> String {
+    let start = String::from_utf8_lossy(bytes.get(..1_024).unwrap_or(bytes));
+    if bytes.is_empty() {
         "Choose a file first.".to_owned()
-    } else if bytes.starts_with(b"\xff\xd8\xff") {
-        "This file is a JPEG.".to_owned()
-    } else if bytes.starts_with(b"\x89PNG") || bytes.starts_with(b"RIFF") && bytes.get(8..12) == Some(b"WEBP")
-    {
-        format!("This file is too large: it has {} bytes.", grouped(bytes.len() as u64))
-    } else if start.contains("<svg") || start.contains("<?xml") {
+    } else if start.contains("<svg") || start.starts_with("<?xml") {
         "This file is an SVG, which could contain scripts.".to_owned()
+    } else if bytes.len() > max_bytes {
+        format!("This file is too large: it has {} bytes.", grouped(bytes.len() as u64))
     } else {
         "This file is not in a supported format.".to_owned()
-    };
-    Logo::new(bytes).map_err(|_| format!("{why} {LOGO_RULE}"))
+    }
 }

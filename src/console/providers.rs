@@ -25,7 +25,7 @@ use crate::app::permit::ReadSettings;
 use crate::domain::authority::permission;
 use crate::domain::federation::{
     FederationCommand, Protocol, Provider, ProviderChanges, ProviderId, count_mapped_members, failure,
-    identity, provider,
+    identity, provider, routing,
 };
 use crate::domain::{Action, Label, Lifetime, Stored};
 use crate::http::problem::Problem;
@@ -80,6 +80,8 @@ struct ProviderPage {
     /// For an LDAP provider, which has no redirect URI.
     sync: Option<ldap::SyncPanel>,
     creates_anyone: bool,
+    /// The heading and the text of each reason why users may not get through.
+    obstacles: Vec<(&'static str, &'static str)>,
     /// Whether the test that has just run succeeded, and what it found.
     tested: Option<(bool, String)>,
     created: Moment,
@@ -168,6 +170,7 @@ async fn test(page: &Page<'_>) -> Answer {
 
 async fn show(page: &Page<'_>, provider: &Provider, tested: Option<(bool, String)>) -> Answer {
     let saml = saml::SamlPanels::new(page, provider).await?;
+    let is_hidden = routing::is_hidden(page.view, page.account, provider.uid);
     let frame = Frame::new(page, Section::Providers, provider.name.to_string())?;
     page.show(&ProviderPage {
         sync: ldap::SyncPanel::new(page, &frame, provider)?,
@@ -176,9 +179,12 @@ async fn show(page: &Page<'_>, provider: &Provider, tested: Option<(bool, String
         summary: Summary::new(page, provider)?,
         redirect_uri: redirect_uri(page.issuer, provider.id.as_str()),
         connection: connection(provider),
-        rules: provider.ldap().map_or_else(|| rules(provider), |settings| ldap::rules(provider, settings)),
+        rules: provider
+            .ldap()
+            .map_or_else(|| rules(provider, is_hidden), |settings| ldap::rules(provider, settings)),
         mapped: mapping::named(page, page.view, provider)?,
         creates_anyone: provider.creates_anyone(),
+        obstacles: list_obstacles(provider, is_hidden),
         tested,
         created: Moment::new(provider.created_at, page.now()),
         saml,
@@ -196,7 +202,30 @@ fn connection(provider: &Provider) -> Vec<(&'static str, String)> {
     }
 }
 
-fn rules(provider: &Provider) -> Vec<(&'static str, String)> {
+fn list_obstacles(provider: &Provider, is_hidden: bool) -> Vec<(&'static str, &'static str)> {
+    let is_routed = provider.has_sign_in_page() && (is_hidden || provider.is_exclusive);
+    let mut obstacles = Vec::new();
+    if is_hidden && provider.domains.is_empty() {
+        obstacles.push((
+            "This hidden provider has no email domain.",
+            "Only applications that send idp_hint lead to it. Select Edit, and enter its domains.",
+        ));
+    } else if is_routed && provider.domains.is_empty() {
+        obstacles.push((
+            "The sign-in page sends no address to this provider.",
+            "Users must find its button. Select Edit, and enter its email domains.",
+        ));
+    }
+    if is_routed && !provider.creates_users {
+        obstacles.push((
+            "Only existing users can sign in.",
+            "Unless you create or provision them, select Edit, and turn on JIT provisioning.",
+        ));
+    }
+    obstacles
+}
+
+fn rules(provider: &Provider, is_hidden: bool) -> Vec<(&'static str, String)> {
     let either = |is_on: bool, on: &str, off: &str| if is_on { on } else { off }.to_owned();
     let link = fields::LINK_POLICIES.iter().find(|(name, _)| *name == provider.link.name());
     let mut rules = vec![
@@ -206,6 +235,7 @@ fn rules(provider: &Provider) -> Vec<(&'static str, String)> {
         ("Names", either(provider.updates_profile, "Updated at each sign-in", "Not updated")),
         ("MFA", either(provider.trusts_mfa, "The provider's MFA counts", "Verified here")),
         ("Enforce SSO", either(provider.is_exclusive, "Its users sign in only there", "No")),
+        ("Sign-in page", either(is_hidden, "Hidden", "Has a button")),
     ];
     if let Some(entra) = provider.entra() {
         rules.insert(0, ("Tenants", listed(&entra.tenants, "")));

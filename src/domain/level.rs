@@ -197,6 +197,14 @@ pub const OFFERED_SCOPES: u32 = 8;
 pub const REGISTERED_KEYS: u32 = 8;
 /// Read leases.
 pub const READ_LEASES: u32 = 8;
+/// Tenant creation tokens.
+pub const TENANT_TOKENS: u32 = 8;
+/// An identity provider can be hidden from the sign-in page.
+pub const HIDDEN_PROVIDERS: u32 = 8;
+/// A logo can be a JPEG, or have more than 8 KiB.
+pub const LARGE_LOGOS: u32 = 8;
+/// The first password of a new user has no notice.
+pub const FIRST_PASSWORDS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

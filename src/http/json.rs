@@ -27,7 +27,7 @@ pub fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
 
 /// As [`parse`], for a route with another limit.
 pub fn parse_up_to<T: DeserializeOwned>(body: &[u8], limit_bytes: usize) -> Result<T, Problem> {
-    typed(checked(body, limit_bytes)?)
+    typed(checked::<T>(body, limit_bytes)?)
 }
 
 /// As [`parse`], for an object inside a body.
@@ -37,11 +37,24 @@ pub fn from_members<T: DeserializeOwned>(
     typed(Depth(MAX_DEPTH).deserialize(members).map_err(|error| malformed(&error))?)
 }
 
-fn checked(body: &[u8], limit_bytes: usize) -> Result<Tree, Problem> {
+fn checked<T: DeserializeOwned>(body: &[u8], limit_bytes: usize) -> Result<Tree, Problem> {
     if body.len() > limit_bytes {
         return Err(Problem::too_large(limit_bytes));
     }
+    if body.trim_ascii().is_empty() {
+        return Err(empty(read(b"{}").ok().and_then(|object| typed::<T>(object).err())));
+    }
     read(body).map_err(|error| malformed(&error))
+}
+
+/// `of_object` is the problem that `{}` would have, which names a required field.
+fn empty(of_object: Option<Problem>) -> Problem {
+    let missing = of_object.filter(|problem| problem.detail().contains("is missing"));
+    let missing = missing.map(|problem| format!(" {}", problem.detail())).unwrap_or_default();
+    Problem::bad_request(
+        "invalid_json",
+        format!("The body is empty, but this request requires JSON.{missing}"),
+    )
 }
 
 /// Neither message contains a value: `serde_json` reports the syntax here, and `Depth` names keys.
@@ -84,7 +97,7 @@ where
 /// As [`parse`], for a body that may also come as a form. Members with empty text are ignored, as in a form. If a
 /// required member is empty, the body is read unchanged, so that empty credentials are reported as wrong.
 pub fn parse_like_form<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
-    let mut tree = checked(body, MAX_BODY_BYTES)?;
+    let mut tree = checked::<T>(body, MAX_BODY_BYTES)?;
     if let Tree::Map(members) = &mut tree {
         members.retain(|_, member| !matches!(member, Tree::Text(text) if text.is_empty()));
     }
@@ -95,7 +108,7 @@ pub fn parse_like_form<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
 pub fn parse_without_nulls<T: DeserializeOwned>(body: &[u8], nullable: &[&str]) -> Result<T, Problem> {
     // An unknown member is an error even if it is `null`.
     parse::<T>(body)?;
-    let mut tree = checked(body, MAX_BODY_BYTES)?;
+    let mut tree = checked::<T>(body, MAX_BODY_BYTES)?;
     if let Tree::Map(members) = &mut tree {
         members.retain(|name, member| !matches!(member, Tree::Null) || nullable.contains(&name.as_str()));
     }
@@ -222,8 +235,9 @@ mod tests {
     }
 
     /// Each invalid document, the code of its problem, and a text that the problem must contain.
-    const BAD: [(&str, &str, &str); 24] = [
-        ("", "invalid_json", "EOF"),
+    const BAD: [(&str, &str, &str); 25] = [
+        ("", "invalid_json", "The body is empty"),
+        (" \n", "invalid_json", "`name` is missing"),
         ("{", "invalid_json", "EOF"),
         ("{} {}", "invalid_json", "trailing"),
         ("{}x", "invalid_json", "trailing"),

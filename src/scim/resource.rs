@@ -61,6 +61,9 @@ pub(crate) fn parse_object(body: &[u8]) -> Result<Object, Error> {
     match serde_json::from_slice(body) {
         Ok(Value::Object(object)) => Ok(object),
         Ok(_) => Err(ErrorKind::InvalidSyntax.because("The body must be a JSON object.")),
+        Err(_) if body.trim_ascii().is_empty() => {
+            Err(ErrorKind::InvalidSyntax.because("The body is empty, but must be a JSON object."))
+        }
         Err(error) => Err(ErrorKind::InvalidSyntax.because(format!("The body is not valid JSON: {error}."))),
     }
 }

@@ -49,23 +49,46 @@ async fn a_brand_is_saved_previewed_and_undone() {
 }
 
 #[tokio::test]
+async fn a_large_logo_outlasts_other_changes_and_leaves_nothing_to_its_successor() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let largest: Vec<u8> = PNG.iter().copied().cycle().take(192 * 1024).collect();
+
+    for (file, kind, name) in
+        [(&largest[..], "image/png", "One"), (&b"\xff\xd8\xff\xe0"[..], "image/jpeg", "Two")]
+    {
+        assert_eq!(upload(&world, &ada, file).await.status, 303);
+        let form = ada.get("/branding").await.form("/branding");
+        form.with(&[("name", name)]).submit(&mut ada).await.says("were saved");
+        let stored = account.ask(&world, 2, "GET", "/openid").await.is(200).json;
+        account.send(&world, 0, "PATCH", "/openid", json!({"brand": stored["brand"]})).await.is(200);
+        let page = ada.post("/branding/remove-logo", &[]).await;
+        page.form("/restore").submit(&mut ada).await.says("was undone");
+
+        let served = world.get(0, format!("/oidc/{}/logo", account.id)).await.is(200);
+        assert_eq!(served.header("content-type"), Some(kind));
+        assert_eq!(served.body, file);
+    }
+}
+
+#[tokio::test]
 async fn a_file_that_cannot_be_a_logo_gets_the_reason() {
     let world = World::new();
     let account = world.account().await;
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     let png_of = |length| [PNG, &vec![0; length]].concat();
     for (file, status, reason) in [
-        (b"\xff\xd8\xff\xe0".to_vec(), 422, "is a JPEG"),
         (b"<svg xmlns=\"http://www.w3.org/2000/svg\"/>".to_vec(), 422, "is an SVG"),
         (b"GIF89a".to_vec(), 422, "not in a supported format"),
         (Vec::new(), 422, "Choose a file"),
-        (png_of(60_000), 422, "too large: it has 60,013 bytes"),
-        (png_of(200_000), 413, "too large"),
+        (png_of(200_000), 422, "too large: it has 200,013 bytes"),
+        (png_of(1 << 20), 413, "too large"),
     ] {
         upload(&world, &ada, &file)
             .await
             .answers(status, reason)
-            .answers(status, "PNG or WebP file of at most 8 KiB");
+            .answers(status, "PNG, JPEG or WebP file of at most 192 KiB");
     }
     // An upload that needs a new sign-in first can be sent again without the file.
     let signed_out = Visitor { browser: Browser::new(&world), account: account.id.clone() };

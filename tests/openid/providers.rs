@@ -1,6 +1,7 @@
 //! Sign-in through identity providers, with a mock on this machine and with another Conclave.
 
 mod broken;
+mod by_domain;
 mod flows;
 mod gaps;
 mod imported;

@@ -79,6 +79,7 @@ mod sign_up;
 mod sms;
 pub mod statistics;
 pub(super) mod status_lists;
+mod tenant_tokens;
 mod tokens;
 mod transactions;
 pub mod user_attributes;
@@ -127,7 +128,8 @@ const fn section(tag: &'static str, about: &'static str, operations: Vec<Operati
     Section { tag, about, operations }
 }
 
-/// Clients and identity providers take SAML metadata. The documented limit holds for every route below them.
+/// Clients and identity providers take SAML metadata, and the OIDC settings a logo. The documented limit holds for every route
+/// below them.
 fn allow_metadata(mut operations: Vec<Operation>) -> Vec<Operation> {
     for operation in &mut operations {
         operation.route.body_limit = BodyLimit::WITH_METADATA;
@@ -274,7 +276,7 @@ fn client_operations() -> Vec<Operation> {
         allow_metadata(client_preview::operations()),
         allow_metadata(client_saml::operations()),
         consents::operations(),
-        openid::operations(),
+        allow_metadata(openid::operations()),
     ]
     .concat()
 }
@@ -305,6 +307,7 @@ fn cluster_operations() -> Vec<Operation> {
         sign_up::operations(),
         read_lease::operations(),
         cluster_accounts::operations(),
+        tenant_tokens::operations(),
         admins::operations(),
         operators::operations(),
         reopening::operations(),

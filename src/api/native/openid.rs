@@ -95,7 +95,7 @@ struct SettingsView {
 struct BrandBody {
     /// The organization's name, shown on every page instead of the host name.
     name: Title,
-    /// A PNG or WebP file of at most 8 KiB, in base64.
+    /// A PNG, JPEG or WebP file of at most 192 KiB, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     logo: Option<String>,
     /// The accent color, like `#1f5f4a`. It is darkened or lightened where contrast requires it.
@@ -131,7 +131,7 @@ impl TryFrom<BrandBody> for Brand {
     type Error = Rejection;
 
     fn try_from(body: BrandBody) -> Result<Self, Rejection> {
-        let logo = |text: String| Logo::new(STANDARD.decode(text).unwrap_or_default());
+        let logo = |text: String| Logo::for_brand(STANDARD.decode(text).unwrap_or_default());
         let link = |page: Option<String>, field| page.map(|page| own_page(&page, field)).transpose();
         Ok(Self {
             name: parse_name(&body.name)?,
@@ -306,7 +306,8 @@ pub fn openid_json(settings: OpenIdSettings) -> serde_json::Value {
 
 /// The changes in the body of a `PATCH`. The console validates its forms with it.
 pub fn openid_changes(patch: &serde_json::Value) -> Result<Vec<OpenIdSetting>, Problem> {
-    crate::http::json::parse::<SettingsPatch>(patch.to_string().as_bytes())?.changes()
+    // The request that has brought these values had a limit of its own.
+    crate::http::json::parse_up_to::<SettingsPatch>(patch.to_string().as_bytes(), usize::MAX)?.changes()
 }
 
 fn labels(texts: &[String]) -> Result<Vec<Label>, Rejection> {
@@ -327,7 +328,7 @@ async fn show_settings(by: Reader<ReadClients>) -> Result<Tagged<SettingsView>, 
 
 fn shown(rows: &View, account: AccountId, revision: u64) -> Result<Tagged<SettingsView>, Problem> {
     let tag = Resource::OpenIdSettings.revision(rows, account)?;
-    Ok(Tagged::new(revision, tag, &SettingsView::from(settings::of(rows, account)?)))
+    Ok(Tagged::new(revision, tag, &SettingsView::from(settings::with_logo(rows, account)?)))
 }
 
 async fn change_settings(

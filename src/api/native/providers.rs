@@ -21,7 +21,7 @@ use crate::app::federation::saml::find_subject_warning;
 use crate::app::permit::ReadSettings;
 use crate::call::bad_id;
 use crate::domain::federation::{
-    FederationCommand, Protocol, Provider, ProviderId, ProviderOptions, failure, options, provider,
+    FederationCommand, Protocol, Provider, ProviderId, ProviderOptions, failure, options, provider, routing,
 };
 use crate::domain::{AccountId, Action, Label, ProviderUid, Read, Resource, Stored, group};
 use crate::fields::Rfc3339;
@@ -216,6 +216,8 @@ pub struct ProviderView {
     trust_mfa: bool,
     /// Enforce SSO: whether its users can sign in only there.
     exclusive: bool,
+    /// Whether the sign-in page has no button for it.
+    hidden: bool,
     /// The last failed sign-in. It does not change the `ETag`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -294,6 +296,7 @@ impl ProviderView {
             groups: group_claim(rows, account, provider, options)?,
             trust_mfa: provider.trusts_mfa,
             exclusive: provider.is_exclusive,
+            hidden: routing::is_hidden(rows, account, provider.uid),
             last_failure: last_failure.map(|last| {
                 let (expected, received) =
                     last.mismatch.map(|values| (values.expected, values.received)).unzip();
@@ -351,7 +354,7 @@ async fn create(
     let new = parsed.into_new()?;
 
     let id = new.id.clone();
-    let action = Action::Federation(FederationCommand::create_provider(new, options));
+    let action = Action::Federation(options.create_provider(new));
     let command = by.build_command(None, action)?;
     let done = by.app.execute(&command, &by.request).await?;
     by.app.complete_saml(account, &command.action, &by.request).await;
@@ -385,7 +388,7 @@ async fn change(
     let options = parsed.changed_options(&rows, account)?;
     let changes = parsed.into_changes(&before)?;
 
-    let action = Action::Federation(FederationCommand::update_provider(before.reference(), changes, options));
+    let action = Action::Federation(options.update_provider(before.reference(), changes));
     let done = by.execute_on(Resource::Provider(before.id), action).await?;
     let stored = existing(&done.view, account, id)?;
     warnings.extend(stored.value.saml().and_then(find_subject_warning));

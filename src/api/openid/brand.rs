@@ -42,7 +42,7 @@ async fn colors_of(api: &Api, call: &Call, account: &str) -> Result<String, Prob
 
 pub(super) async fn logo(api: &Api, call: &Call, account: &str) -> Answer {
     let (view, account, _) = issuer_urls(api, call, account, Consistency::Linearizable).await?;
-    let brand = settings::of(&view, account)?.brand;
+    let brand = settings::with_logo(&view, account)?.brand;
     let logo = brand.and_then(|brand| brand.logo).ok_or_else(bad_id)?;
     let content_type = logo.content_type().ok_or_else(bad_id)?;
     Ok(cached(crate::http::response(StatusCode::OK, content_type, logo.bytes().to_vec().into())))

@@ -6,7 +6,8 @@ use warp::http::StatusCode;
 use super::own_pages::{faults, password_hint, password_policy_of_pages};
 use super::pages::{NewPassword, Question, with_script};
 use super::pending::{OwnPage, PendingRequest};
-use super::registration::{accept, address_taken_page, invitation_page, is_open};
+use super::providers::by_domain;
+use super::registration::{accept, address_taken_page, invitation_page, is_open, welcome};
 use super::sign_in::refusal;
 use super::texts::{Texts, fill, sentences};
 use super::visit::{MessagePage, Visit};
@@ -66,7 +67,9 @@ fn begin(visit: &mut Visit<'_>, form: &Form) -> Result<PendingRequest, Problem> 
 async fn link_page(visit: &Visit<'_>, pending: &PendingRequest, token: &str) -> Answer {
     let t = visit.texts;
     match visit.api.app.open_link(visit.account, token, visit.call.context.deadline).await? {
-        Some(OpenLink::NewPassword { login }) => password_page(visit, visit.status(), token, &login, &[]),
+        Some(OpenLink::NewPassword { login, is_first }) => {
+            password_page(visit, visit.status(), token, &login, is_first, &[])
+        }
         Some(OpenLink::Address { email }) => {
             ask(visit, token, "address", t.confirm_address, &readable(email.as_str()), t.confirm_address)
         }
@@ -170,12 +173,14 @@ fn password_page(
     status: StatusCode,
     token: &str,
     login: &str,
+    is_first: bool,
     faults: &[String],
 ) -> Answer {
     let hidden = brought_back(visit, token, "password");
     let page = NewPassword {
         frame: visit.frame(Some(("link", &hidden)))?,
         hidden: &hidden,
+        title: if is_first { visit.texts.choose_password } else { visit.texts.change_password },
         login: &readable(login),
         hint: password_hint(visit)?,
         notice: None,
@@ -183,7 +188,9 @@ fn password_page(
         error: None,
         faults,
     };
-    visit.show_own(status, &page).map(with_script)
+    // A first password signs the user in, which may lead to an application.
+    let response = if is_first { visit.show(status, &page) } else { visit.show_own(status, &page) };
+    response.map(with_script)
 }
 
 /// Carries out the action of the link.
@@ -203,7 +210,7 @@ pub(super) async fn use_link(api: &Api, call: &Call, account: &str) -> Answer {
     match step {
         Step::Invitation => accept(visit, pending, &token, &request).await,
         Step::Password => {
-            set_password(&visit, &pending, &token, &login.unwrap_or_default(), new, &request).await
+            set_password(visit, pending, &token, &login.unwrap_or_default(), new, &request).await
         }
         Step::Address => confirm_address(&visit, &pending, &token, &request).await,
         Step::Undo => undo_address(&visit, &pending, &token, &request).await,
@@ -255,30 +262,34 @@ fn taken_for_good(t: &Texts) -> String {
 }
 
 async fn set_password(
-    visit: &Visit<'_>,
-    pending: &PendingRequest,
+    visit: Visit<'_>,
+    pending: PendingRequest,
     token: &str,
     login: &str,
     new: Option<Secret<String>>,
     request: &Request,
 ) -> Answer {
     let t = visit.texts;
-    let again = |status, faults: &[String]| password_page(visit, status, token, login, faults);
-    let policy = password_policy_of_pages(visit)?;
+    let is_first = visit.api.app.is_first_credential(visit.account, token, request).await?;
+    let again = |status, faults: &[String]| password_page(&visit, status, token, login, is_first, faults);
+    let policy = password_policy_of_pages(&visit)?;
     let wanted = new.map(|new| WantedPassword::parse(new, policy));
     let Some(Ok(wanted)) = wanted else {
         return again(StatusCode::UNPROCESSABLE_ENTITY, &[t.enter_password.to_owned()]);
     };
+
+    let chosen = wanted.password.clone();
     match visit.api.app.set_password_by_link(visit.account, token, wanted, request).await {
+        Ok((user, done)) if is_first => Box::pin(welcome(visit, pending, user, &done, chosen)).await,
         Ok((user, done)) => {
-            password_changed_page(visit, pending, &factor::usable(&done.view, visit.account, user)?)
+            password_changed_page(&visit, &pending, &factor::usable(&done.view, visit.account, user)?)
         }
-        Err(Failure::Rejected(Rejection::LinkExpired)) => expired_link_page(visit, pending, token),
+        Err(Failure::Rejected(Rejection::LinkExpired)) => expired_link_page(&visit, &pending, token),
         Err(Failure::WeakPassword(breaches)) => {
             again(StatusCode::UNPROCESSABLE_ENTITY, &faults(t, &breaches))
         }
         Err(failure) => {
-            let refusal = refusal(visit, &failure).ok_or(failure)?;
+            let refusal = refusal(&visit, &failure).ok_or(failure)?;
             refusal.shown_on(again(refusal.status, std::slice::from_ref(&refusal.text)))
         }
     }
@@ -295,7 +306,7 @@ fn password_changed_page(visit: &Visit<'_>, pending: &PendingRequest, factors: &
     } else {
         (format!("{} {}: {}", t.sign_in_with_new, t.factors, names.join(", ")), or_factors(pending))
     };
-    let on = pending.through(visit, "sign-in");
+    let on = by_domain::keep_local(pending.through(visit, "sign-in"), by_domain::is_used(visit)?);
     let message = MessagePage { title: t.password_changed, text: &text, on: Some((&on, t.sign_in)) };
     visit.message_page(StatusCode::OK, message)
 }

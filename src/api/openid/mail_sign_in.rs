@@ -9,6 +9,7 @@ use super::authorize::invalid_request_page;
 use super::factor::{PendingSignIn, ask_factor};
 use super::pages::OneField;
 use super::pending::{PendingRequest, pending_request};
+use super::providers::by_domain;
 use super::sign_in::{
     SignInInput, browser_terms, code_refusal, complete_sign_in, form_fields, in_time, refusal, sign_in_page,
 };
@@ -105,6 +106,10 @@ async fn ask_code(
     earlier: Option<&str>,
     keep_signed_in: bool,
 ) -> Answer {
+    if let Some(response) = by_domain::route(visit, pending, login)? {
+        return Ok(response);
+    }
+
     let (app, tag, request) = (&visit.api.app, visit.texts.tag, visit.request()?);
     match app
         .ask_mail_code_again(visit.account, (login.trim(), earlier), Some(tag), Gate::Page, &request)

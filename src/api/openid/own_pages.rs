@@ -59,6 +59,7 @@ fn password_page(visit: &Visit<'_>, pending: &PendingRequest) -> Answer {
     hidden.push(visit.once()?);
     let page = NewPassword {
         frame,
+        title: visit.texts.change_password,
         hidden: &hidden,
         login: &crate::domain::readable(&login),
         hint: password_hint(visit)?,
@@ -90,6 +91,7 @@ pub(super) async fn change_password(api: &Api, call: &Call, account: &str) -> An
     let again = |status, error: Option<&str>, faults: &[String]| {
         let page = NewPassword {
             frame: visit.frame(None)?,
+            title: visit.texts.change_password,
             hidden: &hidden,
             login: &login,
             hint: hint.clone(),

@@ -10,7 +10,7 @@ use warp::http::header::{CONTENT_SECURITY_POLICY, HeaderValue, RETRY_AFTER};
 use warp::reply::Response;
 
 use super::passkeys::Elsewhere;
-use super::providers::ProviderButton;
+use super::providers::ProviderOffer;
 use super::providers::notice::Notice;
 use super::registration::Names;
 use super::remembered::RememberBox;
@@ -111,7 +111,7 @@ pub(super) struct SignIn<'p> {
     /// The application that waits, unless the title names it.
     pub(super) application: Option<&'p str>,
     pub(super) notice: Option<Notice>,
-    pub(super) providers: Vec<ProviderButton>,
+    pub(super) providers: ProviderOffer,
     /// The hidden fields that identify the pending request.
     pub(super) hidden: &'p [(&'static str, String)],
     pub(super) login: &'p str,
@@ -302,6 +302,8 @@ pub(super) struct RecoveryCodes<'p> {
 #[template(path = "password.html", config = "openid/pages/askama.toml")]
 pub(super) struct NewPassword<'p> {
     pub(super) frame: Frame,
+    /// Also the text of the button.
+    pub(super) title: &'p str,
     pub(super) hidden: &'p [(&'static str, String)],
     pub(super) login: &'p str,
     pub(super) hint: String,
@@ -360,6 +362,8 @@ pub(super) struct NewUser<'p> {
     pub(super) fixed_name: Option<&'p str>,
     /// Whether the form has a field for a username.
     pub(super) asks_name: bool,
+    /// Whether an address may lead to a provider, so that the browser must not insist on a password.
+    pub(super) is_routed: bool,
     pub(super) email_error: Option<&'p str>,
     pub(super) name_error: Option<&'p str>,
     pub(super) first_name_error: Option<&'p str>,

@@ -274,6 +274,7 @@ pub(super) struct Purpose {
     to: Option<String>,
     ui_locales: Option<String>,
     announced_link: Option<String>,
+    local: Option<String>,
 }
 
 /// The request that a URL or a form continues. Sets the language and the application of the visit.
@@ -292,9 +293,21 @@ pub(super) fn as_given(
     visit: &mut Visit<'_>,
     purpose: Purpose,
 ) -> Result<Result<PendingRequest, InvalidRequest>, Problem> {
-    let Purpose { r, authorize, again, client_id, site, page, user_code, to, ui_locales, announced_link } =
-        purpose;
+    let Purpose {
+        r,
+        authorize,
+        again,
+        client_id,
+        site,
+        page,
+        user_code,
+        to,
+        ui_locales,
+        announced_link,
+        local,
+    } = purpose;
     visit.announced_link = announced_link;
+    visit.is_local = local.is_some();
     let Some(sealed) = r else {
         visit.speak(ui_locales.as_deref());
         visit.application = Application::find(visit, client_id.as_deref(), site.as_deref())?;

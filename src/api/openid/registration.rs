@@ -9,6 +9,7 @@ use super::links::{brought_back, expired_link_page};
 use super::own_pages::{faults, password_hint, password_policy_of_pages};
 use super::pages::{NewUser, OneField, with_script};
 use super::pending::{PendingRequest, pending_request};
+use super::providers::by_domain;
 use super::sign_in::{complete_sign_in, open_session, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
@@ -98,6 +99,7 @@ fn address_page(
     error: Option<&str>,
 ) -> Answer {
     let (t, mut hidden) = (visit.texts, pending.hidden());
+    hidden.extend(by_domain::local_field(visit.is_local));
     let frame = visit.frame(Some(("registration", &hidden)))?;
     hidden.push(visit.once()?);
     let page = OneField {
@@ -139,6 +141,7 @@ fn user_page(visit: &Visit<'_>, status: StatusCode, form: &Form, names: &Names, 
         fixed_name: form.fixed_name.as_ref().map(UserName::as_str),
         // A form from before the setting changed keeps the field, with its error.
         asks_name: self_service::of(&visit.view, visit.account)?.changes_names || !names.name.is_empty(),
+        is_routed: !form.has_address && !visit.is_local && by_domain::is_used(visit)?,
         email_error: wrong.email.as_deref(),
         name_error: wrong.name,
         first_name_error: wrong.first_name,
@@ -166,6 +169,10 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
         return visit.message_page(StatusCode::FORBIDDEN, page);
     }
     let (names, _): (Names, _) = call.form_with_resources()?;
+    if let Some(response) = by_domain::route(&visit, &pending, &names.email)? {
+        return Ok(response);
+    }
+
     let email = address(&visit, &names.email)?;
     if !mail::is_configured(&visit.view)? {
         return register_at_once(visit, pending, &names, email).await;
@@ -312,7 +319,7 @@ fn refuse(visit: &Visit<'_>, form: &Form, names: &Names, failure: Failure) -> An
 }
 
 /// Signs the new user in, or says that an administrator must approve the user first.
-async fn welcome(
+pub(super) async fn welcome(
     visit: Visit<'_>,
     pending: PendingRequest,
     id: UserId,
@@ -378,7 +385,8 @@ fn resume(visit: &Visit<'_>, pending: PendingRequest) -> Answer {
 impl Form {
     /// Has a random field, so that a form that is sent twice creates one user.
     fn of(visit: &Visit<'_>, pending: &PendingRequest) -> Result<Self, Problem> {
-        let hidden = pending.hidden().into_iter().chain([visit.once()?]).collect();
+        let local = by_domain::local_field(visit.is_local);
+        let hidden = pending.hidden().into_iter().chain(local).chain([visit.once()?]).collect();
         Ok(Self { action: "registration", hidden, has_address: false, fixed_name: None })
     }
 

@@ -6,6 +6,7 @@ use warp::http::StatusCode;
 use super::authorize::invalid_request_page;
 use super::pages::OneField;
 use super::pending::{PendingRequest, pending_request};
+use super::providers::by_domain;
 use super::sign_in::refusal;
 use super::visit::{MessagePage, Visit};
 use super::{redirect, way_back};
@@ -39,6 +40,7 @@ fn reset_page(
     if !mail::is_configured(&visit.view)? {
         return redirect(&back);
     }
+    hidden.extend(by_domain::local_field(visit.is_local));
     let frame = visit.frame(Some(("reset", &hidden)))?;
     hidden.push(visit.once()?);
     let page = OneField {
@@ -55,7 +57,7 @@ fn reset_page(
         error,
         button: t.send_link,
         again: None,
-        back,
+        back: by_domain::keep_local(back, visit.is_local),
     };
     visit.show(status, &page)
 }
@@ -71,13 +73,17 @@ pub(super) async fn ask_link(api: &Api, call: &Call, account: &str) -> Answer {
     let Some(login) = login.filter(|_| !visit.is_foreign) else {
         return reset_page(&visit, visit.status(), &pending, "", None);
     };
+    if let Some(response) = by_domain::route(&visit, &pending, &login)? {
+        return Ok(response);
+    }
+
     let (t, request, account) = (visit.texts, visit.request()?, Some(visit.account));
     let sent = api.app.ask_new_password(account, login.trim(), Some(t.tag), Gate::Page, &request).await;
     if let Err(failure) = sent {
         let refusal = refusal(&visit, &failure).ok_or(failure)?;
         return refusal.shown_on(reset_page(&visit, refusal.status, &pending, &login, Some(&refusal.text)));
     }
-    let on = pending.through(&visit, "sign-in");
+    let on = by_domain::keep_local(pending.through(&visit, "sign-in"), visit.is_local);
     let message = MessagePage { title: t.check_mail, text: t.reset_sent, on: Some((&on, t.sign_in)) };
     way_back::remember(&visit, &pending, visit.message_page(StatusCode::OK, message))
 }

@@ -14,7 +14,7 @@ use super::own_pages::password_hint;
 use super::pages::{NewPassword, SignIn, with_script};
 use super::pending::{PendingRequest, Waiting, pending_request};
 use super::providers::notice::Notice;
-use super::providers::{self, pending_link};
+use super::providers::{ProviderOffer, by_domain, pending_link};
 use super::remembered::or_on_device;
 use super::texts::fill;
 use super::visit::Visit;
@@ -41,6 +41,8 @@ struct Credentials {
     login: Option<String>,
     password: Option<Secret<String>>,
     keep: Option<String>,
+    /// Set by the button "Continue with SSO".
+    sso: Option<String>,
 }
 
 /// Shows the form, even to a signed-in user, who may want to sign in as another user.
@@ -86,8 +88,12 @@ pub(super) fn sign_in_page_with(
 ) -> Answer {
     let (of_link, email) = pending_link::notice(visit, pending)?.unzip();
     let announced = of_link.as_ref().and_then(|_| pending_link::announce(visit));
-    let buttons = providers::buttons(visit, pending, announced.as_ref())?;
+    let providers = ProviderOffer::new(visit, pending, announced.as_slice())?;
+    let is_local = providers.is_local;
+    let url_of = |page: &str| by_domain::keep_local(pending.through(visit, page), is_local);
+
     let (t, mut hidden) = (visit.texts, pending.hidden());
+    hidden.extend(by_domain::local_field(is_local));
     let frame = visit.frame(Some(("sign-in", &hidden)))?;
     let has_mail_codes = mail_sign_in::is_offered(visit)?;
     hidden.push(visit.once()?);
@@ -115,16 +121,16 @@ pub(super) fn sign_in_page_with(
         title,
         application,
         notice: of_link.or(notice),
-        providers: buttons,
+        providers,
         hidden: &hidden,
         login,
         keep_signed_in: limits::of(&visit.view, visit.account)?.kept().map(|_| keep_signed_in),
         error,
-        passkeys: passkeys::elsewhere(visit, pending.through(visit, "sign-in")),
+        passkeys: passkeys::elsewhere(visit, url_of("sign-in")),
         has_mail_codes,
         passkey_error,
-        reset: mail::is_configured(&visit.view)?.then(|| pending.through(visit, "reset")),
-        registration: registration::is_open(visit)?.then(|| pending.through(visit, "registration")),
+        reset: mail::is_configured(&visit.view)?.then(|| url_of("reset")),
+        registration: registration::is_open(visit)?.then(|| url_of("registration")),
     };
     let mut response = with_script(visit.show(status, &page)?);
     pending_link::cancel_if_asked(visit, &mut response)?;
@@ -140,7 +146,7 @@ pub(super) async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
     if visit.is_foreign {
         return sign_in_page(&visit, visit.status(), &pending, None);
     }
-    let (Credentials { login, password, keep }, _) = call.form_with_resources()?;
+    let (Credentials { login, password, keep, sso }, _) = call.form_with_resources()?;
     let (login, keep_signed_in, t) = (login.unwrap_or_default(), keep.is_some(), visit.texts);
     if let Some((flow, credential)) = passkeys::answer(call)? {
         let terms = browser_terms(&visit, &pending, keep_signed_in);
@@ -159,6 +165,14 @@ pub(super) async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
             }
         };
     }
+
+    if sso.is_some() {
+        return by_domain::continue_with_sso(&visit, &pending, &login);
+    }
+    if let Some(response) = by_domain::route(&visit, &pending, &login)? {
+        return Ok(response);
+    }
+
     let again = |status, error: &str| {
         let typed = SignInInput { login: &login, keep_signed_in, error: Some(error), passkey_error: None };
         sign_in_page(&visit, status, &pending, Some(typed))
@@ -179,6 +193,7 @@ pub(super) async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
             hidden.push(visit.once()?);
             let page = NewPassword {
                 frame: visit.frame(None)?,
+                title: t.change_password,
                 hint: password_hint(&visit)?,
                 hidden: &hidden,
                 login: &login,
@@ -194,7 +209,13 @@ pub(super) async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
             return again(StatusCode::UNPROCESSABLE_ENTITY, &text);
         }
         Err(failure) => {
-            let refusal = refusal(&visit, &failure).ok_or(failure)?;
+            let is_wrong =
+                matches!(failure, Failure::Locked { .. } | Failure::Rejected(Rejection::BadCredentials));
+            let mut refusal = refusal(&visit, &failure).ok_or(failure)?;
+            // A username has no domain. Everybody gets this hint, so it reveals no user.
+            if is_wrong && !login.contains('@') && by_domain::is_used(&visit)? {
+                refusal.text = format!("{} {}", refusal.text, t.sso_hint);
+            }
             return refusal.shown_on(again(refusal.status, &refusal.text));
         }
     };
@@ -221,7 +242,8 @@ pub(super) fn form_fields(
     keep_signed_in: bool,
 ) -> Vec<(&'static str, String)> {
     let kept = keep_signed_in.then(|| ("keep", "yes".to_owned()));
-    pending.hidden().into_iter().chain(pending_link::announced(visit)).chain(kept).collect()
+    let local = by_domain::local_field(visit.is_local);
+    pending.hidden().into_iter().chain(pending_link::announced(visit)).chain(local).chain(kept).collect()
 }
 
 /// Opens a session for the browser. `visit` must come from [`Visit::new`] or [`Visit::of_sign_in`].

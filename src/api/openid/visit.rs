@@ -46,6 +46,8 @@ pub(super) struct Visit<'c> {
     pub(super) application: Option<Application>,
     /// Whether another site has sent this form. The form is then ignored, and its page is shown again.
     pub(super) is_foreign: bool,
+    /// Whether this flow does not route by domain: see [`providers::by_domain`].
+    pub(super) is_local: bool,
     /// The ID of the pending link that the first form of this sign-in has announced.
     pub(super) announced_link: Option<String>,
     /// Set if the sign-in of this request has not made that link.
@@ -148,6 +150,7 @@ impl<'c> Visit<'c> {
             language,
             application,
             is_foreign,
+            is_local: false,
             announced_link: None,
             failed_link: None,
         };

@@ -23,7 +23,7 @@ use crate::auth::password::Password;
 use crate::auth::policy::Breach;
 use crate::domain::mail::link::{self, IssuedLink, LinkCommand, Purpose};
 use crate::domain::mail::outbox::{self, Mail, MailState};
-use crate::domain::mail::{self, ItemId, invitation};
+use crate::domain::mail::{self, ItemId, first_password, invitation};
 use crate::domain::{
     AccountId, Action, Actor, Command, Email, Label, Noun, Principal, Rejection, Timestamp, UserId, UserName,
     account, hosted, is_invisible, user,
@@ -36,7 +36,11 @@ use crate::secret::Secret;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OpenLink {
     /// To set a new password for the user with this login.
-    NewPassword { login: String },
+    NewPassword {
+        login: String,
+        /// The user has never had a way to sign in.
+        is_first: bool,
+    },
     /// To prove that this address belongs to the user.
     Address { email: Email },
     /// To give this address back to the user.
@@ -109,7 +113,8 @@ impl App {
             Purpose::NewPassword if issued()?.is_none() => None,
             Purpose::NewPassword => {
                 let found = user::find(&view, account, user)?;
-                found.map(|row| OpenLink::NewPassword { login: row.value.login() })
+                let is_first = first_password::is_first_credential(&view, account, user, link)?;
+                found.map(|row| OpenLink::NewPassword { login: row.value.login(), is_first })
             }
             Purpose::Address | Purpose::Support => {
                 issued()?.map(|issued| OpenLink::Address { email: issued.email })
@@ -265,6 +270,18 @@ impl App {
         }
         let command = LinkCommand::SetPassword { user, link, password, history: last.saturating_sub(1) };
         Ok((user, self.execute_anonymously(account, command, request).await?))
+    }
+
+    /// Whether the link sets the first credential of its user. A request that is sent twice gets the same result.
+    pub async fn is_first_credential(
+        &self,
+        account: AccountId,
+        token: &str,
+        request: &Request,
+    ) -> Result<bool, Failure> {
+        let Some(name) = LinkName::read(self.sealing_key()?, account, token) else { return Ok(false) };
+        let view = self.rows_for(request).await?;
+        Ok(first_password::is_first_credential(&view, account, name.user, name.link)?)
     }
 
     /// Whether a password is among the `last` passwords of its user.

@@ -30,10 +30,11 @@ impl ParsedMail {
         let find = |kind: &str| parts.iter().find(|part| header(part, "Content-Type").starts_with(kind));
         let part = |kind: &str| find(kind).map(|part| content(part)).unwrap_or_default();
         let mut html = part("text/html");
-        if let Some(logo) = find("image/png") {
+        if let Some(logo) = find("image/") {
+            let kind = header(logo, "Content-Type");
             let id = format!("cid:{}", header(logo, "Content-ID").trim_matches(['<', '>']));
             let base64: String = halves(logo).1.split_whitespace().collect();
-            html = html.replace(&id, &format!("data:image/png;base64,{base64}"));
+            html = html.replace(&id, &format!("data:{kind};base64,{base64}"));
         }
         Self {
             id: header(&mail, "Message-ID"),

@@ -301,7 +301,7 @@ pub struct OpenIdSettings {
 pub struct Brand {
     /// The name above every page, instead of the host name.
     pub name: String,
-    /// A PNG or WebP file of at most 8 KiB, in base64.
+    /// A PNG, JPEG or WebP file of at most 192 KiB, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub logo: Option<String>,
     /// The color, like `#1f5f4a`.

@@ -109,6 +109,9 @@ pub struct IdentityProvider {
     pub trust_mfa: bool,
     /// Whether its users can sign in only there.
     pub exclusive: bool,
+    /// Whether the sign-in page has no button for it.
+    #[serde(default)]
+    pub hidden: bool,
     /// The last failed sign-in.
     pub last_failure: Option<ProviderFailure>,
     /// When it was created.
@@ -247,6 +250,9 @@ pub struct ProviderSettings {
     /// Default: `false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exclusive: Option<bool>,
+    /// Default: `false`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hidden: Option<bool>,
 }
 
 /// The groups whose memberships follow a claim at each sign-in.

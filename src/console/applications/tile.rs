@@ -13,7 +13,7 @@ use super::form::SettingsForm;
 use super::kind::Kind;
 use super::tab::Tab;
 use crate::api::Answer;
-use crate::branding::logo_of;
+use crate::branding::explain_rejection;
 use crate::controls::Input::{File, Text};
 use crate::controls::{Controls, FLAG, Field, Values};
 use crate::domain::openid::OpenIdCommand;
@@ -31,10 +31,11 @@ pub(super) const FIELDS: [Field; 2] = [
     Field::new("description", "Description", Text(""), "Shown below the name of the application."),
     Field::new("hidden", "Hide in My apps", FLAG, "This does not restrict access."),
 ];
+const MAX_ICON_BYTES: usize = 8 * 1_024;
 const ICON: Field = Field::new(
     "logo",
     "Icon file",
-    File("image/png,image/webp", 8 * 1_024),
+    File("image/png,image/webp", MAX_ICON_BYTES),
     "A square PNG or WebP file of at most 8 KiB.",
 )
 .required();
@@ -75,8 +76,7 @@ impl TileForms {
             here: context.here(),
             once: context.once()?,
             settings: SettingsForm::further(context, "Tile in My apps", &FIELDS)?,
-            upload: Controls::new(&[ICON], &Values::default(), rejected, &[])
-                .disabled_unless(context.may_edit),
+            upload: Controls::new(&[ICON], &Values::default(), rejected).disabled_unless(context.may_edit),
             icon,
             has_url,
             may_edit: context.may_edit,
@@ -104,9 +104,11 @@ pub(super) fn nest(patch: &mut Map<String, Value>) {
 pub(super) async fn upload_icon(page: &Page<'_>) -> Answer {
     let (files, _) = split_off(page.call.form_text()?, ICON.name);
     let bytes = files.first().and_then(|file| STANDARD.decode(file).ok()).unwrap_or_default();
-    match logo_of(bytes) {
+    let why = explain_rejection(&bytes, MAX_ICON_BYTES);
+    match Logo::new(bytes) {
         Ok(icon) => set_icon(page, Some(icon)).await,
-        Err(error) => {
+        Err(_) => {
+            let error = format!("{why} An icon is a PNG or WebP file of at most 8 KiB.");
             let rejected = Values::typed(&[ICON], "").invalid(ICON.name, error);
             show(page, page.view, Tab::Settings, Some(&rejected)).await
         }

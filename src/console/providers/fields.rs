@@ -24,7 +24,7 @@ pub(super) const LINK_POLICIES: Options = &[
 pub(super) const ID: Field =
     Field::new("id", "ID", Code(""), "It is part of the redirect URI, and cannot change.").required();
 pub(super) const NAME: Field =
-    Field::new("name", "Name", Text(""), "Users see it on the sign-in page.").required();
+    Field::new("name", "Name", Text(""), "Users see it when they sign in.").required();
 const ISSUER: Field = Field::new(
     "issuer",
     "Issuer URL",
@@ -122,7 +122,13 @@ pub(super) const EXCLUSIVE: Field = Field::new(
     "exclusive",
     "Enforce SSO",
     FLAG,
-    "Its users cannot sign in with a password, an email code, a passkey alone or another provider. Operators are exempt. Existing sessions continue, but the next application sends the user to this provider.",
+    "The sign-in page sends addresses in its email domains here. Linked users cannot sign in with a password, an email code, a passkey alone or another provider. Operators are exempt. Existing sessions continue, but the next application sends the user to this provider.",
+);
+pub(super) const HIDDEN: Field = Field::new(
+    "hidden",
+    "Hide on the sign-in page",
+    FLAG,
+    "For a customer's provider. It has no button: users reach it by an address in its email domains.",
 );
 
 /// The fields of a kind. Those that never change are only in the form of a new provider.
@@ -181,7 +187,7 @@ fn of_oauth(kind: OAuthKind, is_new: bool) -> Vec<Field> {
     }
     fields.extend([CREATE, UPDATE_PROFILE]);
     fields.extend(kind.reauthenticates().then_some(TRUST_MFA));
-    fields.push(EXCLUSIVE);
+    fields.extend([EXCLUSIVE, HIDDEN]);
     fields
 }
 

@@ -15,15 +15,14 @@ use crate::api::ui::icons;
 use crate::app::Failure;
 use crate::app::federation::redirect_uri;
 use crate::controls::{Field, ON, Rejected, Values, field_error};
-use crate::domain::federation::{
-    FederationCommand, LinkPolicy, OAuthKind, Provider, ProviderId, ProviderKind, provider,
-};
+use crate::domain::federation::{LinkPolicy, OAuthKind, Provider, ProviderId, ProviderKind, provider};
 use crate::domain::{Action, ProviderUid, Rejection, Resource, Stored};
 use crate::forms::Change;
 use crate::frame::{Frame, Section};
 use crate::http::json;
 use crate::http::problem::Problem;
 use crate::page::{Page, Saved};
+use crate::picker::read_form;
 
 #[derive(Template)]
 #[template(path = "provider_new.html", config = "pages/askama.toml")]
@@ -95,7 +94,7 @@ pub(super) async fn create(page: &Page<'_>, kind: &str) -> Answer {
     let new = parsed.into_new()?;
 
     let back = page_of(page, &new.id);
-    let action = Action::Federation(FederationCommand::create_provider(new, options));
+    let action = Action::Federation(options.create_provider(new));
     let rejected = match page.submit(&request, action).await {
         Ok(_) if kind == ProviderKind::Ldap => {
             return page.done(
@@ -105,11 +104,12 @@ pub(super) async fn create(page: &Page<'_>, kind: &str) -> Answer {
             );
         }
         Ok(_) => {
-            return page.done(
-                &back,
-                &format!("The provider was created. It is now on the sign-in page.{left_out}"),
-                None,
-            );
+            let next = if typed.text(fields::HIDDEN.name) == ON {
+                "To try it, select Continue with SSO on the sign-in page."
+            } else {
+                "It is now on the sign-in page."
+            };
+            return page.done(&back, &format!("The provider was created. {next}{left_out}"), None);
         }
         Err(Failure::Rejected(Rejection::IdTaken)) => typed.invalid(ID.name, "Another provider has this ID."),
         Err(failure) => rejected_by(page, &typed, failure)?,
@@ -173,7 +173,7 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
     if let Err(rejected) = fields::attribute_names(before.kind()).fill_from_json(&mut typed, form) {
         return show_edit(page, &rows, Some(&rejected));
     }
-    if page.form::<Change>()?.revision != revision {
+    if read_form::<Change>(page)?.revision != revision {
         return show_edit(page, &rows, Some(&typed.stale()));
     }
     if fields.iter().all(|field| field.name != CLAIM.name) {
@@ -197,8 +197,7 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
     };
 
     let options = parsed.changed_options(&rows, page.account)?;
-    let action =
-        Action::Federation(FederationCommand::update_provider(before.reference(), parsed.settings, options));
+    let action = Action::Federation(options.update_provider(before.reference(), parsed.settings));
     match page.save(Resource::Provider(before.id.clone()), revision, action).await? {
         Saved::Done(_) => page.done(&page_of(page, &before.id), "The provider was saved.", None),
         Saved::Conflict(newest) => show_edit(page, &newest, Some(&typed.stale())),

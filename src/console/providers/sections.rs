@@ -44,7 +44,7 @@ impl Sections {
         stored: &Values,
         rejected: Option<&Rejected>,
     ) -> Result<Self, Problem> {
-        let whole = Controls::new(fields, stored, rejected, &[]);
+        let whole = Controls::new(fields, stored, rejected);
         let mapping = whole.state_of(MAP.name).map(|(text, error)| MappingRows::new(page, text, error));
         let mut mapping = mapping.transpose()?;
 
@@ -54,7 +54,7 @@ impl Sections {
             let own: Vec<Field> = own.copied().collect();
             let mapping = mapping.take_if(|_| section == Section::Groups);
             if !own.is_empty() || mapping.is_some() {
-                let controls = Controls::new(&own, stored, rejected, &[]).without_notes();
+                let controls = Controls::new(&own, stored, rejected).without_notes();
                 // The error of the whole form may be about a folded field.
                 let is_open =
                     controls.has_invalid_field() || (rejected.is_some() && !whole.has_invalid_field());
@@ -71,7 +71,7 @@ impl Section {
     fn of(field: &Field) -> Self {
         match field.name {
             "users_base" | "groups_base" => Self::Entries,
-            "domains" | "link" | "create" | "trust_mfa" | "exclusive" => Self::Rules,
+            "domains" | "link" | "create" | "trust_mfa" | "exclusive" | "hidden" => Self::Rules,
             "claim" | "groups_attribute" => Self::Groups,
             "users_filter" | "groups_filter" | "sync_minutes" | "migrate_passwords" | "scopes"
             | "structured" | "update_profile" | "sign_requests" | "encrypt" => Self::Advanced,

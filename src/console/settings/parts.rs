@@ -88,7 +88,7 @@ impl Known {
             has_mfa_for_resource_roles: sign_in::has_mfa_for_resource_roles(rows, account)?,
             reviews_manual_grants: sign_in::reviews_manual_grants(rows, account)?,
             has_strict_offboarding: sign_in::has_strict_offboarding(rows, account)?,
-            openid: openid::settings::of(rows, account)?,
+            openid: openid::settings::with_logo(rows, account)?,
         })
     }
 

@@ -104,7 +104,9 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         }
         Audited::Provider(id) => {
             let Some(row) = provider::find(rows, account, id)? else { return Ok(None) };
-            Some(Facts::of_provider(&row.value, federation::options::of(rows, account, row.value.uid)?))
+            let facts =
+                Facts::of_provider(&row.value, federation::options::of(rows, account, row.value.uid)?);
+            Some(facts.with_flag("hidden", federation::routing::is_hidden(rows, account, row.value.uid)))
         }
         Audited::Webhook(id) => {
             let header = webhook::header(rows, account, id)?;

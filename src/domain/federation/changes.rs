@@ -6,7 +6,7 @@ use super::protocol::{Protocol, ProtocolChanges, ProviderKind};
 use super::provider::{
     self, GroupMapping, LinkPolicy, MAX_PROVIDERS, Provider, ProviderId, ProviderRef, ProviderState,
 };
-use super::{options, sessions};
+use super::{options, routing, sessions};
 use crate::configuration::{self, Object};
 use crate::directory::ldap;
 use crate::rows::tables;
@@ -109,6 +109,7 @@ pub(super) fn delete(context: &mut Context<'_>, provider: &ProviderRef) -> Resul
     tables::PROVIDER_STATE.delete(context.rows, context.account, provider.uid.uuid().as_bytes());
     tables::PROVIDER_FAILURE.delete(context.rows, context.account, provider.uid.uuid().as_bytes());
     options::forget(context, provider.uid);
+    routing::forget(context, provider.uid);
     crate::saml::key::forget(context, &crate::saml::key::Owner::Provider(provider.clone()))?;
     ldap::provider_deleted(context, provider.uid)?;
     sessions::sweep(context, provider.uid, None)?;

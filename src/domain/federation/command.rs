@@ -7,7 +7,7 @@ use super::changes::{self, NewProvider, ProviderChanges};
 use super::failure::RejectedResponse;
 use super::options::{self, ProviderOptions};
 use super::provider::{self, ProviderId, ProviderRef};
-use super::{connect, failure, former_owner, identity, saml, sessions};
+use super::{connect, failure, former_owner, identity, routing, saml, sessions};
 use crate::authority::{Me, permission, system_only};
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, SESSION, Spec, UNAUDITED};
 use crate::saml::Certificate;
@@ -77,6 +77,17 @@ pub enum FederationCommand {
         changes: Box<ProviderChanges>,
         options: ProviderOptions,
     },
+    CreateHiddenProvider {
+        new: Box<NewProvider>,
+        options: ProviderOptions,
+    },
+    UpdateProviderWithHidden {
+        provider: ProviderRef,
+        changes: Box<ProviderChanges>,
+        /// `None` keeps them.
+        options: Option<ProviderOptions>,
+        is_hidden: bool,
+    },
 }
 
 impl FederationCommand {
@@ -125,6 +136,9 @@ impl Rule for FederationCommand {
             Self::CreateProviderWithOptions { .. } | Self::UpdateProviderWithOptions { .. } => {
                 Spec::new(level::GUARDS, Callers::SignedIn)
             }
+            Self::CreateHiddenProvider { .. } | Self::UpdateProviderWithHidden { .. } => {
+                Spec::new(level::HIDDEN_PROVIDERS, Callers::SignedIn)
+            }
         }
     }
 
@@ -135,6 +149,8 @@ impl Rule for FederationCommand {
             | Self::CreateProviderWithOptions { .. }
             | Self::UpdateProvider { .. }
             | Self::UpdateProviderWithOptions { .. }
+            | Self::CreateHiddenProvider { .. }
+            | Self::UpdateProviderWithHidden { .. }
             | Self::DeleteProvider { .. } => me.need(permission::EVERYTHING),
             Self::AddIdentity { user, .. } => {
                 me.need(permission::EVERYTHING)?;
@@ -158,6 +174,8 @@ impl Rule for FederationCommand {
             | Self::RemoveIdentity { .. }
             | Self::Connect { .. }
             | Self::CreateProviderWithOptions { .. }
+            | Self::CreateHiddenProvider { .. }
+            | Self::UpdateProviderWithHidden { .. }
             | Self::UpdateProviderWithOptions { .. } => true,
             // It has its own check, in which the provider can replace an email code.
             Self::Confirm { .. }
@@ -170,7 +188,9 @@ impl Rule for FederationCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::CreateProvider(new) | Self::CreateProviderWithOptions { new, .. } => {
+            Self::CreateProvider(new)
+            | Self::CreateProviderWithOptions { new, .. }
+            | Self::CreateHiddenProvider { new, .. } => {
                 vec![Effect::creates_or_deletes(NamedObject::Provider(&new.id))]
             }
             Self::DeleteProvider { provider } => {
@@ -178,6 +198,7 @@ impl Rule for FederationCommand {
             }
             Self::UpdateProvider { provider, .. }
             | Self::UpdateProviderWithOptions { provider, .. }
+            | Self::UpdateProviderWithHidden { provider, .. }
             | Self::RefreshCertificates { provider, .. } => {
                 vec![Effect::Changes(Audited::Provider(&provider.id))]
             }
@@ -200,6 +221,19 @@ impl Rule for FederationCommand {
             }
             Self::UpdateProviderWithOptions { provider, changes, options } => {
                 options::update_provider(context, provider, changes, *options)
+            }
+            Self::CreateHiddenProvider { new, options } => {
+                let reply = options::create_provider(context, new, *options)?;
+                routing::set_hidden(context, &ProviderRef { id: new.id.clone(), uid: new.uid }, true)?;
+                Ok(reply)
+            }
+            Self::UpdateProviderWithHidden { provider, changes, options, is_hidden } => {
+                let reply = match options {
+                    Some(options) => options::update_provider(context, provider, changes, *options)?,
+                    None => changes::update(context, provider, changes)?,
+                };
+                let is_changed = routing::set_hidden(context, provider, *is_hidden)?;
+                Ok(if is_changed { Reply::Changed(true) } else { reply })
             }
             Self::DeleteProvider { provider } => changes::delete(context, provider),
             Self::AddIdentity { user, provider, subject } => {
@@ -237,10 +271,12 @@ impl Rule for FederationCommand {
     fn audit(&self, _: &Reply) -> (&'static str, String) {
         let of = |id: &ProviderId| Resource::Provider(id.clone()).to_string();
         match self {
-            Self::CreateProvider(new) | Self::CreateProviderWithOptions { new, .. } => {
-                ("identity-provider.create", of(&new.id))
-            }
-            Self::UpdateProvider { provider, .. } | Self::UpdateProviderWithOptions { provider, .. } => {
+            Self::CreateProvider(new)
+            | Self::CreateProviderWithOptions { new, .. }
+            | Self::CreateHiddenProvider { new, .. } => ("identity-provider.create", of(&new.id)),
+            Self::UpdateProvider { provider, .. }
+            | Self::UpdateProviderWithOptions { provider, .. }
+            | Self::UpdateProviderWithHidden { provider, .. } => {
                 ("identity-provider.update", of(&provider.id))
             }
             Self::DeleteProvider { provider } => ("identity-provider.delete", of(&provider.id)),

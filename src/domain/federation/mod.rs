@@ -20,6 +20,7 @@ pub mod options;
 mod protocol;
 pub mod provider;
 pub(crate) mod restore;
+pub mod routing;
 mod saml;
 pub mod sessions;
 pub(crate) mod sign_in;

@@ -122,6 +122,12 @@ impl Provider {
         self.ldap().is_none()
     }
 
+    /// Whether `domains` lists the domain of this address, which must be in ASCII. Subdomains do not count.
+    pub fn has_domain_of(&self, email: &str) -> bool {
+        let Some((_, domain)) = email.rsplit_once('@') else { return false };
+        self.domains.iter().any(|one| one.as_str().eq_ignore_ascii_case(domain))
+    }
+
     /// Whether anybody with an account at the provider gets a user here, whatever their email address.
     pub fn creates_anyone(&self) -> bool {
         let has_own_tenants = self.entra().is_some_and(|entra| !entra.admits_tenant(ANY_TENANT));

@@ -3,12 +3,12 @@
 use serde::{Deserialize, Serialize};
 
 use super::invitation::MAX_A_DAY;
-use super::must_be_configured;
-use super::outbox::Content;
+use super::outbox::{self, Content, MailState};
 use super::queue::{self, Recipient};
 use super::sent::{self, DAY};
+use super::{ItemId, must_be_configured};
 use crate::rows::tables;
-use crate::{AccountId, Context, Read, Rejection, Reply, Timestamp, UserId, user};
+use crate::{AccountId, Context, Read, Rejection, Reply, Timestamp, UserId, level, lockout, user};
 
 /// The links that administrators of an account have sent in the 24 hours from `since`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +30,33 @@ pub(crate) fn send(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejec
     let to = Recipient { user: Some(id), email, language: None };
     queue::write(context, &to, Content::FirstPassword)?.ok_or_else(sent::too_much)?;
     Ok(Reply::Done)
+}
+
+/// Whether this link was emailed to a user who has never had a way to sign in. Its password then replaces nothing.
+pub fn is_first_credential(
+    rows: &dyn Read,
+    account: AccountId,
+    id: UserId,
+    link: ItemId,
+) -> Result<bool, Rejection> {
+    if level::of(rows)? < level::FIRST_PASSWORDS {
+        return Ok(false);
+    }
+
+    // Whoever was shown a link can use it, so the user must hear of that.
+    if outbox::find(rows, account, link)?.is_some_and(|mail| matches!(mail.state, MailState::Shown { .. })) {
+        return Ok(false);
+    }
+
+    let key = id.uuid().as_bytes();
+    let has_one = tables::PASSWORD.has(rows, account, key)
+        || tables::AWAITED_PASSWORD.has(rows, account, key)
+        || tables::FACTOR.count(rows, account, key, 1) > 0
+        || tables::IDENTITY.count(rows, account, key, 1) > 0;
+    let had_one = tables::TOMBSTONE.count(rows, account, key, 1) > 0
+        || tables::LASTING_REVOCATION.has(rows, account, key)
+        || lockout::find(rows, account, id)?.last_success.is_some();
+    Ok(!(has_one || had_one))
 }
 
 /// How many links the account may still send today.

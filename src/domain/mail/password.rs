@@ -4,7 +4,10 @@ use super::link::{self, Purpose};
 use super::outbox::{self, Content, Notice};
 use super::queue::{self, Recipient};
 use super::sent::{self, Kind};
-use super::{ItemId, address, address_change, author, invitation, must_be_configured, must_have_address};
+use super::{
+    ItemId, address, address_change, author, first_password, invitation, must_be_configured,
+    must_have_address,
+};
 use crate::credential::origin::{self, Chosen};
 use crate::credential::{self, Cause};
 use crate::directory::ldap;
@@ -134,8 +137,12 @@ pub(super) fn set(
     if exclusive::applies_to(context.rows, context.account, id)? {
         return Err(Rejection::LinkExpired);
     }
-    // This also ends the link.
-    user::set_password(context, id, password, history)?;
+    // Both also end the link.
+    if first_password::is_first_credential(context.rows, context.account, id, link)? {
+        user::replace_password(context, id, password, history)?;
+    } else {
+        user::set_password(context, id, password, history)?;
+    }
     if outbox::is_shown(context, link)? {
         origin::record_link_author(context, id, link, Chosen::Secret)?;
         address_change::finish_repair(context, id)?;

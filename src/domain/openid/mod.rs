@@ -275,8 +275,8 @@ impl Rule for OpenIdCommand {
             Self::RedeemCode(_) | Self::OpenProgram(_) => {
                 Spec::new(level::OPENID, Callers::System).standalone(SESSION)
             }
+            Self::ChangeSettings(changes) => Spec::new(settings::level_of(changes), Callers::SignedIn),
             Self::RotateKeys { .. }
-            | Self::ChangeSettings(_)
             | Self::DeleteClient { .. }
             | Self::AddSecret { .. }
             | Self::AddSecretOnTerms { .. }

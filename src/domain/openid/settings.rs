@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::brand::Brand;
+use super::brand::{Brand, Logo, store_parts};
 use super::redirect;
 use crate::rows::{self, tables};
 use crate::{AccountId, Context, Label, Read, Rejection, Reply, level};
@@ -51,6 +51,14 @@ pub enum OpenIdSetting {
 const MAX_ENTRIES: usize = 100;
 
 impl OpenIdSettings {
+    fn logo(&self) -> Option<&Logo> {
+        self.brand.as_ref()?.logo.as_ref()
+    }
+
+    fn logo_mut(&mut self) -> Option<&mut Logo> {
+        self.brand.as_mut()?.logo.as_mut()
+    }
+
     /// Whether client metadata documents from this host are accepted.
     pub fn takes_documents_of(&self, host: &str) -> bool {
         self.document_hosts
@@ -64,10 +72,27 @@ pub fn of(rows: &dyn Read, account: AccountId) -> Result<OpenIdSettings, Rejecti
     Ok(tables::OPENID_SETTINGS.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
 }
 
+/// The same with the image of a large logo, in place of its hash.
+pub fn with_logo(rows: &dyn Read, account: AccountId) -> Result<OpenIdSettings, Rejection> {
+    let mut settings = of(rows, account)?;
+    if let Some(logo) = settings.logo_mut() {
+        logo.load(rows, account)?;
+    }
+    Ok(settings)
+}
+
 /// The branding of the account's pages, and the revision of its row.
 pub fn brand(rows: &dyn Read, account: AccountId) -> Result<Option<(Brand, u64)>, Rejection> {
     let row = tables::OPENID_SETTINGS.get(rows, account, &[])?;
     Ok(row.and_then(|row| Some((row.value.brand?, row.revision))))
+}
+
+pub(super) fn level_of(changes: &[OpenIdSetting]) -> u32 {
+    let has_large_logo = changes.iter().any(|change| {
+        let OpenIdSetting::Brand(Some(brand)) = change else { return false };
+        brand.logo.as_ref().is_some_and(Logo::needs_own_rows)
+    });
+    if has_large_logo { level::LARGE_LOGOS } else { level::OPENID }
 }
 
 pub(super) fn change(context: &mut Context<'_>, changes: &[OpenIdSetting]) -> Result<Reply, Rejection> {
@@ -103,8 +128,13 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[OpenIdSetting]) -> Re
         let rule = format!("`{bad}` is not a host such as example.com; list each host, or `*` for all");
         return Err(Rejection::invalid("client_documents", &rule));
     }
+
+    let image = settings.logo_mut().map(Logo::detach).unwrap_or_default();
     if settings == before {
         return Ok(Reply::Changed(false));
+    }
+    if context.level >= level::LARGE_LOGOS && settings.logo() != before.logo() {
+        store_parts(context, &image)?;
     }
     tables::OPENID_SETTINGS.put(context.rows, context.account, &[], &settings)?;
     Ok(Reply::Changed(true))

@@ -129,6 +129,7 @@ pub(super) fn copy_provider(
         tables::PROVIDER.key(account, provider.id.as_str().as_bytes()),
         tables::PROVIDER_STATE.key(account, uid),
         tables::PROVIDER_OPTIONS.key(account, uid),
+        tables::HIDDEN_PROVIDER.key(account, uid),
         // Only an LDAP provider has one.
         tables::DIRECTORY.key(account, uid),
     ];

@@ -50,6 +50,7 @@ use crate::level::{CLIENT_PROFILES, REQUESTED_CLAIMS};
 use crate::level::{DIRECTORY_IMPORTS, IMPORTED_NAME_IDS, LATIN_NAMES};
 use crate::level::{END_DATES, GUARDS, IMPORT_REVOCATIONS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
 use crate::level::{EVIDENCE, LASTING_USES, OFFBOARDING};
+use crate::level::{HIDDEN_PROVIDERS, LARGE_LOGOS};
 use crate::level::{INVITATION_END_DATES, KEPT_END_DATES, OPERATOR_GRANTORS, REVOKED_MIGRATIONS, TOMBSTONES};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -117,6 +118,7 @@ use crate::sms::{Gateway, GatewayError};
 use crate::status_list::{StatusEntry, StatusList};
 use crate::subject::Subject;
 use crate::subject_key::SubjectKey;
+use crate::tenant_token::TenantToken;
 use crate::user::attributes::Attributes;
 use crate::user::deleted_logins::{DeletedLogin, Keeping};
 use crate::user::deletion::Deletion;
@@ -235,6 +237,8 @@ tables! {
     TOMBSTONE: () = 0xb9, since TOMBSTONES, restore KeepCurrent, times none;
     /// By provider uid: only if they are not the defaults.
     PROVIDER_OPTIONS: federation::ProviderOptions = 0xdf, since GUARDS, restore KeepCurrent, times none;
+    /// By provider uid.
+    HIDDEN_PROVIDER: () = 0xf8, since HIDDEN_PROVIDERS, restore KeepCurrent, times none;
     /// By user id, then identity id: only if the user connected it.
     OWN_IDENTITY: () = 0x2a, since GUARDS, restore Merge, times none;
     /// By user id, then group id: the identity whose sign-in has added the member.
@@ -424,6 +428,8 @@ tables! {
     /// By session id.
     CLIENT_SESSION: ClientSession = 0x93, since OPENID, restore Never, times dropped, exempt keeps_client_session;
     OPENID_SETTINGS: OpenIdSettings = 0x94, since OPENID, restore FromBackup, times none;
+    /// By position (one byte): a logo that is not inside the settings.
+    LOGO_PART: Vec<u8> = 0xf9, since LARGE_LOGOS, restore FromBackup, times none;
     /// By user id, then client id.
     CONSENT: Consent = 0x95, since OPENID, restore KeepCurrent, times shift;
     /// By the hash of the code that the device shows.
@@ -681,6 +687,8 @@ pub(crate) const LEASE_ROSTER: GlobalTable<Roster> = GlobalTable::new(0x11);
 pub(crate) const LEASE_WAITING: GlobalTable<()> = GlobalTable::new(0x12);
 /// By the number of a node, big-endian: the last value of its setting `read_lease`.
 pub(crate) const LEASE_SETTING: GlobalTable<Option<u32>> = GlobalTable::new(0x13);
+/// By the hash of the secret; `None` once it is revoked.
+pub(crate) const TENANT_TOKEN: GlobalTable<Option<TenantToken>> = GlobalTable::new(0x1e);
 
 /// The tables of the cluster whose writes do not wait for the holders of read leases.
 pub(crate) const EXEMPT_GLOBALS: [u8; 2] = [MAIL_DUE.tag, LEADER_WORK.tag];

@@ -258,6 +258,8 @@ impl FederationCommand {
             | Self::RecordRejection { .. }
             | Self::RefreshCertificates { .. }
             | Self::CreateProviderWithOptions { .. }
+            | Self::CreateHiddenProvider { .. }
+            | Self::UpdateProviderWithHidden { .. }
             | Self::UpdateProviderWithOptions { .. } => false,
             Self::UpdateProvider { changes, .. } => changes.is_enabled == Some(false),
         }
@@ -509,7 +511,10 @@ impl SetupCommand {
             Self::SetUp { .. }
             | Self::SetSignUp(_)
             | Self::CreateAccount { .. }
-            | Self::UpdateAccount { .. } => false,
+            | Self::UpdateAccount { .. }
+            | Self::CreateToken(_)
+            | Self::CreateAccountWithToken { .. } => false,
+            Self::RevokeToken(_) => true,
         }
     }
 }

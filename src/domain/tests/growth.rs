@@ -53,8 +53,13 @@ const REASONS: [(&str, &[&str]); 7] = [
         &["RotateHolder", "SetRecovery", "Recover"],
     ),
     (
-        "It runs `CreateProvider` or `UpdateProvider`, and writes one more row.",
-        &["Federation CreateProviderWithOptions", "Federation UpdateProviderWithOptions"],
+        "It runs `CreateProvider` or `UpdateProvider`, and writes up to two more rows.",
+        &[
+            "Federation CreateProviderWithOptions",
+            "Federation UpdateProviderWithOptions",
+            "Federation CreateHiddenProvider",
+            "Federation UpdateProviderWithHidden",
+        ],
     ),
     (
         "Nodes send it for at most `ROWS_AT_ONCE` rows, or in steps, which `restores` counts.",

@@ -106,10 +106,13 @@ fn list_providers(realm: &Document<'_>) -> Vec<(&'static str, String)> {
             ("hostedDomain", !member_text(config, "hostedDomain").is_empty()),
         ];
 
+        // Before Keycloak 26, the setting was part of `config`.
+        let is_hidden = value("hideOnLogin") == "true" || member_text(config, "hideOnLoginPage") == "true";
+        let hidden = if is_hidden { " and `hidden`" } else { "" };
         lines.push((
             LEFT_OUT,
             format!(
-                "The identity provider `{alias}` is not imported. Create it with this ID before the import."
+                "The identity provider `{alias}` is not imported. Create it with this ID{hidden} before the import."
             ),
         ));
         for (name, _) in restrictions.into_iter().filter(|(_, applies)| *applies) {

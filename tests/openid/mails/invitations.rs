@@ -245,6 +245,28 @@ async fn a_user_without_a_password_chooses_one_by_a_link() {
 }
 
 #[tokio::test]
+async fn a_first_password_signs_in_and_has_no_notice() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let ann = address("ann");
+    account.send(&post, 0, "POST", "/users", json!({"email": ann, "invite": true})).await.is(201);
+    let link = link_in(&post.letter(&ann, "Choose your password").await);
+    assert!(post.open_often(&link).await.contains("<h1>Choose a password</h1>"));
+
+    // A double click.
+    for node in 0..2 {
+        let done = post.use_link(node, &link, "password", &[("new", PASSWORD)]).await.is(303);
+        assert!(done.header("location").unwrap().contains("/me/") && done.header("set-cookie").is_some());
+    }
+
+    post.post(1, account.at("/password-reset")).json(&json!({"login": ann})).await.is(202);
+    let link = link_in(&post.letter(&ann, "new password").await);
+    assert!(post.letters(&ann).iter().all(|letter| !letter.subject.contains("has changed")));
+    post.use_link(2, &link, "password", &[("new", NEW_PASSWORD)]).await.is(200);
+    post.letter(&ann, "has changed").await;
+}
+
+#[tokio::test]
 async fn an_invitation_gives_its_groups_while_its_author_could() {
     let post = Post::new();
     let account = Account::open(&post).await;

@@ -327,6 +327,9 @@ async fn an_address_links_only_within_the_domains_and_an_exclusive_provider_ends
     let hinted =
         open(&mut stage.browser(), &stage.application.request(&[("login_hint", "x@acme.test")])).await;
     assert!(hinted.unwrap_err().starts_with(&idp.sso_url));
+    let url =
+        stage.browser().go("POST", &stage.at("sign-in"), &[("login", "x@acme.test")]).await.unwrap_err();
+    assert!(url.starts_with(&idp.sso_url) && url.contains("&login_hint=x"), "{url}");
 }
 
 #[tokio::test]

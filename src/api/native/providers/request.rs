@@ -11,8 +11,8 @@ use super::ldap::{self, PemTexts};
 use super::{oauth, saml};
 use crate::app::App;
 use crate::domain::federation::{
-    GroupMapping, LinkPolicy, NewProvider, ProtocolChanges, Provider, ProviderChanges, ProviderId,
-    ProviderKind, ProviderOptions, options,
+    FederationCommand, GroupMapping, LinkPolicy, NewProvider, ProtocolChanges, Provider, ProviderChanges,
+    ProviderId, ProviderKind, ProviderOptions, ProviderRef, options, routing,
 };
 use crate::domain::saml::application::Binding;
 use crate::domain::{AccountId, GroupId, Label, ProviderUid, Read, Rejection};
@@ -145,6 +145,9 @@ pub struct ProviderRequest {
     trust_mfa: Option<bool>,
     /// Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`.
     exclusive: Option<bool>,
+    /// Whether the sign-in page has no button for it. Users then reach it by an email address in `domains`, or by `idp_hint`.
+    /// Not for LDAP. Default: `false`.
+    hidden: Option<bool>,
 }
 
 /// The same with the fields that a new provider requires.
@@ -175,6 +178,14 @@ pub struct Parsed {
     pub settings: ProviderChanges,
     sso_binding: Option<Binding>,
     pub has_structured_groups: Option<bool>,
+    is_hidden: Option<bool>,
+}
+
+/// Changes of the settings that require a newer command. Without any, a request also works during an upgrade.
+#[derive(Clone, Copy)]
+pub struct OptionChanges {
+    options: Option<ProviderOptions>,
+    is_hidden: Option<bool>,
 }
 
 pub const DEFAULT_CLAIM: &str = "groups";
@@ -245,7 +256,7 @@ impl ProviderRequest {
             is_exclusive: self.exclusive,
         };
         let id = self.id.as_deref().map(ProviderId::parse).transpose()?;
-        Ok(Parsed { id, uid, kind, settings, sso_binding, has_structured_groups })
+        Ok(Parsed { id, uid, kind, settings, sso_binding, has_structured_groups, is_hidden: self.hidden })
     }
 
     /// Rejects the fields of other protocols.
@@ -308,19 +319,45 @@ impl GroupClaim {
     }
 }
 
-impl Parsed {
-    /// The provider's options after this request; `None` if they stay.
-    pub fn changed_options(
-        &self,
-        rows: &dyn Read,
-        account: AccountId,
-    ) -> Result<Option<ProviderOptions>, Rejection> {
-        Ok(self.options_after(options::of(rows, account, self.uid)?))
+impl OptionChanges {
+    pub fn create_provider(self, new: NewProvider) -> FederationCommand {
+        if self.is_hidden == Some(true) {
+            FederationCommand::CreateHiddenProvider {
+                new: Box::new(new),
+                options: self.options.unwrap_or_default(),
+            }
+        } else {
+            FederationCommand::create_provider(new, self.options)
+        }
     }
 
-    /// The options of a new provider; `None` for the defaults.
-    pub fn new_options(&self) -> Option<ProviderOptions> {
-        self.options_after(ProviderOptions::default())
+    pub fn update_provider(self, provider: ProviderRef, changes: ProviderChanges) -> FederationCommand {
+        let options = self.options;
+        match self.is_hidden {
+            Some(is_hidden) => FederationCommand::UpdateProviderWithHidden {
+                provider,
+                changes: Box::new(changes),
+                options,
+                is_hidden,
+            },
+            None => FederationCommand::update_provider(provider, changes, options),
+        }
+    }
+}
+
+impl Parsed {
+    /// The options that differ from the stored ones.
+    pub fn changed_options(&self, rows: &dyn Read, account: AccountId) -> Result<OptionChanges, Rejection> {
+        let was_hidden = routing::is_hidden(rows, account, self.uid);
+        Ok(OptionChanges {
+            options: self.options_after(options::of(rows, account, self.uid)?),
+            is_hidden: self.is_hidden.filter(|is_hidden| *is_hidden != was_hidden),
+        })
+    }
+
+    /// The options of a new provider.
+    pub fn new_options(&self) -> OptionChanges {
+        OptionChanges { options: self.options_after(ProviderOptions::default()), is_hidden: self.is_hidden }
     }
 
     fn options_after(&self, before: ProviderOptions) -> Option<ProviderOptions> {

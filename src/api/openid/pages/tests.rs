@@ -11,6 +11,8 @@ use http_body_util::BodyExt;
 use super::*;
 use crate::openid::admission::Denied;
 use crate::openid::brand::style_of;
+use crate::openid::providers::ProviderButton;
+use crate::openid::providers::by_domain::ProviderChoice;
 use crate::openid::providers::identities::{Connection, Identities};
 use crate::openid::saml::logout::Frames;
 use crate::ui::encoding::gzip;
@@ -95,17 +97,14 @@ fn no_template_leaves_texts_unescaped() {
 }
 
 /// The limit for all that a browser loads before a page is complete, without the script, which loads later. The style
-/// sheet counts as it travels, compressed.
-const MAX_BYTES: usize = 24 * 1024;
-/// The largest logo that an account may have.
-const LOGO_BYTES: usize = 8 * 1024;
+/// sheet counts as it travels, compressed. The logo does not count: the page reserves its height, and works without it.
+const MAX_BYTES: usize = 17 * 1024;
 /// A typical authorization request, sealed.
 const REQUEST_BYTES: usize = 400;
 
 #[test]
 fn every_page_is_small_in_every_language() {
-    let files =
-        gzip([SHEET.as_str(), &style_of([0x1f, 0x5f, 0x4a])].concat().as_bytes()).unwrap().len() + LOGO_BYTES;
+    let files = gzip([SHEET.as_str(), &style_of([0x1f, 0x5f, 0x4a])].concat().as_bytes()).unwrap().len();
     let templates = templates();
     let names = templates.iter().filter(|(_, text)| text.contains("{% extends")).map(|(name, _)| name);
     let names: Vec<&String> = names.collect();
@@ -165,6 +164,17 @@ impl Reader {
         Elsewhere { address: self.address.clone(), text }
     }
 
+    fn providers(&self) -> ProviderOffer {
+        let text = || fill(self.t.continue_with, &[("app", "Microsoft")]);
+        let button = |icon| ProviderButton { url: self.address.clone(), icon, text: text() };
+        ProviderOffer {
+            buttons: ["google", "microsoft"].map(button).into(),
+            sso: Some(text()),
+            local_url: Some(self.address.clone()),
+            is_local: false,
+        }
+    }
+
     /// Pages on which people say who they are.
     fn forms(&self) -> Vec<(String, String)> {
         let (t, hidden, typed) = (self.t, &self.hidden, Names::default());
@@ -174,13 +184,7 @@ impl Reader {
             title: fill(t.sign_in_at, &[("app", "Example Research")]),
             application: Some("Orders"),
             notice: None,
-            providers: ["google", "microsoft"]
-                .map(|icon| ProviderButton {
-                    url: self.address.clone(),
-                    icon,
-                    text: fill(t.continue_with, &[("app", "Microsoft")]),
-                })
-                .into(),
+            providers: self.providers(),
             hidden,
             login: "ann@example.com",
             keep_signed_in: Some(true),
@@ -190,6 +194,11 @@ impl Reader {
             passkey_error: None,
             reset: Some(self.address.clone()),
             registration: Some(self.address.clone()),
+        };
+        let choice = ProviderChoice {
+            frame: self.frame(),
+            buttons: self.providers().buttons,
+            back: self.address.clone(),
         };
         let factor = SecondFactor {
             frame: self.frame(),
@@ -209,6 +218,7 @@ impl Reader {
         };
         let password = NewPassword {
             frame: self.frame(),
+            title: t.change_password,
             hidden,
             login: "ann@example.com",
             hint: t.at_least.to_owned(),
@@ -242,6 +252,7 @@ impl Reader {
             has_address: false,
             fixed_name: None,
             asks_name: true,
+            is_routed: true,
             email_error: Some(t.taken),
             name_error: None,
             first_name_error: Some(t.bad_text),
@@ -251,6 +262,7 @@ impl Reader {
         };
         vec![
             made("sign_in", &sign_in),
+            made("provider_choice", &choice),
             made("factor", &factor),
             made("password", &password),
             made("field", &field),

@@ -11,7 +11,7 @@ use super::{ask_for_provider_mfa, enabled, required_for_step_up};
 use crate::app::federation::{Callback, Prompt};
 use crate::app::{Caller, Failure};
 use crate::call::Call;
-use crate::domain::federation::{FederationCommand, check_connect, exclusive, identity, provider};
+use crate::domain::federation::{FederationCommand, check_connect, exclusive, identity, provider, routing};
 use crate::domain::{AccountId, Action, Principal, Read, Rejection, UserId, user};
 use crate::http::problem::Problem;
 use crate::openid::authorize::signed_in_as;
@@ -55,12 +55,17 @@ struct Form {
 pub fn connections(rows: &dyn Read, account: AccountId, id: UserId) -> Result<Vec<Connection>, Rejection> {
     let mut own = identity::of_user(rows, account, id)?;
     own.retain(|(_, at)| at.has_sign_in_page());
-    let is_root = user::find(rows, account, id)?.is_none_or(|row| row.value.is_root);
+    let found = user::find(rows, account, id)?.map(|row| row.value);
+    let is_root = found.as_ref().is_none_or(|user| user.is_root);
+    let email = found.and_then(|user| user.email);
     let only = exclusive::providers_of(rows, account, id)?;
     let others = provider::list(rows, account)?.into_iter().map(|row| row.value).filter(|provider| {
         let is_allowed =
             provider.has_sign_in_page() && !is_root && (only.is_empty() || only.contains(provider));
-        provider.is_enabled && is_allowed && own.iter().all(|(_, at)| at.uid != provider.uid)
+        let is_shown = !routing::is_hidden(rows, account, provider.uid)
+            || only.contains(provider)
+            || email.as_ref().is_some_and(|email| provider.has_domain_of(email.as_str()));
+        provider.is_enabled && is_allowed && is_shown && own.iter().all(|(_, at)| at.uid != provider.uid)
     });
     let connected = own.iter().map(|(one, at)| (Some((one.id.to_string(), day(one.created_at))), at.clone()));
     let all =

@@ -6,6 +6,7 @@
 //! does not send with a cross-site `POST`, as from Apple or to the ACS URL of SAML. The one exception is the form that posts a
 //! SAML request, whose URLs are absolute.
 
+pub(super) mod by_domain;
 pub(super) mod callback;
 mod cookies;
 pub mod identities;
@@ -24,7 +25,7 @@ use super::texts::fill;
 use super::visit::{MessagePage, Visit};
 use super::with_query;
 use crate::app::openid::request::AuthorizationRequest;
-use crate::domain::federation::{Provider, ProviderId, exclusive, provider, sessions};
+use crate::domain::federation::{Provider, ProviderId, exclusive, identity, provider, routing, sessions};
 use crate::domain::{Principal, Rejection, factor};
 use crate::http::problem::Problem;
 use crate::ui::icons;
@@ -36,20 +37,93 @@ pub(super) struct ProviderButton {
     pub(super) text: String,
 }
 
-/// The buttons of all enabled providers. `announced` is the field for a pending link that the form announces.
-pub(super) fn buttons(
-    visit: &Visit<'_>,
-    pending: &PendingRequest,
-    announced: Option<&(&'static str, String)>,
-) -> Result<Vec<ProviderButton>, Rejection> {
-    let all = provider::list(&visit.view, visit.account)?.into_iter().map(|row| row.value);
-    let announced = announced.map(|(name, value)| (*name, value.as_str()));
-    let button = |provider: Provider| ProviderButton {
-        url: with_query(&pending.through(visit, &start_page(&provider)), announced.as_slice()),
-        icon: icons::of_provider(provider.kind()),
-        text: fill(visit.texts.continue_with, &[("app", provider.name.as_str())]),
+/// What the providers add to the sign-in form.
+pub(super) struct ProviderOffer {
+    pub(super) buttons: Vec<ProviderButton>,
+    /// The text of the button that finds a hidden provider by its domain.
+    pub(super) sso: Option<String>,
+    /// If this form routes by domain: the URL of one that does not.
+    pub(super) local_url: Option<String>,
+    /// Whether this form does not route, although a domain enforces SSO.
+    pub(super) is_local: bool,
+}
+
+/// What strangers read in place of the name of a hidden provider.
+const SSO: &str = "SSO";
+/// More buttons would push the email field off a phone's screen.
+const MAX_BUTTONS_ABOVE: usize = 3;
+
+impl ProviderButton {
+    fn new(
+        visit: &Visit<'_>,
+        pending: &PendingRequest,
+        provider: &Provider,
+        fields: &[(&'static str, String)],
+    ) -> Self {
+        let fields: Vec<_> = fields.iter().map(|(name, value)| (*name, value.as_str())).collect();
+        Self {
+            url: with_query(&pending.through(visit, &start_page(provider)), &fields),
+            icon: icons::of_provider(provider.kind()),
+            text: fill(visit.texts.continue_with, &[("app", provider.name.as_str())]),
+        }
+    }
+}
+
+impl ProviderOffer {
+    /// `announced` has the field for a pending link that the form announces.
+    pub(super) fn new(
+        visit: &Visit<'_>,
+        pending: &PendingRequest,
+        announced: &[(&'static str, String)],
+    ) -> Result<Self, Rejection> {
+        let all = routing::list_reachable(&visit.view, visit.account)?;
+        let mut buttons = Vec::new();
+        let mut has_hidden_domain = false;
+        for provider in &all {
+            if is_shown(visit, provider)? {
+                buttons.push(ProviderButton::new(visit, pending, provider, announced));
+            } else if !provider.domains.is_empty() {
+                has_hidden_domain = true;
+            }
+        }
+
+        // A link is confirmed in another way than at its provider, so routing would be a loop.
+        let is_local =
+            visit.is_local || !announced.is_empty() || by_domain::is_local_step_up(visit, pending)?;
+        let is_enforced = all.iter().any(by_domain::enforces_domain);
+        let local_url = || by_domain::keep_local(pending.through(visit, "sign-in"), true);
+        Ok(Self {
+            buttons,
+            sso: has_hidden_domain.then(|| fill(visit.texts.continue_with, &[("app", SSO)])),
+            local_url: (is_enforced && !is_local).then(local_url),
+            is_local: is_enforced && is_local,
+        })
+    }
+
+    pub(super) fn are_above(&self) -> bool {
+        (1..=MAX_BUTTONS_ABOVE).contains(&self.buttons.len())
+    }
+
+    pub(super) fn are_below(&self) -> bool {
+        self.buttons.len() > MAX_BUTTONS_ABOVE
+    }
+}
+
+/// A hidden provider is shown only to a signed-in user who is linked to it, and may have to sign in there again.
+fn is_shown(visit: &Visit<'_>, provider: &Provider) -> Result<bool, Rejection> {
+    if !routing::is_hidden(&visit.view, visit.account, provider.uid) {
+        return Ok(true);
+    }
+
+    let Some(Principal::User(user)) = visit.browser.as_ref().map(|browser| browser.session.principal) else {
+        return Ok(false);
     };
-    Ok(all.filter(|provider| provider.is_enabled && provider.has_sign_in_page()).map(button).collect())
+    Ok(identity::of_user(&visit.view, visit.account, user)?.iter().any(|(_, at)| at.uid == provider.uid))
+}
+
+/// The name for a page that anybody can open with a guessed ID.
+fn shown_name<'p>(visit: &Visit<'_>, provider: &'p Provider) -> Result<&'p str, Rejection> {
+    Ok(if is_shown(visit, provider)? { provider.name.as_str() } else { SSO })
 }
 
 /// The page at which the sign-in for this request begins. It skips the form if the application has named a provider, or a user
@@ -59,7 +133,7 @@ pub(super) fn first_page(
     authorization: &AuthorizationRequest,
 ) -> Result<String, Rejection> {
     let hinted = match (enabled(visit, authorization.provider_hint.as_deref())?, &authorization.login_hint) {
-        (None, Some(login)) => exclusive::for_login(&visit.view, visit.account, login)?,
+        (None, Some(login)) => by_domain::list_enforced(visit, login)?.into_iter().next(),
         (named, _) => named,
     };
     let hinted = hinted.map_or_else(|| required_by_browser(visit), |named| Ok(Some(named)))?;

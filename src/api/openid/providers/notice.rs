@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 
+use super::shown_name;
 use crate::Answer;
 use crate::domain::federation::{ProviderId, provider};
 use crate::http::problem::Problem;
@@ -81,7 +82,7 @@ impl Notice {
             return Ok(None);
         };
         let Some(provider) = provider::find(&visit.view, visit.account, &id)? else { return Ok(None) };
-        let (t, named) = (visit.texts, [("app", provider.value.name.as_str())]);
+        let (t, named) = (visit.texts, [("app", shown_name(visit, &provider.value)?)]);
         let (title, text) = match setback {
             Setback::Failed => (t.provider_failed, t.provider_failed_hint),
             Setback::Refused => (t.provider_failed, t.provider_refused),

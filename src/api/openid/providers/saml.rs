@@ -9,8 +9,8 @@ use warp::http::StatusCode;
 use warp::reply::Response;
 
 use super::callback::go_on;
-use super::cookies;
 use super::start::{Errand, begin};
+use super::{by_domain, cookies, shown_name};
 use crate::Answer;
 use crate::app::federation::saml::{SamlOutcome, SamlResponse, is_denied_at_provider};
 use crate::app::federation::{Attempt, ProviderResponse};
@@ -20,10 +20,10 @@ use crate::domain::{Lifetime, Timestamp, session};
 use crate::http::problem::Problem;
 use crate::openid::authorize::{InvalidRequest, invalid_request_page};
 use crate::openid::pending::PendingRequest;
-use crate::openid::redirect;
 use crate::openid::saml::post;
 use crate::openid::texts::fill;
 use crate::openid::visit::{MessagePage, Visit};
+use crate::openid::{redirect, with_query};
 
 const COOKIE: &str = "provider-saml";
 /// The oldest attempts are dropped beyond this. Proxies commonly reject a header of more than 8 KiB.
@@ -37,8 +37,13 @@ const REJECTION_SHOWN_FOR: Lifetime = Lifetime::from_secs(120);
 pub(super) async fn leave(visit: &Visit<'_>, provider: (&Provider, &Saml), attempt: &Attempt) -> Answer {
     let (app, place, request) = (&visit.api.app, (visit.account, &visit.urls), visit.call.request_once());
     let mut response = match app.saml_request(&visit.view, place, provider, attempt, &request).await? {
-        Outgoing::Redirect(url) => redirect(&url)?,
-        Outgoing::Post(form) => post(visit, provider.0.name.as_str(), &form)?,
+        Outgoing::Redirect(url) => {
+            // Not a `Subject` in the request, which Entra ID rejects. The signature does not cover further parameters.
+            let email = by_domain::find_typed_email(visit);
+            let hint = email.as_deref().map(|email| ("login_hint", email));
+            redirect(&with_query(&url, hint.as_slice()))?
+        }
+        Outgoing::Post(form) => post(visit, shown_name(visit, provider.0)?, &form)?,
     };
 
     let sealed = app.seal_saml_attempt(visit.account, attempt)?;
@@ -140,7 +145,7 @@ fn rejection_page(
     attempt: Option<&Attempt>,
     rejected: &RejectedResponse,
 ) -> Answer {
-    let named = [("app", provider.name.as_str())];
+    let named = [("app", shown_name(visit, provider)?)];
     let (title, hint) = if is_denied_at_provider(rejected) {
         (visit.texts.sign_in, visit.texts.provider_canceled)
     } else {

@@ -4,7 +4,7 @@ use warp::reply::Response;
 
 use super::cookies::{self, BROWSER, OTHER_ACCOUNT};
 use super::notice::Setback;
-use super::{enabled, pending_link, saml};
+use super::{by_domain, enabled, pending_link, saml};
 use crate::app::federation::{Attempt, Prompt};
 use crate::app::openid::request::{AuthorizationRequest, Parameters};
 use crate::call::Call;
@@ -52,6 +52,7 @@ pub(super) async fn begin(
     errand: Errand,
 ) -> Answer {
     let mut prompt = prompt_of(visit, pending)?;
+    prompt.login_hint = by_domain::find_typed_email(visit).or(prompt.login_hint);
     // A user who is signed in and has come to the form anyway wants another account.
     let is_switching = visit.browser.is_some() && prompt.max_age_s.is_none() && !pending.wants_more();
     prompt.selects_account =

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Zkuste to znovu za několik minut.",
 
     change_password: "Změnit heslo",
+    choose_password: "Zvolit heslo",
     password_expired: "Platnost vašeho hesla vypršela. Chcete-li pokračovat, zvolte si nové.",
     directory_password_expired: "Platnost vašeho hesla vypršela. Změňte ho ve své organizaci a pak se znovu přihlaste.",
     password_in_directory: "Pokud vaše heslo spravuje vaše organizace, změňte nebo obnovte ho u ní.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Název",
 
     continue_with: "Pokračovat přes {app}",
+    without_sso: "Přihlásit se bez SSO",
+    sso_hint: "Chcete-li použít SSO, zadejte svou pracovní e-mailovou adresu.",
+    no_sso: "Pro tuto e-mailovou adresu není SSO k dispozici.",
     provider_failed: "Přihlášení přes {app} se nezdařilo",
     provider_failed_hint: "Zkuste to znovu. Pokud se to bude opakovat, obraťte se na správce.",
     provider_refused: "Tento účet zde nelze použít. Použijte jiný účet, nebo se obraťte na správce.",

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Prøv igen om et par minutter.",
 
     change_password: "Skift adgangskode",
+    choose_password: "Vælg en adgangskode",
     password_expired: "Din adgangskode er udløbet. Vælg en ny for at fortsætte.",
     directory_password_expired: "Din adgangskode er udløbet. Skift den hos din organisation, og log derefter ind igen.",
     password_in_directory: "Hvis din organisation administrerer din adgangskode, skal du ændre eller nulstille den der.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Navn",
 
     continue_with: "Fortsæt med {app}",
+    without_sso: "Log ind uden SSO",
+    sso_hint: "Indtast din arbejdsmail for at bruge SSO.",
+    no_sso: "SSO er ikke tilgængeligt for denne e-mailadresse.",
     provider_failed: "Login med {app} mislykkedes",
     provider_failed_hint: "Prøv igen. Kontakt en administrator, hvis det bliver ved.",
     provider_refused: "Denne konto kan ikke bruges her. Brug en anden konto, eller kontakt en administrator.",

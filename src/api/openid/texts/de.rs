@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Versuchen Sie es in ein paar Minuten noch einmal.",
 
     change_password: "Passwort ändern",
+    choose_password: "Passwort wählen",
     password_expired: "Ihr Passwort ist abgelaufen. Wählen Sie ein neues, um fortzufahren.",
     directory_password_expired: "Ihr Passwort ist abgelaufen. Ändern Sie es bei Ihrer Organisation und melden Sie sich dann erneut an.",
     password_in_directory: "Wenn Ihre Organisation Ihr Passwort verwaltet, ändern Sie es dort oder setzen Sie es dort zurück.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Name",
 
     continue_with: "Weiter mit {app}",
+    without_sso: "Ohne SSO anmelden",
+    sso_hint: "Geben Sie für SSO Ihre geschäftliche E-Mail-Adresse ein.",
+    no_sso: "Für diese E-Mail-Adresse ist SSO nicht verfügbar.",
     provider_failed: "Die Anmeldung mit {app} hat nicht geklappt",
     provider_failed_hint: "Versuchen Sie es noch einmal. Wenn das öfter passiert, wenden Sie sich an einen Administrator.",
     provider_refused: "Dieses Konto kann hier nicht verwendet werden. Verwenden Sie ein anderes Konto, oder wenden Sie sich an einen Administrator.",

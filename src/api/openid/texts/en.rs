@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Try again in a few minutes.",
 
     change_password: "Change your password",
+    choose_password: "Choose a password",
     password_expired: "Your password has expired. Choose a new one to continue.",
     directory_password_expired: "Your password has expired. Change it with your organization, then sign in again.",
     password_in_directory: "If your organization manages your password, change or reset it there.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Name",
 
     continue_with: "Continue with {app}",
+    without_sso: "Sign in without SSO",
+    sso_hint: "To use SSO, enter your work email address.",
+    no_sso: "SSO is not available for this email address.",
     provider_failed: "Sign-in with {app} did not work",
     provider_failed_hint: "Try again. If this keeps happening, ask an administrator.",
     provider_refused: "This account cannot be used here. Use another account, or ask an administrator.",
@@ -270,7 +274,7 @@ pub(super) const TEXTS: Texts = Texts {
     undo: "Undo",
     language_label: "Language",
     not_set: "Not set",
-    not_confirmed: "Not confirmed",
+    not_confirmed: "Not verified",
     email_hint: "A new email address takes effect when you confirm it.",
     stale: "Somebody else has changed this in the meantime. Save again to replace their changes.",
     keep_login: "You need a username or an email address to sign in.",

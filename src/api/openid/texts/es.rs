@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Vuelve a intentarlo dentro de unos minutos.",
 
     change_password: "Cambiar la contraseña",
+    choose_password: "Elegir una contraseña",
     password_expired: "Tu contraseña ha caducado. Elige una nueva para continuar.",
     directory_password_expired: "Tu contraseña ha caducado. Cámbiala en tu organización y vuelve a iniciar sesión.",
     password_in_directory: "Si tu organización gestiona tu contraseña, cámbiala o restablécela allí.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Nombre",
 
     continue_with: "Continuar con {app}",
+    without_sso: "Iniciar sesión sin SSO",
+    sso_hint: "Para usar SSO se necesita el correo electrónico del trabajo.",
+    no_sso: "SSO no está disponible para esta dirección de correo.",
     provider_failed: "No se ha podido iniciar sesión con {app}",
     provider_failed_hint: "Vuelve a intentarlo. Si sigue ocurriendo, consulta a un administrador.",
     provider_refused: "Esta cuenta no se puede usar aquí. Usa otra cuenta o consulta a un administrador.",

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Yritä uudelleen muutaman minuutin kuluttua.",
 
     change_password: "Vaihda salasana",
+    choose_password: "Valitse salasana",
     password_expired: "Salasanasi on vanhentunut. Valitse uusi, niin voit jatkaa.",
     directory_password_expired: "Salasanasi on vanhentunut. Vaihda se organisaatiossasi ja kirjaudu sitten uudelleen.",
     password_in_directory: "Jos organisaatiosi hallinnoi salasanaasi, vaihda tai palauta se siellä.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Nimi",
 
     continue_with: "Jatka palvelulla {app}",
+    without_sso: "Kirjaudu ilman SSO:ta",
+    sso_hint: "Jos haluat käyttää SSO:ta, anna työsähköpostiosoitteesi.",
+    no_sso: "SSO ei ole käytettävissä tälle sähköpostiosoitteelle.",
     provider_failed: "Kirjautuminen palvelulla {app} ei onnistunut",
     provider_failed_hint: "Yritä uudelleen. Jos tämä toistuu, ota yhteyttä ylläpitäjään.",
     provider_refused: "Tätä tiliä ei voi käyttää täällä. Käytä toista tiliä tai ota yhteyttä ylläpitäjään.",

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Réessayez dans quelques minutes.",
 
     change_password: "Modifier le mot de passe",
+    choose_password: "Choisir un mot de passe",
     password_expired: "Votre mot de passe a expiré. Choisissez-en un nouveau pour continuer.",
     directory_password_expired: "Votre mot de passe a expiré. Modifiez-le auprès de votre organisation, puis reconnectez-vous.",
     password_in_directory: "Si votre organisation gère votre mot de passe, modifiez-le ou réinitialisez-le auprès d’elle.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Nom",
 
     continue_with: "Continuer avec {app}",
+    without_sso: "Se connecter sans SSO",
+    sso_hint: "Pour utiliser le SSO, saisissez votre adresse e-mail professionnelle.",
+    no_sso: "Le SSO n’est pas disponible pour cette adresse e-mail.",
     provider_failed: "La connexion avec {app} a échoué",
     provider_failed_hint: "Réessayez. Si le problème persiste, contactez un administrateur.",
     provider_refused: "Ce compte ne peut pas être utilisé ici. Utilisez un autre compte ou contactez un administrateur.",

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "אפשר לנסות שוב בעוד כמה דקות.",
 
     change_password: "שינוי הסיסמה",
+    choose_password: "בחירת סיסמה",
     password_expired: "תוקף הסיסמה שלך פג. כדי להמשיך, יש לבחור סיסמה חדשה.",
     directory_password_expired: "תוקף הסיסמה שלך פג. יש לשנות אותה בארגון שלך ולהיכנס שוב.",
     password_in_directory: "אם הארגון שלך מנהל את הסיסמה, יש לשנות או לאפס אותה שם.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "שם",
 
     continue_with: "המשך עם {app}",
+    without_sso: "כניסה ללא SSO",
+    sso_hint: "כדי להשתמש ב-SSO, יש להזין את כתובת האימייל של העבודה.",
+    no_sso: "אי אפשר להשתמש ב-SSO עם כתובת האימייל הזו.",
     provider_failed: "הכניסה עם {app} לא הצליחה",
     provider_failed_hint: "אפשר לנסות שוב. אם זה חוזר, יש לפנות למנהל המערכת.",
     provider_refused: "אי אפשר להשתמש כאן בחשבון הזה. אפשר להשתמש בחשבון אחר, או לפנות למנהל המערכת.",

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Coba lagi dalam beberapa menit.",
 
     change_password: "Ubah kata sandi",
+    choose_password: "Pilih kata sandi",
     password_expired: "Kata sandi Anda sudah kedaluwarsa. Buat kata sandi baru untuk melanjutkan.",
     directory_password_expired: "Kata sandi Anda sudah kedaluwarsa. Ubah di organisasi Anda, lalu masuk lagi.",
     password_in_directory: "Jika kata sandi Anda dikelola organisasi Anda, ubah atau atur ulang di sana.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Nama",
 
     continue_with: "Lanjutkan dengan {app}",
+    without_sso: "Masuk tanpa SSO",
+    sso_hint: "Untuk menggunakan SSO, masukkan alamat email kerja Anda.",
+    no_sso: "SSO tidak tersedia untuk alamat email ini.",
     provider_failed: "Gagal masuk dengan {app}",
     provider_failed_hint: "Coba lagi. Jika terus terjadi, hubungi administrator.",
     provider_refused: "Akun ini tidak dapat digunakan di sini. Gunakan akun lain, atau hubungi administrator.",

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Riprova tra qualche minuto.",
 
     change_password: "Cambia password",
+    choose_password: "Scegli una password",
     password_expired: "La tua password è scaduta. Scegline una nuova per continuare.",
     directory_password_expired: "La tua password è scaduta. Cambiala presso la tua organizzazione, poi accedi di nuovo.",
     password_in_directory: "Se la tua password è gestita dalla tua organizzazione, cambiala o reimpostala lì.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Nome",
 
     continue_with: "Continua con {app}",
+    without_sso: "Accedi senza SSO",
+    sso_hint: "Per usare l’SSO, inserisci il tuo indirizzo email di lavoro.",
+    no_sso: "L’SSO non è disponibile per questo indirizzo email.",
     provider_failed: "Accesso con {app} non riuscito",
     provider_failed_hint: "Riprova. Se il problema persiste, rivolgiti a un amministratore.",
     provider_refused: "Questo account non può essere usato qui. Usa un altro account o rivolgiti a un amministratore.",

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "数分後にもう一度お試しください。",
 
     change_password: "パスワードを変更",
+    choose_password: "パスワードを設定",
     password_expired: "パスワードの有効期限が切れています。続けるには、新しいパスワードを設定してください。",
     directory_password_expired: "パスワードの有効期限が切れています。組織のシステムで変更してから、もう一度ログインしてください。",
     password_in_directory: "パスワードが組織で管理されている場合は、組織のシステムで変更またはリセットしてください。",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "名前",
 
     continue_with: "{app} で続行",
+    without_sso: "SSO を使わずにログイン",
+    sso_hint: "SSO を使うには、勤務先のメールアドレスを入力してください。",
+    no_sso: "このメールアドレスでは SSO を利用できません。",
     provider_failed: "{app} でログインできませんでした",
     provider_failed_hint: "もう一度お試しください。解決しない場合は、管理者にお問い合わせください。",
     provider_refused: "このアカウントはここでは使用できません。別のアカウントを使用するか、管理者にお問い合わせください。",

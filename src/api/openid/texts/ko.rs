@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "몇 분 후에 다시 시도하세요.",
 
     change_password: "비밀번호 변경",
+    choose_password: "비밀번호 설정",
     password_expired: "비밀번호가 만료되었습니다. 계속하려면 새 비밀번호를 설정하세요.",
     directory_password_expired: "비밀번호가 만료되었습니다. 조직의 시스템에서 변경한 후 다시 로그인하세요.",
     password_in_directory: "조직에서 비밀번호를 관리하는 경우 조직의 시스템에서 변경하거나 재설정하세요.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "이름",
 
     continue_with: "{app}(으)로 계속",
+    without_sso: "SSO 없이 로그인",
+    sso_hint: "SSO를 사용하려면 회사 이메일 주소를 입력하세요.",
+    no_sso: "이 이메일 주소로는 SSO를 사용할 수 없습니다.",
     provider_failed: "{app}(으)로 로그인하지 못했습니다",
     provider_failed_hint: "다시 시도하세요. 문제가 계속되면 관리자에게 문의하세요.",
     provider_refused: "이 계정은 여기에서 사용할 수 없습니다. 다른 계정을 사용하거나 관리자에게 문의하세요.",

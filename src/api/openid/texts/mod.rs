@@ -61,6 +61,7 @@ pub struct Texts {
 
     // Changing the password
     pub change_password: &'static str,
+    pub(crate) choose_password: &'static str,
     pub(crate) password_expired: &'static str,
     pub(crate) directory_password_expired: &'static str,
     pub password_in_directory: &'static str,
@@ -150,6 +151,9 @@ pub struct Texts {
 
     // Identity providers and directories
     pub(crate) continue_with: &'static str,
+    pub(crate) without_sso: &'static str,
+    pub(crate) sso_hint: &'static str,
+    pub(crate) no_sso: &'static str,
     pub(crate) provider_failed: &'static str,
     pub(crate) provider_failed_hint: &'static str,
     pub(crate) provider_refused: &'static str,

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Prøv igjen om noen minutter.",
 
     change_password: "Endre passord",
+    choose_password: "Velg et passord",
     password_expired: "Passordet ditt er utløpt. Velg et nytt for å fortsette.",
     directory_password_expired: "Passordet ditt er utløpt. Endre det hos organisasjonen din, og logg deretter på igjen.",
     password_in_directory: "Hvis organisasjonen din administrerer passordet ditt, må du endre eller tilbakestille det der.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Navn",
 
     continue_with: "Fortsett med {app}",
+    without_sso: "Logg på uten SSO",
+    sso_hint: "Skriv inn e-postadressen din på jobb for å bruke SSO.",
+    no_sso: "SSO er ikke tilgjengelig for denne e-postadressen.",
     provider_failed: "Pålogging med {app} mislyktes",
     provider_failed_hint: "Prøv igjen. Kontakt en administrator hvis det fortsetter.",
     provider_refused: "Denne kontoen kan ikke brukes her. Bruk en annen konto, eller kontakt en administrator.",

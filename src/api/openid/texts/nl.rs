@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Probeer het over een paar minuten opnieuw.",
 
     change_password: "Wachtwoord wijzigen",
+    choose_password: "Wachtwoord kiezen",
     password_expired: "Je wachtwoord is verlopen. Kies een nieuw wachtwoord om door te gaan.",
     directory_password_expired: "Je wachtwoord is verlopen. Wijzig het bij je organisatie en log daarna opnieuw in.",
     password_in_directory: "Als je organisatie je wachtwoord beheert, wijzig of herstel je het daar.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Naam",
 
     continue_with: "Doorgaan met {app}",
+    without_sso: "Inloggen zonder SSO",
+    sso_hint: "Voer het zakelijke e-mailadres in om SSO te gebruiken.",
+    no_sso: "SSO is niet beschikbaar voor dit e-mailadres.",
     provider_failed: "Inloggen met {app} is niet gelukt",
     provider_failed_hint: "Probeer het opnieuw. Neem contact op met een beheerder als dit blijft gebeuren.",
     provider_refused: "Dit account kan hier niet worden gebruikt. Gebruik een ander account of neem contact op met een beheerder.",

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Spróbuj ponownie za kilka minut.",
 
     change_password: "Zmień hasło",
+    choose_password: "Wybierz hasło",
     password_expired: "Twoje hasło wygasło. Aby kontynuować, ustaw nowe.",
     directory_password_expired: "Twoje hasło wygasło. Zmień je w swojej organizacji, a potem zaloguj się ponownie.",
     password_in_directory: "Jeśli Twoim hasłem zarządza organizacja, zmień je lub zresetuj w jej systemie.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Nazwa",
 
     continue_with: "Kontynuuj przez {app}",
+    without_sso: "Zaloguj się bez SSO",
+    sso_hint: "Aby użyć SSO, wpisz służbowy adres e-mail.",
+    no_sso: "SSO nie jest dostępne dla tego adresu e-mail.",
     provider_failed: "Logowanie przez {app} nie powiodło się",
     provider_failed_hint: "Spróbuj ponownie. Jeśli to się powtarza, skontaktuj się z administratorem.",
     provider_refused: "Tego konta nie można tu użyć. Użyj innego konta lub skontaktuj się z administratorem.",

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Tente novamente em alguns minutos.",
 
     change_password: "Alterar senha",
+    choose_password: "Escolher uma senha",
     password_expired: "Sua senha expirou. Escolha uma nova para continuar.",
     directory_password_expired: "Sua senha expirou. Altere-a na sua organização e entre novamente.",
     password_in_directory: "Se a sua organização gerencia sua senha, altere-a ou redefina-a por lá.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Nome",
 
     continue_with: "Continuar com {app}",
+    without_sso: "Entrar sem SSO",
+    sso_hint: "Para usar o SSO, digite seu e-mail de trabalho.",
+    no_sso: "O SSO não está disponível para este endereço de e-mail.",
     provider_failed: "Não foi possível entrar com {app}",
     provider_failed_hint: "Tente novamente. Se o problema continuar, fale com um administrador.",
     provider_refused: "Esta conta não pode ser usada aqui. Use outra conta ou fale com um administrador.",

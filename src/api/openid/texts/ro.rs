@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Încercați din nou peste câteva minute.",
 
     change_password: "Schimbați parola",
+    choose_password: "Alegeți o parolă",
     password_expired: "Parola a expirat. Alegeți una nouă pentru a continua.",
     directory_password_expired: "Parola a expirat. Schimbați-o în cadrul organizației, apoi conectați-vă din nou.",
     password_in_directory: "Dacă parola este gestionată de organizația dvs., schimbați-o sau resetați-o acolo.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Nume",
 
     continue_with: "Continuați cu {app}",
+    without_sso: "Conectare fără SSO",
+    sso_hint: "Pentru a folosi SSO, introduceți adresa de e-mail de serviciu.",
+    no_sso: "SSO nu este disponibil pentru această adresă de e-mail.",
     provider_failed: "Conectarea cu {app} nu a reușit",
     provider_failed_hint: "Încercați din nou. Dacă problema persistă, contactați un administrator.",
     provider_refused: "Acest cont nu poate fi folosit aici. Folosiți alt cont sau contactați un administrator.",

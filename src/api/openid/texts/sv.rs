@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Försök igen om några minuter.",
 
     change_password: "Byt lösenord",
+    choose_password: "Välj ett lösenord",
     password_expired: "Ditt lösenord har gått ut. Välj ett nytt för att fortsätta.",
     directory_password_expired: "Ditt lösenord har gått ut. Ändra det hos din organisation och logga sedan in igen.",
     password_in_directory: "Om din organisation hanterar ditt lösenord ändrar eller återställer du det där.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Namn",
 
     continue_with: "Fortsätt med {app}",
+    without_sso: "Logga in utan SSO",
+    sso_hint: "Ange din e-postadress på jobbet för att använda SSO.",
+    no_sso: "SSO är inte tillgängligt för den här e-postadressen.",
     provider_failed: "Det gick inte att logga in med {app}",
     provider_failed_hint: "Försök igen. Kontakta en administratör om det fortsätter.",
     provider_refused: "Det här kontot kan inte användas här. Använd ett annat konto eller kontakta en administratör.",

@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Birkaç dakika sonra tekrar deneyin.",
 
     change_password: "Parolayı değiştir",
+    choose_password: "Parola seç",
     password_expired: "Parolanızın süresi doldu. Devam etmek için yeni bir parola belirleyin.",
     directory_password_expired: "Parolanızın süresi doldu. Parolanızı kuruluşunuzda değiştirip yeniden oturum açın.",
     password_in_directory: "Parolanızı kuruluşunuz yönetiyorsa orada değiştirin veya sıfırlayın.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Ad",
 
     continue_with: "{app} ile devam et",
+    without_sso: "SSO olmadan oturum aç",
+    sso_hint: "SSO kullanmak için iş e-posta adresinizi girin.",
+    no_sso: "Bu e-posta adresi için SSO kullanılamıyor.",
     provider_failed: "{app} ile oturum açılamadı",
     provider_failed_hint: "Tekrar deneyin. Sorun devam ederse bir yöneticiye başvurun.",
     provider_refused: "Bu hesap burada kullanılamaz. Başka bir hesap kullanın veya bir yöneticiye başvurun.",

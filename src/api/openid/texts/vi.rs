@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "Hãy thử lại sau vài phút.",
 
     change_password: "Đổi mật khẩu",
+    choose_password: "Chọn mật khẩu",
     password_expired: "Mật khẩu của bạn đã hết hạn. Hãy chọn mật khẩu mới để tiếp tục.",
     directory_password_expired: "Mật khẩu của bạn đã hết hạn. Hãy đổi mật khẩu tại tổ chức của bạn rồi đăng nhập lại.",
     password_in_directory: "Nếu tổ chức của bạn quản lý mật khẩu, hãy đổi hoặc đặt lại mật khẩu tại đó.",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "Tên",
 
     continue_with: "Tiếp tục với {app}",
+    without_sso: "Đăng nhập không dùng SSO",
+    sso_hint: "Để dùng SSO, hãy nhập địa chỉ email công việc của bạn.",
+    no_sso: "SSO không khả dụng cho địa chỉ email này.",
     provider_failed: "Không thể đăng nhập bằng {app}",
     provider_failed_hint: "Hãy thử lại. Nếu vẫn gặp lỗi, hãy liên hệ quản trị viên.",
     provider_refused: "Không thể dùng tài khoản này ở đây. Hãy dùng tài khoản khác hoặc liên hệ quản trị viên.",

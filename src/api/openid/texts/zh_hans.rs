@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "请在几分钟后重试。",
 
     change_password: "更改密码",
+    choose_password: "设置密码",
     password_expired: "您的密码已过期。请设置新密码以继续。",
     directory_password_expired: "您的密码已过期。请在组织的系统中更改密码，然后重新登录。",
     password_in_directory: "如果您的密码由所在组织管理，请在组织的系统中更改或重置。",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "名称",
 
     continue_with: "使用 {app} 继续",
+    without_sso: "不使用 SSO 登录",
+    sso_hint: "如需使用 SSO，请输入工作邮箱地址。",
+    no_sso: "此邮箱地址无法使用 SSO。",
     provider_failed: "无法使用 {app} 登录",
     provider_failed_hint: "请重试。如果问题仍然存在，请联系管理员。",
     provider_refused: "此账号无法在这里使用。请使用其他账号，或联系管理员。",

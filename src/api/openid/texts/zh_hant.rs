@@ -27,6 +27,7 @@ pub(super) const TEXTS: Texts = Texts {
     unavailable_hint: "請在幾分鐘後再試一次。",
 
     change_password: "變更密碼",
+    choose_password: "設定密碼",
     password_expired: "您的密碼已過期。請設定新密碼以繼續。",
     directory_password_expired: "您的密碼已過期。請在組織的系統中變更密碼，然後重新登入。",
     password_in_directory: "如果您的密碼由所屬組織管理，請在組織的系統中變更或重設。",
@@ -113,6 +114,9 @@ pub(super) const TEXTS: Texts = Texts {
     name: "名稱",
 
     continue_with: "使用 {app} 繼續",
+    without_sso: "不使用 SSO 登入",
+    sso_hint: "如要使用 SSO，請輸入公司電子郵件地址。",
+    no_sso: "此電子郵件地址無法使用 SSO。",
     provider_failed: "無法使用 {app} 登入",
     provider_failed_hint: "請再試一次。如果問題持續發生，請聯絡管理員。",
     provider_refused: "這個帳戶無法在這裡使用。請使用其他帳戶，或聯絡管理員。",

@@ -8,7 +8,7 @@ use crate::domain::openid::brand::Brand;
 pub(super) struct Look {
     pub(super) light: Accent,
     pub(super) dark: Accent,
-    pub(super) logo: Option<Png>,
+    pub(super) logo: Option<Image>,
 }
 
 /// A background, and the color of the text on it, for CSS.
@@ -18,7 +18,8 @@ pub(super) struct Accent {
 }
 
 /// An image with its displayed size, which Outlook needs as attributes.
-pub(super) struct Png {
+pub(super) struct Image {
+    pub(super) content_type: &'static str,
     pub(super) bytes: Vec<u8>,
     pub(super) width: u64,
     pub(super) height: u64,
@@ -31,11 +32,8 @@ const MAX_HEIGHT: u64 = 40;
 impl Look {
     pub(super) fn of(brand: Option<&Brand>) -> Self {
         let color = brand.and_then(|brand| brand.color).unwrap_or(DEFAULT_COLOR);
-        // Outlook cannot show WebP.
-        let logo = brand
-            .and_then(|brand| brand.logo.as_ref())
-            .filter(|logo| logo.content_type() == Some("image/png"));
-        let logo = logo.and_then(|logo| Png::read(logo.bytes()));
+        let logo = brand.and_then(|brand| brand.logo.as_ref());
+        let logo = logo.and_then(|logo| Image::read(logo.content_type()?, logo.bytes()));
         Self { light: Accent::of(color), dark: Accent::of(color.map(|part| part / 2 + 0x80)), logo }
     }
 }
@@ -53,19 +51,38 @@ impl Accent {
     }
 }
 
-impl Png {
-    fn read(bytes: &[u8]) -> Option<Self> {
-        let side = |at: usize| {
-            Some(u64::from(u32::from_be_bytes(*bytes.get(at..)?.first_chunk()?))).filter(|side| *side > 0)
+impl Image {
+    fn read(content_type: &'static str, bytes: &[u8]) -> Option<Self> {
+        let size = match content_type {
+            "image/png" => read_number(bytes, 16, 4).zip(read_number(bytes, 20, 4)),
+            "image/jpeg" => read_jpeg_size(bytes),
+            // Outlook cannot show WebP.
+            _ => None,
         };
-        let (width, height) = (side(16)?, side(20)?);
+        let (width, height) = size.filter(|(width, height)| *width > 0 && *height > 0)?;
+
         let shown = (width * MAX_HEIGHT / height).clamp(1, MAX_WIDTH);
         Some(Self {
+            content_type,
             bytes: bytes.to_vec(),
             width: shown,
             height: (height * shown / width).clamp(1, MAX_HEIGHT),
         })
     }
+}
+
+/// The width and the height, from the first segment that starts a frame.
+fn read_jpeg_size(bytes: &[u8]) -> Option<(u64, u64)> {
+    let mut at = 2;
+    while !matches!(read_number(bytes, at, 2)?, 0xffc0..=0xffc2) {
+        at += 2 + usize::try_from(read_number(bytes, at + 2, 2)?).ok()?;
+    }
+    read_number(bytes, at + 7, 2).zip(read_number(bytes, at + 5, 2))
+}
+
+/// A big-endian number.
+fn read_number(bytes: &[u8], at: usize, length: usize) -> Option<u64> {
+    Some(bytes.get(at..at + length)?.iter().fold(0, |number, byte| (number << 8) | u64::from(*byte)))
 }
 
 #[cfg(test)]
@@ -82,12 +99,24 @@ mod tests {
     }
 
     #[test]
+    fn the_size_of_a_jpeg_follows_its_other_segments() {
+        let jpeg = b"\xff\xd8\xff\xe0\x00\x04\xff\xc0\xff\xc2\x00\x11\x08\x00\xc8\x03\x20";
+        assert_eq!(read_jpeg_size(jpeg), Some((800, 200)));
+        for length in 0..jpeg.len() {
+            assert_eq!(read_jpeg_size(&jpeg[..length]), None);
+        }
+    }
+
+    #[test]
     fn a_logo_keeps_its_proportions() {
         let size = |width: u32, height: u32| {
-            let png = Png::read(&[&[0; 16][..], &width.to_be_bytes(), &height.to_be_bytes()].concat())?;
+            let png = Image::read(
+                "image/png",
+                &[&[0; 16][..], &width.to_be_bytes(), &height.to_be_bytes()].concat(),
+            )?;
             Some((png.width, png.height))
         };
         assert_eq!([size(96, 96), size(640, 80), size(0, 9)], [Some((40, 40)), Some((160, 20)), None]);
-        assert!(Png::read(b"\x89PNG\r\n\x1a\n").is_none());
+        assert!(Image::read("image/png", b"\x89PNG\r\n\x1a\n").is_none());
     }
 }

@@ -60,8 +60,10 @@ impl App {
 impl RenderedMail {
     /// The email as plain text, and as an HTML file that contains its logo.
     pub(super) fn preview(&self) -> Result<(String, String), Failure> {
-        let logo = self.look.logo.as_ref().map(|logo| STANDARD.encode(&logo.bytes)).unwrap_or_default();
-        self.bodies(&format!("data:image/png;base64,{logo}"))
+        let logo = self.look.logo.as_ref();
+        let url =
+            logo.map(|logo| format!("data:{};base64,{}", logo.content_type, STANDARD.encode(&logo.bytes)));
+        self.bodies(&url.unwrap_or_default())
     }
 
     fn bodies(&self, logo_url: &str) -> Result<(String, String), Failure> {
@@ -86,9 +88,10 @@ impl RenderedMail {
             message = message.reply_to(reply_to.clone());
         }
         let parts = MultiPart::alternative().boundary(id).singlepart(SinglePart::plain(text));
-        let parts = match self.look.logo.as_ref().zip(ContentType::parse("image/png").ok()) {
-            Some((logo, png)) => {
-                let image = Attachment::new_inline(LOGO_ID.to_owned()).body(logo.bytes.clone(), png);
+        let logo = self.look.logo.as_ref();
+        let parts = match logo.zip(logo.and_then(|logo| ContentType::parse(logo.content_type).ok())) {
+            Some((logo, kind)) => {
+                let image = Attachment::new_inline(LOGO_ID.to_owned()).body(logo.bytes.clone(), kind);
                 let related = MultiPart::related().boundary(format!("related-{id}"));
                 parts.multipart(related.singlepart(SinglePart::html(page)).singlepart(image))
             }
@@ -105,7 +108,7 @@ const LAST_DATE_MS: u64 = 253_402_214_400_000;
 
 #[cfg(test)]
 mod tests {
-    use super::super::look::{Look, Png};
+    use super::super::look::{Image, Look};
     use super::super::render::{Button, Code};
     use super::*;
     use crate::domain::mail::ItemId;
@@ -209,7 +212,8 @@ Sent automatically.";
     #[test]
     fn a_logo_is_attached() {
         let mut rendered = rendered("Acme");
-        rendered.look.logo = Some(Png { bytes: b"\x89PNG".to_vec(), width: 40, height: 40 });
+        rendered.look.logo =
+            Some(Image { content_type: "image/png", bytes: b"\x89PNG".to_vec(), width: 40, height: 40 });
         let message = rendered.message("id", &mail("ann@example.com"), &sender()).unwrap();
         let text = String::from_utf8(message.formatted()).unwrap().replace("=\r\n", "");
         for part in ["multipart/related", "Content-ID: <logo@conclave>", "\"cid:logo@conclave\""] {

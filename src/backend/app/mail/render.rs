@@ -113,7 +113,7 @@ impl App {
         tried: Option<&MailText>,
     ) -> Result<RenderedMail, Failure> {
         let issuer = self.openid_place(rows, account)?.ok_or(Rejection::NoMail)?;
-        let settings = settings::of(rows, account)?;
+        let settings = settings::with_logo(rows, account)?;
         let (kind, mail) = (mail.content.text_kind(), &self.dated(rows, mail));
         let site = site(settings.brand.as_ref().map(|brand| brand.name.to_string()), &issuer.endpoints);
         let known = self.mail_values(rows, account, mail, site, tried.is_some())?;

@@ -162,7 +162,9 @@ impl App {
 
 fn new_saml_provider(action: &Action) -> Option<ProviderRef> {
     let Action::Federation(
-        FederationCommand::CreateProvider(new) | FederationCommand::CreateProviderWithOptions { new, .. },
+        FederationCommand::CreateProvider(new)
+        | FederationCommand::CreateProviderWithOptions { new, .. }
+        | FederationCommand::CreateHiddenProvider { new, .. },
     ) = action
     else {
         return None;

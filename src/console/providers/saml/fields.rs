@@ -6,7 +6,9 @@ use crate::app::federation::saml::{PERSISTENT_NAME_ID, ProviderMetadata, sends_u
 use crate::controls::Input::{Block, Certificates, Choice, Code, File, Lines};
 use crate::controls::{FLAG, Field, Values};
 use crate::providers::attribute_names::AttributeNames;
-use crate::providers::fields::{About, CREATE, EXCLUSIVE, LINK, MAP, NAME, TRUST_MFA, UPDATE_PROFILE};
+use crate::providers::fields::{
+    About, CREATE, EXCLUSIVE, HIDDEN, LINK, MAP, NAME, TRUST_MFA, UPDATE_PROFILE,
+};
 use crate::upload::METADATA_FILE;
 
 pub(in crate::providers) const ABOUT: About = About {
@@ -117,7 +119,7 @@ pub(in crate::providers) fn of(is_new: bool) -> Vec<Field> {
         ]);
         fields.extend(ATTRIBUTES.fields().chain([MAP]));
     }
-    fields.extend([CREATE, UPDATE_PROFILE, TRUST_MFA, EXCLUSIVE, SIGN_REQUESTS, ENCRYPT]);
+    fields.extend([CREATE, UPDATE_PROFILE, TRUST_MFA, EXCLUSIVE, HIDDEN, SIGN_REQUESTS, ENCRYPT]);
     fields
 }
 

@@ -10,7 +10,7 @@ use crate::app::federation::saml::ProviderMetadata;
 use crate::controls::Input::Choice;
 use crate::controls::{Controls, Field, Rejected, Values, field_error};
 use crate::domain::Action;
-use crate::domain::federation::{FederationCommand, Provider, ProviderUrl};
+use crate::domain::federation::{Provider, ProviderUrl};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::page::Page;
@@ -98,11 +98,7 @@ pub(super) async fn import(page: &Page<'_>) -> Answer {
     };
 
     let options = parsed.changed_options(&page.rows()?, page.account)?;
-    let action = Action::Federation(FederationCommand::update_provider(
-        provider.reference(),
-        parsed.settings,
-        options,
-    ));
+    let action = Action::Federation(options.update_provider(provider.reference(), parsed.settings));
     match page.submit(&page.request()?, action).await {
         Ok(_) => {
             page.done(&page_of(page, &provider.id), &format!("The metadata was imported.{left_out}"), None)
@@ -125,7 +121,7 @@ fn show(page: &Page<'_>, provider: &Provider, rejected: Option<&Rejected>) -> An
         frame: Frame::new(page, Section::Providers, format!("Import the metadata of {}", provider.name))?,
         id: provider.id.to_string(),
         back: page_of(page, &provider.id),
-        controls: Controls::new(&FIELDS, &values_of(provider)?, rejected, &[]),
+        controls: Controls::new(&FIELDS, &values_of(provider)?, rejected),
     };
     page.render(Rejected::status(rejected), &template)
 }

@@ -189,7 +189,14 @@ pub(super) fn commands() -> Vec<FederationCommand> {
             version: 300,
             certificates: vec![Certificate(vec![1, 2, 3])],
         },
-        FederationCommand::create_provider(new, Some(options())),
+        FederationCommand::create_provider(new.clone(), Some(options())),
         FederationCommand::update_provider(reference(), ProviderChanges::default(), Some(options())),
+        FederationCommand::CreateHiddenProvider { new: Box::new(new), options: options() },
+        FederationCommand::UpdateProviderWithHidden {
+            provider: reference(),
+            changes: Box::default(),
+            options: Some(options()),
+            is_hidden: true,
+        },
     ]
 }

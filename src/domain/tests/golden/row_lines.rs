@@ -239,6 +239,8 @@ pub(super) fn lines(text: &mut String) {
         REPAIR_STEP(b"id") = guards::repair_step();
         LASTING_REVOCATION(b"id") = guards::lasting_revocation();
         PROVIDER_OPTIONS(b"id") = federation::options();
+        HIDDEN_PROVIDER(b"id") = ();
+        LOGO_PART(b"0") = vec![1_u8, 2, 3];
         PROVIDER_MFA(b"id") = federation::via().provider;
         PASSKEYS_ENABLE_MFA(&[]) = true;
         SESSION_LIMITS(&[]) = mails::session_limits();
@@ -355,6 +357,8 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("LEASE_WAITING", rows, text);
     tables::LEASE_SETTING.put(rows, b"node", &Some(300)).unwrap();
     put("LEASE_SETTING", rows, text);
+    tables::TENANT_TOKEN.put(rows, b"hash", &Some(setup::tenant_token())).unwrap();
+    put("TENANT_TOKEN", rows, text);
 }
 
 /// Removes the only row and writes it to the text.

@@ -20,7 +20,7 @@ use crate::federation::failure::RejectedResponse;
 use crate::federation::{
     AssertedEmail, Assertion, FederationCommand, GroupMapping, LinkPolicy, NewProvider, OAuthChanges,
     OAuthKind, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind, ProviderOptions, ProviderProof,
-    ProviderRef, ProviderUrl, SamlChanges, Step, Wanted, exclusive, failure, identity, provider,
+    ProviderRef, ProviderUrl, SamlChanges, Step, Wanted, failure, identity, provider, routing,
 };
 use crate::rows::tables;
 use crate::saml::Certificate;
@@ -149,7 +149,8 @@ pub(super) fn answer(
             or_none(failure::of(rows, account, uid).unwrap().map(|last| last.detail))
         }
         "exclusive-for" => {
-            or_none(exclusive::for_login(rows, account, first).unwrap().map(|one| one.id.to_string()))
+            let found = routing::list_for_email(rows, account, first).unwrap();
+            or_none(found.iter().find(|one| one.is_exclusive).map(|one| one.id.to_string()))
         }
         "claimed" => yes_no(openid::email::is_claimed(rows, account, &found()).unwrap()),
         "first-name" => or_none(found().first_name.map(String::from)),

@@ -8,8 +8,7 @@ use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
 use crate::domain::directory::ldap::{Ldap, Preset};
 use crate::domain::federation::{
-    FederationCommand, GITHUB_API, OAuthKind, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind,
-    provider,
+    GITHUB_API, OAuthKind, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind, provider,
 };
 use crate::domain::{Action, ProviderUid, Rejection, Sealed};
 use crate::http::problem::Problem;
@@ -136,7 +135,7 @@ impl Kind for Providers {
                     .warnings
                     .push("keeps its `certificates`, because they follow its `metadata_url`".to_owned());
             }
-            FederationCommand::update_provider(stored.reference(), changes, options)
+            options.update_provider(stored.reference(), changes)
         } else {
             let parsed = request.parse(app, account, kind, ProviderUid::new(new_id()?))?;
             let options = parsed.new_options();
@@ -150,7 +149,7 @@ impl Kind for Providers {
                 *secret = Some(app.seal_provider_secret(account, new.uid, &Secret::new(String::new()))?);
                 steps.warnings.push(format!("has no `{field}`, so nobody can sign in there yet"));
             }
-            FederationCommand::create_provider(new, options)
+            options.create_provider(new)
         };
         if let Some(field) = required(kind).iter().find(|field| !item.fields.contains_key(**field)) {
             return Err(Rejection::invalid(field, "a value is required").into());
@@ -179,6 +178,7 @@ fn defaults(kind: ProviderKind) -> Value {
         "groups": null,
         "trust_mfa": false,
         "exclusive": false,
+        "hidden": false,
     }));
     all.extend(into_fields(match kind {
         ProviderKind::Ldap => json!({

@@ -93,7 +93,7 @@ impl Kind for OpenId {
     }
 
     fn read(&self, scope: Scope<'_>) -> Result<Vec<Entry>, Problem> {
-        let shown = into_fields(openid_json(openid_settings::of(scope.rows, scope.account)?));
+        let shown = into_fields(openid_json(openid_settings::with_logo(scope.rows, scope.account)?));
         // `mcp` is short for three other settings.
         Ok(vec![Entry::new(
             "",

@@ -20,7 +20,12 @@ const REASONS: [(&str, &[&str]); 8] = [
     ),
     (
         "It runs `CreateProvider` or `UpdateProvider`, and stores settings that no rule reads.",
-        &["Federation CreateProviderWithOptions", "Federation UpdateProviderWithOptions"],
+        &[
+            "Federation CreateProviderWithOptions",
+            "Federation UpdateProviderWithOptions",
+            "Federation CreateHiddenProvider",
+            "Federation UpdateProviderWithHidden",
+        ],
     ),
     (
         "It changes the cluster or another account. `isolation` tests that this leaves an account as it is.",

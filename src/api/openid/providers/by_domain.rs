@@ -1,0 +1,157 @@
+//! Sends a typed email address to the provider of its domain. No response depends on whether a user has that address.
+//!
+//! # Why a link turns this off
+//! Enforced SSO spares operators, and users who are not linked yet. The form cannot recognize them without revealing who they
+//! are. So anybody can ask for a local sign-in, which then rejects the users to whom enforced SSO applies.
+
+use askama::Template;
+use serde::Deserialize;
+use warp::http::StatusCode;
+use warp::reply::Response;
+
+use super::start::is_step_up;
+use super::{ProviderButton, SSO, pending_link};
+use crate::Answer;
+use crate::app::links::visible;
+use crate::domain::federation::{Provider, routing, sessions};
+use crate::domain::{Email, Rejection};
+use crate::http::problem::Problem;
+use crate::http::query;
+use crate::openid::pages::{Frame, OneField};
+use crate::openid::pending::PendingRequest;
+use crate::openid::texts::fill;
+use crate::openid::visit::Visit;
+use crate::openid::{redirect, with_query};
+
+/// The page for a domain with several providers.
+#[derive(Template)]
+#[template(path = "provider_choice.html", config = "openid/pages/askama.toml")]
+pub(in crate::openid) struct ProviderChoice {
+    pub(in crate::openid) frame: Frame,
+    pub(in crate::openid) buttons: Vec<ProviderButton>,
+    pub(in crate::openid) back: String,
+}
+
+#[derive(Default, Deserialize)]
+struct Parameters {
+    login_hint: Option<String>,
+}
+
+/// Leads to the provider, if the domain of this login enforces SSO.
+pub(in crate::openid) fn route(
+    visit: &Visit<'_>,
+    pending: &PendingRequest,
+    login: &str,
+) -> Result<Option<Response>, Problem> {
+    if visit.is_local {
+        return Ok(None);
+    }
+
+    let providers = list_enforced(visit, login)?;
+    (!providers.is_empty()).then(|| lead_to(visit, pending, &providers, login)).transpose()
+}
+
+/// Handles "Continue with SSO", which also finds the providers that are not enforced.
+pub(in crate::openid) fn continue_with_sso(
+    visit: &Visit<'_>,
+    pending: &PendingRequest,
+    login: &str,
+) -> Answer {
+    let providers = list_providers(visit, login)?;
+    if !providers.is_empty() {
+        return lead_to(visit, pending, &providers, login);
+    }
+
+    let t = visit.texts;
+    let error = match parse_email(login) {
+        Some(_) => Some(t.no_sso),
+        None => (!login.is_empty()).then_some(t.bad_email),
+    };
+    let mut hidden = pending.hidden();
+    hidden.push(("sso", "yes".to_owned()));
+    hidden.extend(pending_link::announced(visit));
+
+    let page = OneField {
+        frame: visit.frame(None)?,
+        title: &fill(t.continue_with, &[("app", SSO)]),
+        text: t.sso_hint,
+        action: "sign-in",
+        hidden: &hidden,
+        field: "login",
+        keyboard: "email",
+        autocomplete: "username",
+        label: t.email,
+        typed: login,
+        error,
+        button: t.proceed,
+        again: None,
+        back: pending.through(visit, "sign-in"),
+    };
+    visit.show(if error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK }, &page)
+}
+
+/// The providers at which a login must sign in, judged by its domain alone.
+pub(super) fn list_enforced(visit: &Visit<'_>, login: &str) -> Result<Vec<Provider>, Rejection> {
+    let mut providers = list_providers(visit, login)?;
+    providers.retain(|provider| provider.is_exclusive);
+    Ok(providers)
+}
+
+/// Whether any domain enforces SSO.
+pub(in crate::openid) fn is_used(visit: &Visit<'_>) -> Result<bool, Rejection> {
+    Ok(routing::list_reachable(&visit.view, visit.account)?.iter().any(enforces_domain))
+}
+
+pub(super) fn enforces_domain(provider: &Provider) -> bool {
+    provider.is_exclusive && !provider.domains.is_empty()
+}
+
+/// Whether a user who has signed in without a provider must do that again.
+pub(super) fn is_local_step_up(visit: &Visit<'_>, pending: &PendingRequest) -> Result<bool, Rejection> {
+    let Some(browser) = visit.browser.as_ref().filter(|_| is_step_up(pending)) else { return Ok(false) };
+    Ok(!browser.needs_provider && sessions::via(&visit.view, visit.account, browser.session.id)?.is_none())
+}
+
+/// The hidden field that keeps a flow local.
+pub(in crate::openid) fn local_field(is_local: bool) -> Option<(&'static str, String)> {
+    is_local.then(|| ("local", "yes".to_owned()))
+}
+
+/// The same for a URL.
+pub(in crate::openid) fn keep_local(url: String, is_local: bool) -> String {
+    if is_local { with_query(&url, &[("local", "yes")]) } else { url }
+}
+
+/// The address that has led the browser to the start of a provider.
+pub(super) fn find_typed_email(visit: &Visit<'_>) -> Option<String> {
+    let Parameters { login_hint } = query::parse(Some(visit.call.query_text())).unwrap_or_default();
+    login_hint.as_deref().and_then(parse_email)
+}
+
+fn list_providers(visit: &Visit<'_>, login: &str) -> Result<Vec<Provider>, Rejection> {
+    if !login.contains('@') {
+        return Ok(Vec::new());
+    }
+
+    // An application may send only `@example.com` as its hint.
+    let email = parse_email(login).unwrap_or_else(|| visible(login));
+    routing::list_for_email(&visit.view, visit.account, &email)
+}
+
+/// The address with its domain in ASCII.
+fn parse_email(login: &str) -> Option<String> {
+    Email::parse(&visible(login)).ok().map(String::from)
+}
+
+fn lead_to(visit: &Visit<'_>, pending: &PendingRequest, providers: &[Provider], login: &str) -> Answer {
+    let hint = parse_email(login).map(|email| ("login_hint", email));
+    let fields: Vec<_> = hint.into_iter().chain(pending_link::announced(visit)).collect();
+    let buttons: Vec<_> =
+        providers.iter().map(|one| ProviderButton::new(visit, pending, one, &fields)).collect();
+    if let [only] = buttons.as_slice() {
+        return redirect(&only.url);
+    }
+
+    let page = ProviderChoice { frame: visit.frame(None)?, buttons, back: pending.through(visit, "sign-in") };
+    visit.show(StatusCode::OK, &page)
+}

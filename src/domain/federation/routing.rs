@@ -1,0 +1,57 @@
+//! Finds the providers of an email domain, and hides providers from everybody else.
+//!
+//! Neither grants nor denies a sign-in: see [`super::exclusive`] for that.
+
+use super::changes;
+use super::provider::{self, Provider, ProviderRef};
+use crate::rows::tables;
+use crate::{AccountId, Context, ProviderUid, Read, Rejection};
+
+/// The enabled providers that have a sign-in page, ordered by ID.
+pub fn list_reachable(rows: &dyn Read, account: AccountId) -> Result<Vec<Provider>, Rejection> {
+    let all = provider::list(rows, account)?.into_iter().map(|row| row.value);
+    Ok(all.filter(|provider| provider.is_enabled && provider.has_sign_in_page()).collect())
+}
+
+/// Those that have the domain of this address; only the exclusive ones, if there are any. It reads no user, so it reveals none.
+pub fn list_for_email(rows: &dyn Read, account: AccountId, email: &str) -> Result<Vec<Provider>, Rejection> {
+    let mut found = list_reachable(rows, account)?;
+    found.retain(|provider| provider.has_domain_of(email));
+    if found.iter().any(|provider| provider.is_exclusive) {
+        found.retain(|provider| provider.is_exclusive);
+    }
+    Ok(found)
+}
+
+pub fn is_hidden(rows: &dyn Read, account: AccountId, provider: ProviderUid) -> bool {
+    tables::HIDDEN_PROVIDER.has(rows, account, provider.uuid().as_bytes())
+}
+
+/// Returns whether that is a change.
+pub(super) fn set_hidden(
+    context: &mut Context<'_>,
+    provider: &ProviderRef,
+    hides: bool,
+) -> Result<bool, Rejection> {
+    let provider = provider::existing(context.rows, context.account, provider)?;
+    if hides == is_hidden(context.rows, context.account, provider.uid) {
+        return Ok(false);
+    }
+    if !provider.has_sign_in_page() {
+        return Err(Rejection::invalid("hidden", "an LDAP provider is never on the sign-in page"));
+    }
+
+    let key = provider.uid.uuid().as_bytes();
+    tables::HIDDEN_PROVIDER.set(context.rows, context.account, key, hides.then_some(&()))?;
+
+    // The `ETag` and the fingerprint of a plan follow the provider's own row.
+    let updated_at = context.at;
+    changes::save(context, &Provider { updated_at, ..provider })?;
+    Ok(true)
+}
+
+pub(super) fn forget(context: &mut Context<'_>, provider: ProviderUid) {
+    if is_hidden(context.rows, context.account, provider) {
+        tables::HIDDEN_PROVIDER.delete(context.rows, context.account, provider.uuid().as_bytes());
+    }
+}

@@ -1,0 +1,93 @@
+//! The hosted forms send an email address to the provider of its domain, which may be hidden.
+
+use serde_json::json;
+use support::harness::PASSWORD;
+
+use super::mock::parameters;
+use super::{CONFIRM, Outcome, Stage, come_back, follow_link, open, person, says};
+
+/// Sends the sign-in form of a new browser.
+async fn enter(stage: &Stage, typed: &[(&str, &str)]) -> Outcome {
+    let mut browser = stage.browser();
+    let page = open(&mut browser, &stage.application.request(&[])).await.unwrap();
+    stage.submit(&mut browser, &page, typed).await
+}
+
+#[tokio::test]
+async fn only_the_domain_decides_where_the_form_leads() {
+    let stage = Stage::new(1).await;
+    stage.provider("oidc", json!({"exclusive": true, "domains": ["acme.test", "xn--bcher-kva.test"]})).await;
+    stage.user("ann").await;
+
+    for (login, password, hint) in [
+        ("ann@acme.test", PASSWORD, "ann@acme.test"),
+        ("ann@acme.test", "wrong", "ann@acme.test"),
+        (" nobody@ACME.test ", "", "nobody@acme.test"),
+        ("a@b\u{fc}cher.test", "", "a@xn--bcher-kva.test"),
+    ] {
+        let url = enter(&stage, &[("login", login), ("password", password)]).await.unwrap_err();
+        assert!(url.starts_with(&stage.mock.origin), "{url}");
+        assert_eq!(parameters(&url)["login_hint"].to_lowercase(), hint);
+    }
+    for form in ["reset", "email-code"] {
+        let outcome = stage.browser().go("POST", &stage.at(form), &[("login", "ann@acme.test")]).await;
+        assert!(outcome.unwrap_err().starts_with(&stage.mock.origin), "{form}");
+    }
+    says(enter(&stage, &[("login", "ann@eu.acme.test")]).await, "Enter your password");
+    for login in ["ann", "nobody"] {
+        says(enter(&stage, &[("login", login), ("password", "wrong")]).await, "To use SSO");
+    }
+
+    stage.provider("google", json!({"exclusive": true, "domains": ["acme.test"]})).await;
+    let choice = says(enter(&stage, &[("login", "ann@acme.test")]).await, "Mock google");
+    assert!(choice.contains("Mock oidc") && !choice.contains("name=\"password\""), "{choice}");
+    stage.api("PATCH", "/identity-providers/google", json!({"enabled": false})).await.is(200);
+    assert!(enter(&stage, &[("login", "ann@acme.test")]).await.unwrap_err().starts_with(&stage.mock.origin));
+}
+
+#[tokio::test]
+async fn a_password_works_until_it_has_confirmed_the_link() {
+    let stage = Stage::new(1).await;
+    stage.provider("oidc", json!({"exclusive": true, "domains": ["acme.test"]})).await;
+    let ann = stage.user("ann").await;
+    let typed = [("login", "ann@acme.test"), ("password", PASSWORD)];
+    let without_sso = async || {
+        let mut browser = stage.browser();
+        let page = open(&mut browser, &stage.application.request(&[])).await.unwrap();
+        let page = follow_link(&mut browser, &page, "local=yes").await.unwrap();
+        stage.submit(&mut browser, &page, &typed).await
+    };
+    assert_eq!(stage.id_token(without_sso().await).await["sub"], ann);
+
+    let mut browser = stage.browser();
+    let page = says(stage.visit(&mut browser, "oidc", person("ann")).await, CONFIRM);
+    stage.submit(&mut browser, &page, &typed).await.ok();
+    assert_eq!(stage.subjects(&ann).await, ["sub-ann"]);
+
+    says(without_sso().await, "do not match");
+}
+
+#[tokio::test]
+async fn a_hidden_provider_is_named_only_to_its_users() {
+    let stage = Stage::new(1).await;
+    stage.provider("oidc", json!({"hidden": true, "create": true, "domains": ["acme.test"]})).await;
+    stage.provider("google", json!({"hidden": true, "domains": ["other.test"]})).await;
+    let mut browser = stage.browser();
+    for url in [stage.at("sign-in"), stage.at("sign-in?problem=failed&provider=oidc")] {
+        assert!(!says(open(&mut browser, &url).await, "Continue with SSO").contains("Mock"));
+    }
+    says(enter(&stage, &[("login", "ann@acme.test")]).await, "Enter your password");
+    says(enter(&stage, &[("login", "ann@third.test"), ("sso", "yes")]).await, "SSO is not available");
+
+    let page = open(&mut browser, &stage.application.request(&[])).await.unwrap();
+    let page = says(stage.submit(&mut browser, &page, &[("sso", "yes")]).await, "work email address");
+    let url = stage.submit(&mut browser, &page, &[("login", "ann@acme.test")]).await.unwrap_err();
+    stage.id_token(come_back(&mut browser, &stage.mock.authorize(&url, person("ann"))).await).await;
+    for page in ["sign-in", "identities"] {
+        assert!(!says(open(&mut browser, &stage.at(page)).await, "Mock oidc").contains("Mock google"));
+    }
+
+    let changed = stage.api("PATCH", "/identity-providers/google", json!({"hidden": false})).await.is(200);
+    assert_eq!(changed.json["hidden"], false);
+    says(open(&mut stage.browser(), &stage.at("sign-in")).await, "Mock google");
+}
