@@ -7,6 +7,7 @@
 
 use super::Api;
 use super::call::Call;
+use crate::app::tenant_tokens::VerifiedTenantToken;
 use crate::http::problem::Problem;
 
 /// A caller that is authorized for a route.
@@ -75,5 +76,32 @@ impl Authorized for Operator {
             "not_operator",
             "Only operators may do this, with the `conclave` CLI on the machine of a node.",
         ))
+    }
+}
+
+/// An [`Operator`], or a program with a tenant creation token.
+#[derive(Debug)]
+pub enum AccountCreator {
+    Operator,
+    Token(VerifiedTenantToken),
+}
+
+impl Authorized for AccountCreator {
+    const ACCESS: Access = Access::Operator;
+
+    async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+        let text = call.bearer()?;
+        if api.app.is_operator(text) {
+            return Ok(Self::Operator);
+        }
+
+        let token = api.app.verify_tenant_token(text, call.context.deadline).await?;
+        token.map(Self::Token).ok_or_else(|| {
+            Problem::unauthenticated(
+                "not_operator",
+                "This requires a valid tenant creation token; an access token is not enough. An operator creates one under \
+                 Cluster > Accounts in the console, or with `conclave account token create` on a node.",
+            )
+        })
     }
 }

@@ -5,6 +5,7 @@ use clap::{ArgGroup, Subcommand};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use super::tenant_tokens::{self, TenantTokenCommand};
 use super::terminal::printable;
 use super::{Failure, PlaceArgs, operator, say, secret_input};
 use crate::config::Config;
@@ -29,6 +30,9 @@ pub(super) enum AccountCommand {
         #[arg(long)]
         password_stdin: bool,
     },
+    /// Manage tenant creation tokens, with which programs create accounts.
+    #[command(subcommand)]
+    Token(TenantTokenCommand),
     /// List all accounts.
     List {
         #[command(flatten)]
@@ -89,6 +93,7 @@ impl AccountCommand {
             | Self::Reopen { place, .. }
             | Self::ResetFactors { place, .. }
             | Self::PasswordLink { place, .. } => place,
+            Self::Token(command) => command.place(),
         }
     }
 }
@@ -143,6 +148,7 @@ pub(super) async fn run(config: &Config, command: &AccountCommand) -> Result<(),
                 say(&format!("password: {}\nThe password is shown only this once.", password.expose()));
             }
         }
+        AccountCommand::Token(command) => tenant_tokens::run(config, command).await?,
         AccountCommand::List { json, .. } => list(config, *json).await?,
         AccountCommand::Set { account, slug, main, .. } => {
             let mut body = Map::new();

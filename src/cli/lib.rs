@@ -41,6 +41,7 @@ mod shell;
 mod sign_up;
 mod stop;
 mod systemd;
+mod tenant_tokens;
 mod terminal;
 mod tokens;
 mod transfer;

@@ -9,6 +9,7 @@ mod lists;
 mod nodes;
 mod operators;
 mod settings;
+mod tenant_tokens;
 
 use std::time::Duration;
 
@@ -57,6 +58,9 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/cluster/accounts/{id}", operator => accounts::edit, id),
         page!(POST "/console/cluster/accounts/{id}", operator => accounts::update, id),
         page!(POST "/console/cluster/accounts/{id}/reopen", operator => accounts::reopen, id),
+        page!(GET "/console/cluster/new-tenant-token", operator => tenant_tokens::show_form),
+        page!(POST "/console/cluster/new-tenant-token", operator => tenant_tokens::create),
+        page!(POST "/console/cluster/tenant-tokens/{id}/revoke", operator => tenant_tokens::revoke, id),
         page!(GET "/console/cluster/settings", operator => settings::show),
         page!(POST "/console/cluster/settings/sign-up", operator => settings::set_sign_up),
         page!(POST "/console/cluster/settings/url", operator => settings::set_url),

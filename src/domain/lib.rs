@@ -76,6 +76,7 @@ pub mod status_list;
 pub mod subject;
 pub mod subject_key;
 pub mod summaries;
+pub mod tenant_token;
 pub mod test_copy;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;

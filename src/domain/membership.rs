@@ -227,7 +227,7 @@ pub(super) fn remove_all(context: &mut Context<'_>, principal: &Principal) -> Re
     binding::forget_grantee(context, Grantee::Principal(*principal))?;
     crate::configuration::forget_guesses(context, principal)?;
     if let Principal::User(user) = principal {
-        operator::forget(context, *user);
+        operator::forget(context, *user)?;
         end_date::keep_after_deletion(context, *user)?;
         attributes::forget(context, *user)?;
         options::forget_user(context, *user)?;

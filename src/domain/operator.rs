@@ -22,7 +22,10 @@ use crate::federation::sessions;
 use crate::rows::tables;
 use crate::rule::{Audited, Callers, Effect, Logins, Rule, Spec};
 use crate::user::{self};
-use crate::{AccountId, Action, Actor, Context, Principal, Read, Rejection, Reply, SessionId, UserId, level};
+use crate::{
+    AccountId, Action, Actor, Context, Principal, Read, Rejection, Reply, SessionId, UserId, level,
+    tenant_token,
+};
 
 /// What an operator may do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -101,7 +104,7 @@ impl Rule for OperatorCommand {
             Self::Set { user, rights } => set(context, *user, *rights),
             Self::Remove { user } => {
                 let was_one = tables::OPERATOR.revision(context.rows, user.uuid().as_bytes()).is_some();
-                forget(context, *user);
+                forget(context, *user)?;
                 Ok(Reply::Changed(was_one))
             }
         }
@@ -216,7 +219,7 @@ fn controlled_user(context: &Context<'_>, action: &Action) -> Result<Option<User
 
 /// Removes the rights of an operator whom the caller has taken over, and records that in the audit log.
 pub(crate) fn revoke_rights(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
-    forget(context, user);
+    forget(context, user)?;
     let seen = Observation {
         trail: Trail::Acts,
         by: context.caller.actor(),
@@ -262,6 +265,9 @@ pub(crate) fn set(context: &mut Context<'_>, id: UserId, rights: Rights) -> Resu
         return Ok(Reply::Changed(false));
     }
     tables::OPERATOR.put(context.rows, id.uuid().as_bytes(), &rights)?;
+    if rights != Rights::Operate {
+        tenant_token::revoke_of(context, id)?;
+    }
 
     if context.level >= level::OPERATOR_GRANTORS {
         let granted = Granted { by: Grantor::of_caller(context), at: context.at };
@@ -276,11 +282,12 @@ pub(crate) fn find_grant(rows: &dyn Read, id: UserId) -> Result<Option<Granted>,
 }
 
 /// Removes the operator rights of a deleted user.
-pub(crate) fn forget(context: &mut Context<'_>, id: UserId) {
+pub(crate) fn forget(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
     if context.account == AccountId::DEFAULT {
         tables::OPERATOR.delete(context.rows, id.uuid().as_bytes());
     }
     if tables::OPERATOR_GRANTED.has(context.rows, context.account, id.uuid().as_bytes()) {
         tables::OPERATOR_GRANTED.delete(context.rows, context.account, id.uuid().as_bytes());
     }
+    tenant_token::revoke_of(context, id)
 }

@@ -176,6 +176,7 @@ pub enum Noun {
     Provisioning,
     ProvisionedUser,
     Resource,
+    TenantToken,
 }
 
 impl std::fmt::Display for Noun {
@@ -190,6 +191,7 @@ impl std::fmt::Display for Noun {
             Self::SigningKey => "signing key",
             Self::Node => "node",
             Self::JoinToken => "join token",
+            Self::TenantToken => "tenant creation token",
             Self::Group => "group",
             Self::Client => "client",
             Self::DeviceRequest => "device with that code",

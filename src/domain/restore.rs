@@ -257,6 +257,7 @@ pub fn renew(
     // The new cluster has its own authority and nodes.
     node::forget_all(rows)?;
     crate::lease::forget_holders(rows)?;
+    crate::tenant_token::forget_all(rows)?;
     tables::SETUP_OFFER.delete(rows, &[]);
     let action = match why {
         Renewal::Restored { .. } => {
@@ -517,10 +518,10 @@ fn remove_stale_operators(context: &mut Context<'_>, terms: &Terms) -> Result<()
 
     for (id, _) in operator::list(context.rows)? {
         if terms.is_foreign || !tables::USER.has(context.rows, context.account, id.uuid().as_bytes()) {
-            operator::forget(context, id);
+            operator::forget(context, id)?;
         }
     }
-    Ok(())
+    crate::tenant_token::review_restored(context)
 }
 
 /// The webhooks of another cluster have positions in its audit trail. They continue at the end of this one.

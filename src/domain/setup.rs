@@ -20,15 +20,16 @@ use crate::openid::brand::Brand;
 use crate::openid::settings::OpenIdSetting;
 use crate::openid::{self, Base, OpenIdCommand, cli_client, client};
 use crate::rows::tables;
-use crate::rule::{Audited, Callers, Effect, Rule, Spec};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::settings::{Registration, SettingsChanges};
 use crate::sign_in::SignInSetting;
 use crate::sign_up::{self, SignUp};
 use crate::slug::{self, Slug};
+use crate::tenant_token::{self, NewTenantToken, TenantTokenId};
 use crate::user::{self, NewUser, UserStatus};
 use crate::{
-    AccountId, Action, Context, Label, Noun, Principal, Rejection, Reply, RoleName, UserId, guard, level,
-    role,
+    AccountId, Action, Context, Label, Noun, Principal, Rejection, Reply, RoleName, SecretHash, UserId,
+    guard, level, role,
 };
 
 /// Add new variants only at the end: the log stores variants by index.
@@ -43,6 +44,12 @@ pub enum SetupCommand {
     CreateAccount { new: NewAccount, slug: Option<Slug> },
     /// `None` keeps a value.
     UpdateAccount { slug: Option<SlugChange>, is_main: Option<bool> },
+    /// Creates a tenant creation token.
+    CreateToken(NewTenantToken),
+    /// Its audit record has the token's name, which only the rows know.
+    RevokeToken(TenantTokenId),
+    /// As `CreateAccount`, if the tenant creation token with this secret is valid.
+    CreateAccountWithToken { new: NewAccount, slug: Option<Slug>, secret: SecretHash },
 }
 
 /// The organization that a cluster is set up for.
@@ -71,6 +78,12 @@ impl Rule for SetupCommand {
             | Self::SetSignUp(_)
             | Self::CreateAccount { .. }
             | Self::UpdateAccount { .. } => Spec::new(level::SETUP, Callers::System),
+            Self::CreateToken(_) | Self::CreateAccountWithToken { .. } => {
+                Spec::new(level::TENANT_TOKENS, Callers::System)
+            }
+            Self::RevokeToken(_) => {
+                Spec::new(level::TENANT_TOKENS, Callers::System).standalone(UNAUDITED).unaudited()
+            }
         }
     }
 
@@ -86,24 +99,29 @@ impl Rule for SetupCommand {
         match self {
             Self::SetSignUp(_) => vec![Effect::Changes(Audited::SignUp)],
             Self::UpdateAccount { .. } => vec![Effect::Changes(Audited::Account)],
-            Self::CreateAccount { new, .. } => vec![Effect::CreatesRootLogin(new.root.login())],
-            Self::SetUp { .. } => vec![],
+            Self::CreateAccount { new, .. } | Self::CreateAccountWithToken { new, .. } => {
+                vec![Effect::CreatesRootLogin(new.root.login())]
+            }
+            Self::SetUp { .. } | Self::CreateToken(_) | Self::RevokeToken(_) => vec![],
         }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
-            Self::SetUp { .. } | Self::SetSignUp(_) if context.account != AccountId::CLUSTER => {
+            Self::SetUp { .. } | Self::SetSignUp(_) | Self::CreateToken(_) | Self::RevokeToken(_)
+                if context.account != AccountId::CLUSTER =>
+            {
                 Err(Rejection::Misplaced("setup and sign-up belong to the cluster".to_owned()))
             }
             Self::SetUp { admin, organization } => set_up(context, admin, organization),
             Self::SetSignUp(allowed) => set_sign_up(context, *allowed),
-            Self::CreateAccount { new, slug } => {
-                account::create(context, new)?;
-                slug::set(context, slug.as_ref())?;
-                create_cli_client(context, context.account)?;
-                Ok(Reply::Done)
+            Self::CreateAccount { new, slug } => create_account(context, new, slug.as_ref()),
+            Self::CreateAccountWithToken { new, slug, secret } => {
+                tenant_token::record_use(context, secret)?;
+                create_account(context, new, slug.as_ref())
             }
+            Self::CreateToken(new) => tenant_token::create(context, new),
+            Self::RevokeToken(id) => tenant_token::revoke(context, *id),
             Self::UpdateAccount { slug, is_main } => {
                 account::find(context.rows, context.account)?.ok_or(Rejection::NotFound(Noun::Account))?;
                 let renamed =
@@ -121,7 +139,11 @@ impl Rule for SetupCommand {
                 let [accounts, keys] = [accounts, key_accounts].map(|is| if *is { "open" } else { "closed" });
                 ("sign-up.update", format!("accounts {accounts}, key accounts {keys}"))
             }
-            Self::CreateAccount { new, .. } => ("account.create", Principal::User(new.root.id).to_string()),
+            Self::CreateToken(new) => ("tenant-token.create", tenant_token::describe(&new.name, new.id)),
+            Self::RevokeToken(id) => ("tenant-token.revoke", id.0.to_string()),
+            Self::CreateAccount { new, .. } | Self::CreateAccountWithToken { new, .. } => {
+                ("account.create", Principal::User(new.root.id).to_string())
+            }
             Self::UpdateAccount { slug, is_main } => {
                 let slug = slug.iter().map(|change| {
                     change.0.as_ref().map_or_else(|| "no slug".to_owned(), |slug| format!("slug {slug}"))
@@ -132,6 +154,17 @@ impl Rule for SetupCommand {
             }
         }
     }
+}
+
+fn create_account(
+    context: &mut Context<'_>,
+    new: &NewAccount,
+    slug: Option<&Slug>,
+) -> Result<Reply, Rejection> {
+    account::create(context, new)?;
+    slug::set(context, slug)?;
+    create_cli_client(context, context.account)?;
+    Ok(Reply::Done)
 }
 
 fn set_up(

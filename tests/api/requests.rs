@@ -403,6 +403,7 @@ impl Things {
             ("POST", "reopen") => json!({"email": "root@example.com"}),
             ("POST", "replace") => json!({"with": 1}),
             ("POST", "step-down") => json!({"to": ABSENT}),
+            ("POST", "tenant-tokens") => json!({"name": "signup", "expires_in_s": 60}),
             ("POST", "join-tokens") => json!({"expires_in_s": 60}),
             ("POST", "SignUpAsRootUser" | "signUpAsRootUser" | "accounts") => {
                 json!({"email": email, "password": PASSWORD})

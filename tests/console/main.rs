@@ -52,6 +52,7 @@ mod settings;
 mod setup;
 mod start;
 mod statistics;
+mod tenant_tokens;
 mod user;
 mod users;
 mod webhooks;

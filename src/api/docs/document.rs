@@ -70,7 +70,7 @@ pub(super) fn document(sections: &[Section]) -> Value {
                 "operator": {
                     "type": "http",
                     "scheme": "bearer",
-                    "description": "An operator token, which the `conclave` CLI derives from the node's key file.",
+                    "description": "An operator token, which the `conclave` CLI derives from the node's key file. To create an account, a tenant creation token works too.",
                 },
             },
         },

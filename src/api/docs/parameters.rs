@@ -62,7 +62,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "key" if path.contains("/clients/") => ("The secret's ID (`secret_id`).", ID),
         "key" => ("The API key's ID.", ID),
         "node" => ("The node ID, from 1.", "3"),
-        "token" => ("The join token's ID, not the token itself.", ID),
+        "token" => ("The token's ID, not the token itself.", ID),
         _ => ("", ""),
     };
     // A value that does not match the pattern names nothing and gives 400 or 404. A single dot is not a path segment.

@@ -103,4 +103,13 @@ const EVENTS: &[Event] = &[
         .target("accounts closed, key accounts closed")
         .done("{actor} changed sign-up: {target}")
         .changes(),
+    Event::new("tenant-token.create", "Tenant creation token created", "key")
+        .target("signup-service (ID)")
+        .done("{actor} created the tenant creation token {target}"),
+    Event::new("tenant-token.revoke", "Tenant creation token revoked", "key")
+        .target("signup-service (ID)")
+        .done("{actor} revoked the tenant creation token {target}"),
+    Event::new("tenant-token.use", "Tenant creation token used", "key")
+        .target("123456789012 with the token signup-service (ID)")
+        .done("A program created the account {target}"),
 ];

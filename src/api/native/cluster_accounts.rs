@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::accounts::{self, NewAccount, Opened};
 use super::{Api, Call, Operation, bad_id, route};
-use crate::access::Operator;
+use crate::access::{AccountCreator, Operator};
 use crate::domain::account::{self, Account, Owner};
 use crate::domain::openid::settings;
 use crate::domain::rows::Ungated;
@@ -28,7 +28,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .about("The list is paginated. A closed account can be reopened for 30 days."),
         route!(POST "/v1/cluster/accounts" => create)
             .write("createAccountAsOperator", "Creates an account with its root user")
-            .about("Works while tenant creation is closed, and has no rate limit.")
+            .about("Also accepts a tenant creation token. Works while tenant creation is closed, and has no rate limit.")
             .example(
                 json!({"email": "it@example.com", "password": "a long and unusual sentence", "slug": "logistics"}),
             )
@@ -130,7 +130,7 @@ async fn list(
 }
 
 async fn create(
-    _: Operator,
+    by: AccountCreator,
     api: &Api,
     call: &Call,
     body: Json<'_, OperatorNewAccount>,
@@ -138,7 +138,17 @@ async fn create(
     let OperatorNewAccount { email, password, name, first_name, last_name, slug } = body.parse()?;
     let person = NewAccount { email, password, name, first_name, last_name }.root_user()?;
     let slug = given(slug.as_deref(), Slug::parse)?;
-    let (id, root, done) = api.app.create_account(person, slug, &call.request("", "operator")?).await?;
+
+    let (id, root, done) = match by {
+        AccountCreator::Operator => {
+            api.app.create_account(person, slug, &call.request("", "operator")?).await?
+        }
+        AccountCreator::Token(token) => {
+            // Each token has its own idempotency keys, so none gets the response to another.
+            let request = call.request("", &format!("tenant-token/{}", token.id.0))?;
+            api.app.create_account_with_token(&token, person, slug, &request).await?
+        }
+    };
     accounts::created(api, id, root, &done)
 }
 

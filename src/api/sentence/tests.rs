@@ -8,7 +8,8 @@ use uuid::Uuid;
 use super::*;
 use crate::domain::{Actor, Origin, Principal, SessionId, Timestamp, UserId};
 
-const BY_SYSTEM: [&str; 14] = [
+const BY_SYSTEM: [&str; 15] = [
+    "tenant-token.",
     "read-lease.",
     "realm-issuer.",
     "account.clear-up",

@@ -83,7 +83,7 @@ impl App {
         self.execute_as_system_for(account, action, request).await
     }
 
-    async fn add_account(
+    pub(super) async fn add_account(
         &self,
         person: Person,
         by: Actor,

@@ -83,6 +83,7 @@ pub mod statistics;
 pub mod status_lists;
 mod sweeps;
 mod system;
+pub mod tenant_tokens;
 pub mod terms;
 pub mod test_copy;
 pub mod tokens;

@@ -188,6 +188,11 @@ impl Mint {
         self.prefixed("app password", token::APP_PASSWORD_PREFIX)
     }
 
+    /// Generates a tenant creation token: 190 random bits. Store its [`super::token::SecretHash`].
+    pub fn tenant_token(&mut self) -> Result<Secret<String>, NoRandomness> {
+        self.prefixed("tenant token", token::TENANT_TOKEN_PREFIX)
+    }
+
     /// Generates the secret in the cookie of a remembered device: 256 random bits. Store its [`super::token::SecretHash`].
     pub fn device_secret(&mut self) -> Result<Secret<String>, NoRandomness> {
         self.body("device secret", client_key::BODY_CHARS)

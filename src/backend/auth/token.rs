@@ -20,6 +20,8 @@ pub const REFRESH_TOKEN_PREFIX: &str = "crt_";
 pub const CLIENT_SECRET_PREFIX: &str = "ccs_";
 /// The prefix of app passwords.
 pub const APP_PASSWORD_PREFIX: &str = "cap_";
+/// The prefix of tenant creation tokens.
+pub const TENANT_TOKEN_PREFIX: &str = "ctt_";
 
 /// Random characters of a token: 32 characters of an alphabet of 62 are 190 bits.
 pub(super) const BODY_CHARS: usize = 32;

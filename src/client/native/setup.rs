@@ -135,7 +135,7 @@ impl Client {
             .json(&body)
     }
 
-    /// Creates an account, even if sign-up is closed.
+    /// Creates an account, even if sign-up is closed. A tenant creation token works in place of the operator token.
     pub fn create_account(
         &self,
         operator_token: impl Into<Secret<String>>,

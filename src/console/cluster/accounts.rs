@@ -7,6 +7,7 @@ use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
+use super::tenant_tokens::TokenRow;
 use super::{Operator, Tabs, add_factor, sign, tabs};
 use crate::api::Answer;
 use crate::api::names::given;
@@ -37,6 +38,7 @@ struct Accounts {
     search: String,
     rows: Vec<Row>,
     next: Option<String>,
+    tokens: Vec<TokenRow>,
     may_order: bool,
 }
 
@@ -95,7 +97,7 @@ struct ListQuery {
     after: Option<String>,
 }
 
-const HOME: &str = "/console/cluster/accounts";
+pub(super) const HOME: &str = "/console/cluster/accounts";
 const PAGE: usize = 25;
 /// The maximum number of users that are counted in an account.
 const MAX_USERS: usize = 1_000;
@@ -157,6 +159,7 @@ pub(super) async fn list(page: &Page<'_>, operator: &Operator) -> Answer {
         search,
         rows,
         next: last.map(|id| format!("{HOME}?after={id}")),
+        tokens: TokenRow::list(page)?,
         may_order: operator.may_order(),
     })
 }

@@ -13,7 +13,7 @@ use crate::openid::consent;
 use crate::rows::tables;
 use crate::{
     AccountId, Context, IdentityId, Principal, Read, Rejection, SessionId, Timestamp, UserId, factor, level,
-    mail, operator, session, user,
+    mail, operator, session, tenant_token, user,
 };
 
 /// A revocation in progress. Only this module can make one, and the functions that revoke a kind in bulk require it.
@@ -71,6 +71,9 @@ pub(crate) fn revoke_within(
         if share != Share::Keep {
             revocation.revoke_kind(context, kind, share, bounds)?;
         }
+    }
+    if cause.revokes_tenant_tokens() {
+        tenant_token::revoke_of(context, user)?;
     }
 
     if cause.outlasts_restore() && context.level >= level::GUARDS {

@@ -122,6 +122,20 @@ impl Kind {
 }
 
 impl Cause {
+    /// Whether the tenant creation tokens of an operator end too: the user is out, or somebody else may have been in. Programs use
+    /// them, so they outlast a new password.
+    pub(super) const fn revokes_tenant_tokens(self) -> bool {
+        matches!(
+            self,
+            Self::UserDisabled
+                | Self::UserDeleted
+                | Self::EmailRestored
+                | Self::Repaired
+                | Self::Recovered
+                | Self::Promoted
+        )
+    }
+
     /// What the event revokes of each kind in [`Kind::ALL`].
     #[rustfmt::skip]
     #[expect(clippy::match_same_arms, reason = "one row for each cause")]

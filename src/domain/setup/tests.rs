@@ -253,3 +253,39 @@ fn no_restore_reopens_a_closed_cluster_or_takes_its_slugs() {
         assert_eq!(["main", "fernway"].map(|name| slug::resolve(&rows, name).unwrap()), [Some(DEFAULT); 2]);
     }
 }
+
+#[test]
+fn a_tenant_creation_token_works_until_it_expires_or_is_revoked_or_restored() {
+    let secret = SecretHash::new([7; 32]);
+    let new = NewTenantToken {
+        id: TenantTokenId(Uuid::from_u128(7)),
+        name: Label::parse("signup").unwrap(),
+        secret,
+        lifetime: crate::Lifetime(10),
+        operator: None,
+    };
+    let issue = || Action::Setup(SetupCommand::CreateToken(new.clone()));
+    let create_at = |rows: &mut MemoryRows, number: u8, at| {
+        let new = NewAccount { root: person(number.into()), key: key() };
+        let action = Action::Setup(SetupCommand::CreateAccountWithToken { new, slug: None, secret });
+        rows.apply(Timestamp(at), &command(id(number), Actor::System, action))
+    };
+    let mut rows = new_cluster();
+    run(&mut rows, CLUSTER, setup(1, URL)).unwrap();
+    assert!(anonymously(&mut rows, CLUSTER, issue()).is_err());
+
+    run(&mut rows, CLUSTER, issue()).unwrap();
+    assert_eq!(create_at(&mut rows, 2, 1), Ok(Reply::Done));
+    assert_eq!(events(&rows, CLUSTER).last().unwrap(), "tenant-token.use");
+    assert_eq!(create_at(&mut rows.clone(), 3, 11), Err(Rejection::Unauthenticated));
+
+    for why in [Renewal::Restored { keep_api_keys: true }, Renewal::Recovered] {
+        let mut restored = rows.clone();
+        renew(&mut restored, Timestamp(1), 99, why, "").unwrap();
+        assert_eq!(create_at(&mut restored, 3, 1), Err(Rejection::Unauthenticated));
+    }
+
+    run(&mut rows, CLUSTER, Action::Setup(SetupCommand::RevokeToken(new.id))).unwrap();
+    assert_eq!(run(&mut rows, CLUSTER, issue()), Err(Rejection::IdTaken));
+    assert_eq!(create_at(&mut rows, 3, 1), Err(Rejection::Unauthenticated));
+}

@@ -166,7 +166,10 @@ async fn of_accounts(client: &Client) {
     assert!(client.sign_up_settings(operator()).await.unwrap().key_accounts);
     let slug = format!("library-{}", unique());
     let new = NewAccount::new(format!("{slug}@stories.test"), PASSWORD);
-    let id = client.create_account(operator(), &new, Some(&slug)).await.unwrap().value.account.id;
+    let issued = client.create_tenant_token(operator(), &slug, Duration::from_hours(1)).await.unwrap().value;
+    let id = client.create_account(issued.token, &new, Some(&slug)).await.unwrap().value.account.id;
+    assert!(client.tenant_tokens(operator()).await.unwrap().tokens.iter().any(|one| one.name == slug));
+    client.revoke_tenant_token(operator(), issued.id).await.unwrap();
     let root = Session::new(client, client.sign_in_as_root(&new.email, PASSWORD).await.unwrap().value);
     let shown = client.account(&slug).with_session(&root).summary().await.unwrap().value;
     assert_eq!((&shown.id, shown.slug.as_ref()), (&id, Some(&slug)));

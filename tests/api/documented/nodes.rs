@@ -29,6 +29,12 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     asker.ask("DELETE /v1/cluster/join-tokens/{token}", named, None, 204).await;
     asker.ask("DELETE /v1/cluster/join-tokens/{token}", named, None, 404).await;
 
+    let token = asker.example_of("POST /v1/cluster/tenant-tokens", &[], 201).await;
+    asker.ask("GET /v1/cluster/tenant-tokens", &[], None, 200).await;
+    let named = &[("token", token["id"].as_str().unwrap())];
+    asker.ask("DELETE /v1/cluster/tenant-tokens/{token}", named, None, 204).await;
+    asker.ask("DELETE /v1/cluster/tenant-tokens/{token}", named, None, 404).await;
+
     // The first administrator operates the cluster.
     let known = asker.ask("GET /v1/cluster/operators", &[], None, 200).await;
     let first = &[("user", known["operators"][0]["id"].as_str().unwrap())];

@@ -81,6 +81,7 @@ pub(super) fn nouns() -> Vec<Noun> {
         Noun::Provisioning,
         Noun::ProvisionedUser,
         Noun::Resource,
+        Noun::TenantToken,
     ]
 }
 

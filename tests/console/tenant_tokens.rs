@@ -1,0 +1,63 @@
+//! An operator lets a program create accounts.
+
+use serde_json::json;
+use support::console::Visitor;
+use support::harness::{Own, PASSWORD};
+use support::phone::Phone;
+
+use crate::cluster::{admin, enter, token};
+
+const NEW: &str = "/console/cluster/new-tenant-token";
+const ACCOUNTS: &str = "/v1/cluster/accounts";
+const TOKENS: &str = "/v1/cluster/tenant-tokens";
+
+async fn create_token(visitor: &mut Visitor, name: &str) -> String {
+    let page = visitor.send("POST", NEW, &[("name", name)]).await.says("not shown again");
+    page.text.split(['<', '>']).find(|text| text.starts_with("ctt_")).unwrap().to_owned()
+}
+
+#[tokio::test]
+async fn a_token_only_creates_accounts_and_ends_with_the_rights_of_its_creator() {
+    let own = Own::start(1, "").await;
+    let operator = token(&own.data(0).with_file_name("conclave.kek"));
+    let account = admin(&own, &operator).await;
+    let body = json!({"email": "it@acme.example", "password": PASSWORD, "slug": "acme"});
+    let create = |bearer: &str| own.post(0, ACCOUNTS).by(bearer).key("same").json(&body);
+    assert!(create(&account.token).await.is(401).text("detail").contains("tenant creation token"));
+
+    let (mut visitor, _) = enter(&own, &account, None).await;
+    visitor.send("POST", NEW, &[("name", "early")]).await.answers(403, "MFA");
+    let phone = Phone::enrol(&own, &account, &account.token).await;
+    let (mut visitor, _) = enter(&own, &account, Some(&phone)).await;
+
+    let first = create_token(&mut visitor, "first").await;
+    let id = own.get(0, TOKENS).by(&operator).await.is(200).json["tokens"][0]["id"].clone();
+    let created = create(&first).await.is(201).json;
+    assert_eq!(create(&first).await.is(201).json, created);
+    visitor.send("GET", "/console/cluster/audit", &[]).await.says("with the token first");
+    for path in [ACCOUNTS, TOKENS, "/v1/accounts/acme/users"] {
+        own.get(0, path).by(&first).await.is(401);
+    }
+
+    let revoke = format!("/console/cluster/tenant-tokens/{}/revoke", id.as_str().unwrap());
+    visitor.send("POST", &revoke, &[]).await.says("No tokens yet");
+    create(&first).await.is(401);
+
+    let rights = format!("/v1/cluster/operators/{}", account.email);
+    for loss in ["demoted", "removed", "disabled"] {
+        let bearer = create_token(&mut visitor, loss).await;
+        // Another token does not get the response to the same idempotency key.
+        create(&bearer).await.is(409);
+
+        match loss {
+            "demoted" => own.put(0, &rights).by(&operator).json(&json!({"rights": "read"})).await.is(204),
+            "removed" => own.delete(0, &rights).by(&operator).await.is(204),
+            _ => {
+                let other = admin(&own, &operator).await;
+                other.ask(&own, 0, "POST", &format!("/users/{}/disable", account.root)).await.is(200)
+            }
+        };
+        own.put(0, &rights).by(&operator).json(&json!({"rights": "operate"})).await.is(204);
+        create(&bearer).await.is(401);
+    }
+}
