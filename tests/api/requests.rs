@@ -383,9 +383,7 @@ impl Things {
                 | "rotate" | "secrets" | "rotate-keys" | "recovery-codes" | "reset" | "reset-factors"
                 | "imports" | "stop" | "test" | "retry" | "options" | "password-link" | "secret" | "recover",
             )
-            | ("PUT", "{role}" | "deletion") => {
-                return None;
-            }
+            | ("PUT", "{role}" | "deletion") => return None,
             ("POST", _) if route.pattern.contains("/saml/keys") => return None,
             ("POST", "confirm") if route.pattern.contains("/offboarding/") => return None,
             ("POST", _) if route.pattern.starts_with("/v1/cluster/members/") && verb == "revoke" => {
@@ -403,7 +401,7 @@ impl Things {
             ("POST", "reopen") => json!({"email": "root@example.com"}),
             ("POST", "replace") => json!({"with": 1}),
             ("POST", "step-down") => json!({"to": ABSENT}),
-            ("POST", "tenant-tokens") => json!({"name": "signup", "expires_in_s": 60}),
+            ("POST", "tenant-tokens") => json!({"name": name, "expires_in_s": 60}),
             ("POST", "join-tokens") => json!({"expires_in_s": 60}),
             ("POST", "SignUpAsRootUser" | "signUpAsRootUser" | "accounts") => {
                 json!({"email": email, "password": PASSWORD})
