@@ -131,6 +131,9 @@ def photograph_sample(console: Console) -> None:
     console.open("/invitations")
     console.photograph("images/invitations.png", "h1", "#list")
 
+    console.open("/new-application")
+    console.photograph("images/new-application.png", "h1", "main .cards")
+
     console.open("/applications/aws?tab=access")
     console.photograph("images/application-access.png", ".head", f"#users {select_row(3)}")
 

@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::matrix::differs;
 
 const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/connect/recipes");
-const ISSUER: &str = "https://id.example.com/oidc/482916305774";
+const ISSUER: &str = "https://id.example.com";
 /// A SAML application's entity ID, without its client ID.
 const SAML: &str = "https://id.example.com/saml/482916305774/idp";
 /// The index is written by hand up to this heading.
