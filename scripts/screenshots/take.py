@@ -128,6 +128,12 @@ def photograph_sample(console: Console) -> None:
     console.open("/users")
     console.photograph("images/users.png", "h1", select_row(6))
 
+    console.open("/new-user")
+    console.photograph("images/create-user.png", "h1", "main form.panel")
+
+    console.open("/branding")
+    console.photograph("images/branding.png", "h1", "main .cards")
+
     console.open("/invitations")
     console.photograph("images/invitations.png", "h1", "#list")
 

@@ -10,5 +10,5 @@ prepare() {
 has_end_date() { api GET users/tomas/groups | jq -e '.items[0].expires_at | startswith("2036-03-31T17:00")'; }
 after 'users/tomas' has_end_date
 
-has_no_end_date() { api GET users/ida | jq -e '.expires_at == null'; }
+has_no_end_date() { api GET users/noor | jq -e '.expires_at == null'; }
 after 'expires never' has_no_end_date

@@ -1,0 +1,3 @@
+# shellcheck shell=bash
+runs_on_sample
+prepare() { sign_in_cli; }
