@@ -205,6 +205,8 @@ pub const HIDDEN_PROVIDERS: u32 = 8;
 pub const LARGE_LOGOS: u32 = 8;
 /// The first password of a new user has no notice.
 pub const FIRST_PASSWORDS: u32 = 8;
+/// An invitation applies to the user whom a provider creates.
+pub const INVITATIONS_BY_SSO: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

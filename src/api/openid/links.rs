@@ -29,6 +29,7 @@ struct Form {
     ui_locales: Option<String>,
     client_id: Option<String>,
     site: Option<String>,
+    local: Option<String>,
     step: Option<Step>,
     login: Option<String>,
     new: Option<Secret<String>>,
@@ -60,6 +61,7 @@ fn begin(visit: &mut Visit<'_>, form: &Form) -> Result<PendingRequest, Problem> 
     visit.language =
         visit.api.app.link_language(&visit.view, visit.account, token)?.or(visit.language.take());
     visit.speak(form.ui_locales.as_deref());
+    visit.is_local = form.local.is_some();
     let application = Application::find(visit, form.client_id.as_deref(), form.site.as_deref())?;
     way_back::continued(visit, application)
 }
@@ -77,7 +79,7 @@ async fn link_page(visit: &Visit<'_>, pending: &PendingRequest, token: &str) -> 
             let title = fill(t.restore_address, &[("email", email.as_str())]);
             ask(visit, token, "undo", &title, t.restore_hint, &title)
         }
-        Some(OpenLink::Invitation { email, .. }) => invitation_page(visit, token, &email),
+        Some(OpenLink::Invitation { email, .. }) => invitation_page(visit, pending, token, &email),
         Some(OpenLink::AddressTaken) => address_taken_page(visit, pending),
         None => expired_link_page(visit, pending, token),
     }

@@ -258,10 +258,21 @@ pub(super) async fn accept(
     }
 }
 
-/// The form for the owner of this address.
-pub(super) fn invitation_page(visit: &Visit<'_>, token: &str, email: &Email) -> Answer {
+/// The form for the owner of this address, unless a provider can accept the invitation.
+pub(super) fn invitation_page(
+    visit: &Visit<'_>,
+    pending: &PendingRequest,
+    token: &str,
+    email: &Email,
+) -> Answer {
+    let form = Form::by_link(visit, token)?;
+    let fields: Vec<_> = form.hidden.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    if let Some(response) = by_domain::offer_to_invited(visit, pending, email, visit.at("link", &fields))? {
+        return Ok(response);
+    }
+
     let names = Names { email: readable(email.as_str()), ..Names::default() };
-    user_page(visit, visit.status(), &Form::by_link(visit, token)?, &names, &Faults::default())
+    user_page(visit, visit.status(), &form, &names, &Faults::default())
 }
 
 /// The page of an invitation whose address belongs to a user. The holder of the link may know that: it is their address.
@@ -391,7 +402,8 @@ impl Form {
     }
 
     fn by_link(visit: &Visit<'_>, token: &str) -> Result<Self, Problem> {
-        let hidden = brought_back(visit, token, "invitation");
+        let mut hidden = brought_back(visit, token, "invitation");
+        hidden.extend(by_domain::local_field(visit.is_local));
         let fixed_name = visit.api.app.invited_name(&visit.view, visit.account, token)?;
         Ok(Self { action: "link", hidden, has_address: true, fixed_name })
     }

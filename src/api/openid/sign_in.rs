@@ -212,9 +212,8 @@ pub(super) async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
             let is_wrong =
                 matches!(failure, Failure::Locked { .. } | Failure::Rejected(Rejection::BadCredentials));
             let mut refusal = refusal(&visit, &failure).ok_or(failure)?;
-            // A username has no domain. Everybody gets this hint, so it reveals no user.
-            if is_wrong && !login.contains('@') && by_domain::is_used(&visit)? {
-                refusal.text = format!("{} {}", refusal.text, t.sso_hint);
+            if is_wrong && let Some(hint) = by_domain::explain_rejection(&visit, &login)? {
+                refusal.text = format!("{} {hint}", refusal.text);
             }
             return refusal.shown_on(again(refusal.status, &refusal.text));
         }

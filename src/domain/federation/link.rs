@@ -60,7 +60,7 @@ pub enum Denial {
     /// Whoever knows the password must not add the first factor of a user whose MFA is the provider's.
     #[error("the user must sign in with MFA at the identity provider")]
     ProviderMfaNeeded,
-    /// See [`super::former_owner`].
+    /// See [`super::former_owner`]. Also for the date of an invitation to the address.
     #[error("the end date of the user who last had this identity has passed")]
     EndDatePassed,
 }

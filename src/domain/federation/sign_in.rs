@@ -15,6 +15,7 @@ use super::{groups, identity};
 use crate::credential::{self, Cause};
 use crate::factor::required::{self, Way};
 use crate::factor::{self, PROVE_WITHIN};
+use crate::mail::invitation;
 use crate::openid::email;
 use crate::openid::session::Factor;
 use crate::rule::Rule;
@@ -195,6 +196,10 @@ fn begin(
             roles: Vec::new(),
         };
         UserCommand::CreatePasswordless(new).apply(context)?;
+        if let Some(email) = &assertion.email {
+            let authority = assertion.is_authoritative(provider, &[]).then_some(provider);
+            invitation::by_provider::apply(context, id, &email.address, authority)?;
+        }
         attach(context, id, provider, assertion, decision)?;
         crate::provisioning::trust::record_provider(context, id)?;
     }

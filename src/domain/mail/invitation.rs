@@ -4,6 +4,7 @@
 //! Both links prove the same thing: that the person reads the emails to this address. An existing user never gets an
 //! invitation, because a stranger may have entered the address.
 
+pub mod by_provider;
 pub(crate) mod deleted_roles;
 pub mod expired;
 pub mod profile;
@@ -92,15 +93,15 @@ pub fn cap_expiry(
     Ok(end_date_of(rows, account, link)?.map_or(expires_at, |date| date.min(expires_at)))
 }
 
-/// The end date of the invitation that a new one replaces. Sending it again must not make a contractor permanent.
-fn find_replaced_date(context: &Context<'_>, email: &Email) -> Result<Option<Timestamp>, Rejection> {
+/// The end date of the unanswered invitation to this address, even if its link has expired.
+fn find_pending_date(context: &Context<'_>, email: &Email) -> Result<Option<Timestamp>, Rejection> {
     let (rows, account) = (&*context.rows, context.account);
     let mut earlier =
         sent::to(rows, account, sent::recipient_id(None, email), Kind::Link(Purpose::Invitation))?;
     let Some((id, _)) = earlier.pop() else { return Ok(None) };
 
     let is_open = find_stored(rows, account, id)?.is_some_and(|one| expired::is_unanswered(&one));
-    Ok(end_date_of(rows, account, id)?.filter(|date| is_open && context.at < *date))
+    Ok(end_date_of(rows, account, id)?.filter(|_| is_open))
 }
 
 /// At most `limit` valid invitations that follow `after`, the oldest first.
@@ -257,7 +258,8 @@ pub(super) fn invite(
         if user::find_as_written(context.rows, context.account, email.as_str())?.is_some() {
             return Err(Rejection::EmailTaken);
         }
-        let end_date = end_date.or(find_replaced_date(context, email)?);
+        // Sending it again must not make a contractor permanent.
+        let end_date = end_date.or(find_pending_date(context, email)?.filter(|date| context.at < *date));
         // The new invitation replaces earlier ones, which may have other roles.
         if let Some(new) = add(context, email, roles, Some(*principal), language)? {
             end(context, email, |other| other != new)?;
@@ -432,14 +434,7 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
         account::await_approval(context, new.id)?;
     }
     if let Some(inviter) = &by {
-        origin::record_inviter(context, new.id, (accepted, inviter), Chosen::FirstAddress)?;
-        crate::provisioning::trust::record_inviter(
-            context,
-            new.id,
-            accepted,
-            inviter,
-            profile.name.as_ref(),
-        )?;
+        record_inviter(context, new.id, accepted, inviter, &profile)?;
     }
     if outbox::is_shown(context, id)? {
         // The administrator entered the address, not the user.
@@ -452,6 +447,18 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
     }
     end(context, &email, |_| true)?;
     Ok(Reply::Done)
+}
+
+/// Records who has chosen the address and the profile of the new user.
+fn record_inviter(
+    context: &mut Context<'_>,
+    user: UserId,
+    id: ItemId,
+    inviter: &Principal,
+    profile: &Profile,
+) -> Result<(), Rejection> {
+    origin::record_inviter(context, user, (id, inviter), Chosen::FirstAddress)?;
+    crate::provisioning::trust::record_inviter(context, user, id, inviter, profile.name.as_ref())
 }
 
 /// Ends all invitations to an address that a directory's user gives up. They would let a leaver in again.

@@ -109,6 +109,7 @@ scripts!(
     hosted,
     invitation_profiles,
     invitations,
+    invitations_by_sso,
     keys,
     last_administrator,
     link_authors,

@@ -11,7 +11,9 @@ use std::ops::ControlFlow;
 use super::{User, UserStatus, find, find_password};
 use crate::end_date::EndDateCommand;
 use crate::mail::link::LinkCommand;
+use crate::openid::OpenIdCommand;
 use crate::rows::tables;
+use crate::session::Proof;
 use crate::user::deletion;
 use crate::{
     AccountId, Action, Context, PasswordHash, Principal, RawRow, Read, Rejection, Reply, Rows, UserId, audit,
@@ -73,8 +75,12 @@ impl Touched {
                 continue;
             }
             let after = State::of(context.rows, context.account, id)?;
-            for (name, detail) in changes(before?.as_ref(), after.as_ref(), cause) {
+            let before = before?;
+            for (name, detail) in changes(before.as_ref(), after.as_ref(), cause) {
                 audit::append_beside(context, name, target.clone(), &detail)?;
+            }
+            if before.is_none() && context.level >= level::INVITATIONS_BY_SSO && is_provider_sign_in(action) {
+                audit::append_invited_attributes(context, id)?;
             }
         }
 
@@ -84,6 +90,13 @@ impl Touched {
         }
         Ok(())
     }
+}
+
+fn is_provider_sign_in(action: &Action) -> bool {
+    let (Action::OpenSession(new) | Action::OpenId(OpenIdCommand::SignInBrowser { new, .. })) = action else {
+        return false;
+    };
+    matches!(new.proof, Proof::Provider(_))
 }
 
 /// The action and the detail of each record. The detail is `cause`, or for `user.update` the changed fields, as always.

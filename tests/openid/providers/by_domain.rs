@@ -4,7 +4,7 @@ use serde_json::json;
 use support::harness::PASSWORD;
 
 use super::mock::parameters;
-use super::{CONFIRM, Outcome, Stage, come_back, follow_link, open, person, says};
+use super::{CONFIRM, Outcome, Stage, click, come_back, follow_link, open, person, says};
 
 /// Sends the sign-in form of a new browser.
 async fn enter(stage: &Stage, typed: &[(&str, &str)]) -> Outcome {
@@ -90,4 +90,51 @@ async fn a_hidden_provider_is_named_only_to_its_users() {
     let changed = stage.api("PATCH", "/identity-providers/google", json!({"hidden": false})).await.is(200);
     assert_eq!(changed.json["hidden"], false);
     says(open(&mut stage.browser(), &stage.at("sign-in")).await, "Mock google");
+}
+
+#[tokio::test]
+async fn an_invitation_is_accepted_at_the_provider() {
+    let stage = Stage::new(1).await;
+    stage.provider("oidc", json!({"exclusive": true, "create": true, "domains": ["acme.test"]})).await;
+    let group = stage.group("Contractors").await;
+    let body = json!({"emails": ["ann@acme.test"], "groups": [group], "user_expires_at": "2099-03-31"});
+    let invited = stage.api("POST", "/invitations", body).await.is(201);
+
+    let mut browser = stage.browser();
+    let page = says(open(&mut browser, invited.items()[0]["link"].as_str().unwrap()).await, "Mock oidc");
+    assert!(!page.contains("name=\"new\""));
+    says(follow_link(&mut browser, &page, "local=yes").await, "name=\"new\"");
+    let url = click(&mut browser, &page, "oidc").await.unwrap_err();
+    come_back(&mut browser, &stage.mock.authorize(&url, person("ann"))).await.ok();
+
+    let members = stage.get(&format!("/users?group={group}")).await;
+    assert!(members.items()[0]["expires_at"].as_str().unwrap().starts_with("2099-"));
+    assert!(stage.get("/invitations").await.items().is_empty());
+}
+
+#[tokio::test]
+async fn a_routed_registration_does_not_loop_at_a_provider_that_creates_no_users() {
+    let stage = Stage::new(1).await;
+    stage.provider("oidc", json!({"exclusive": true, "domains": ["acme.test"]})).await;
+    stage.api("PATCH", "/settings", json!({"registration": {"open": true}})).await.is(200);
+
+    let mut browser = stage.browser();
+    let page = open(&mut browser, &stage.at("registration")).await.unwrap();
+    let url = stage.submit(&mut browser, &page, &[("email", "ann@acme.test")]).await.unwrap_err();
+    let page = says(come_back(&mut browser, &stage.mock.authorize(&url, person("ann"))).await, CONFIRM);
+    says(follow_link(&mut browser, &page, "/registration").await, "name=\"local\"");
+}
+
+#[tokio::test]
+async fn a_disabled_provider_is_explained_to_its_whole_domain() {
+    let stage = Stage::new(1).await;
+    stage.provider("oidc", json!({"exclusive": true, "enabled": false, "domains": ["acme.test"]})).await;
+    stage.user("ann").await;
+
+    for (login, is_explained) in
+        [("ann@acme.test", true), ("nobody@acme.test", true), ("a@other.test", false)]
+    {
+        let page = enter(&stage, &[("login", login), ("password", "wrong")]).await.unwrap();
+        assert_eq!(page.contains("SSO is not available"), is_explained, "{login}");
+    }
 }

@@ -199,6 +199,7 @@ impl Reader {
             frame: self.frame(),
             buttons: self.providers().buttons,
             back: self.address.clone(),
+            back_text: self.frame().t.cancel,
         };
         let factor = SecondFactor {
             frame: self.frame(),

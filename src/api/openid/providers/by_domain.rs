@@ -13,7 +13,8 @@ use super::start::is_step_up;
 use super::{ProviderButton, SSO, pending_link};
 use crate::Answer;
 use crate::app::links::visible;
-use crate::domain::federation::{Provider, routing, sessions};
+use crate::domain::federation::{Provider, provider, routing, sessions};
+use crate::domain::mail::invitation::by_provider;
 use crate::domain::{Email, Rejection};
 use crate::http::problem::Problem;
 use crate::http::query;
@@ -23,13 +24,14 @@ use crate::openid::texts::fill;
 use crate::openid::visit::Visit;
 use crate::openid::{redirect, with_query};
 
-/// The page for a domain with several providers.
+/// The page for a domain with several providers, or for an invitation.
 #[derive(Template)]
 #[template(path = "provider_choice.html", config = "openid/pages/askama.toml")]
 pub(in crate::openid) struct ProviderChoice {
     pub(in crate::openid) frame: Frame,
     pub(in crate::openid) buttons: Vec<ProviderButton>,
     pub(in crate::openid) back: String,
+    pub(in crate::openid) back_text: &'static str,
 }
 
 #[derive(Default, Deserialize)]
@@ -88,6 +90,50 @@ pub(in crate::openid) fn continue_with_sso(
         back: pending.through(visit, "sign-in"),
     };
     visit.show(if error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK }, &page)
+}
+
+/// The page of an invitation that a sign-in at a provider accepts. `url` is its own.
+pub(in crate::openid) fn offer_to_invited(
+    visit: &Visit<'_>,
+    pending: &PendingRequest,
+    email: &Email,
+    url: String,
+) -> Result<Option<Response>, Problem> {
+    let now = visit.api.app.now(&visit.view);
+    let hint = [("login_hint", email.as_str().to_owned())];
+    let mut buttons = Vec::new();
+    for provider in list_enforced(visit, email.as_str())? {
+        if by_provider::find_acceptable(&visit.view, visit.account, &provider, email, now)?.is_some() {
+            buttons.push(ProviderButton::new(visit, pending, &provider, &hint));
+        }
+    }
+    if visit.is_local || buttons.is_empty() {
+        return Ok(None);
+    }
+
+    let back = keep_local(url, true);
+    let page =
+        ProviderChoice { frame: visit.frame(None)?, buttons, back, back_text: visit.texts.without_sso };
+    visit.show(visit.status(), &page).map(Some)
+}
+
+/// Why enforced SSO may have rejected a right password. Only the typed text decides, so it reveals no user.
+pub(in crate::openid) fn explain_rejection(
+    visit: &Visit<'_>,
+    login: &str,
+) -> Result<Option<String>, Rejection> {
+    let t = visit.texts;
+    let Some(email) = parse_email(login) else {
+        return Ok(is_used(visit)?.then(|| t.sso_hint.to_owned()));
+    };
+
+    let all = provider::list(&visit.view, visit.account)?;
+    let is_enforced = all
+        .iter()
+        .map(|row| &row.value)
+        .any(|one| one.is_exclusive && one.has_sign_in_page() && one.has_domain_of(&email));
+    let is_disabled = is_enforced && list_enforced(visit, login)?.is_empty();
+    Ok(is_disabled.then(|| format!("{} {}", t.no_sso, t.provider_failed_hint)))
 }
 
 /// The providers at which a login must sign in, judged by its domain alone.
@@ -152,6 +198,7 @@ fn lead_to(visit: &Visit<'_>, pending: &PendingRequest, providers: &[Provider], 
         return redirect(&only.url);
     }
 
-    let page = ProviderChoice { frame: visit.frame(None)?, buttons, back: pending.through(visit, "sign-in") };
+    let back = pending.through(visit, "sign-in");
+    let page = ProviderChoice { frame: visit.frame(None)?, buttons, back, back_text: visit.texts.cancel };
     visit.show(StatusCode::OK, &page)
 }

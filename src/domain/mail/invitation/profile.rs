@@ -11,7 +11,7 @@ use crate::mail::ItemId;
 use crate::rows::tables;
 use crate::user::attributes::{self, Attributes};
 use crate::user::{self, NewUser, UserChanges};
-use crate::{AccountId, Context, Email, Read, Rejection, UserName};
+use crate::{AccountId, Context, Email, Read, Rejection, UserId, UserName};
 
 /// What the inviting principal has chosen for the new user, besides roles and groups.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,11 +54,21 @@ impl Profile {
         user::create(context, &new, false)?;
 
         // This is a separate step, because the limits of self-service apply to the name in `new`, but not to this one.
+        self.write(context, new.id, name)
+    }
+
+    /// Gives the profile to a user who has just been created without a username.
+    pub(super) fn give_to(&self, context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
+        let name = self.free_name(context.rows, context.account)?.cloned();
+        self.write(context, id, name)
+    }
+
+    fn write(&self, context: &mut Context<'_>, id: UserId, name: Option<UserName>) -> Result<(), Rejection> {
         if name.is_some() {
-            let created = user::existing(context.rows, context.account, new.id)?;
+            let created = user::existing(context.rows, context.account, id)?;
             user::change(context, &created, &UserChanges { name, ..UserChanges::default() })?;
         }
-        attributes::replace(context, new.id, &self.attributes)
+        attributes::replace(context, id, &self.attributes)
     }
 
     pub(super) fn store(&self, context: &mut Context<'_>, id: ItemId) -> Result<(), Rejection> {
