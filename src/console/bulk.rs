@@ -192,7 +192,7 @@ impl Offer {
 impl BulkCommand {
     /// The change, or the error in the role or the group of the form.
     fn change(&self, page: &Page<'_>) -> Result<Result<Change, FieldInput>, Problem> {
-        let role = |name: &str| find_role(page.view, page.account, name);
+        let role = |name: &str| find_role(page, page.view, name);
         Ok(match (self.what.as_str(), self.with.as_deref()) {
             ("disable", _) => Ok(Change::Disable),
             ("enable", _) => Ok(Change::Enable),

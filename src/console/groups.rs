@@ -256,7 +256,7 @@ async fn set_role(page: &Page<'_>, holders: Holders) -> Answer {
     let permit = page.permit_at::<ReadGroups>(&rows)?;
     let group = existing(&permit, page.call)?.value.id;
     let OneRole { role, .. } = page.form()?;
-    let role = match find_role(&rows, page.account, &role)? {
+    let role = match find_role(page, &rows, &role)? {
         Ok(role) => role.value.name,
         Err(input) => {
             return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid_value", input.sentence()));

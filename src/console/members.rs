@@ -314,8 +314,19 @@ pub(super) fn find(page: &Page<'_>, text: &str) -> Result<Result<Principal, Fiel
     }
 }
 
-/// The role that a text names.
+/// The role that a text names. Only a reader of all roles learns a similar name from the error.
 pub(super) fn find_role(
+    page: &Page<'_>,
+    view: &View,
+    text: &str,
+) -> Result<Result<Stored<Role>, FieldInput>, Problem> {
+    let may_read = page.holds(permission::READ_ROLES)?;
+    let found = find_role_as_reader(view, page.account, text)?;
+    Ok(found.map_err(|input| if may_read { input } else { FieldInput { nearest: None, ..input } }))
+}
+
+/// The same for a caller who has a permit for roles.
+pub(super) fn find_role_as_reader(
     view: &View,
     account: AccountId,
     text: &str,

@@ -12,7 +12,9 @@ use super::effective_access::{self, AssignedApplications, MemberCounts, MembersH
 use super::forms::{Change, by_api};
 use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, MAX_ROWS};
-use super::members::{BATCH, Cursor, FieldInput, MemberInput, Members, Names, find, find_role, quoted};
+use super::members::{
+    BATCH, Cursor, FieldInput, MemberInput, Members, Names, find, find_role_as_reader, quoted,
+};
 use super::numbers::grouped;
 use super::page::{Page, page};
 use super::picker;
@@ -163,7 +165,8 @@ fn separated(number: usize) -> String {
 
 /// The role in the path. For an unknown name, the error contains the most similar one.
 fn existing(permit: &Permit<ReadRoles>, name: &str) -> Result<Stored<Role>, Problem> {
-    find_role(permit.rows(), permit.account(), name)?.map_err(|input| Problem::not_found(input.sentence()))
+    find_role_as_reader(permit.rows(), permit.account(), name)?
+        .map_err(|input| Problem::not_found(input.sentence()))
 }
 
 async fn list(page: &Page<'_>) -> Answer {

@@ -273,7 +273,7 @@ async fn change_role(page: &Page<'_>, is_added: bool) -> Answer {
     let permit = page.current_permit::<ReadServices>()?;
     let service = existing(&permit, page.call)?;
     let OneRole { role } = picker::read_form(page)?;
-    let role = match find_role(permit.rows(), permit.account(), &role)? {
+    let role = match find_role(page, permit.rows(), &role)? {
         Ok(found) => found.value.name,
         Err(input) => return show_service(page, Some(input)).await,
     };

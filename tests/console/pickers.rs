@@ -106,3 +106,18 @@ async fn a_short_list_has_no_notice() {
         assert!(!ada.get(path).await.says("<bdi>Ops</bdi>").text.contains(MORE), "{path}");
     }
 }
+
+#[tokio::test]
+async fn no_role_is_named_to_somebody_who_may_not_read_roles() {
+    let world = World::new();
+    let account = world.account().await;
+    account.role(&world, "merger", &[]).await;
+    account.role(&world, "desk", &["iam:users:read", "iam:users:write"]).await;
+    account.user(&world, "hank", &["desk"]).await;
+    let mut hank = Visitor::sign_in(&world, &account, "hank").await;
+
+    assert_eq!(hank.get("/lookup?source=roles&find=merg").await.status, 403);
+    assert!(!hank.get("/lookup?source=assignees&find=merg").await.text.contains("merger"));
+    let page = hank.post("/new-user", &[("name", "zoe"), ("sign_in", "without"), ("roles", "mergar")]).await;
+    assert!(!page.answers(422, "There is no role").text.contains("merger"));
+}

@@ -216,7 +216,7 @@ fn settings(
 fn identity(page: &Page<'_>, rows: &View, typed: &Values) -> Result<Result<Identity, Rejected>, Problem> {
     let mut roles = Vec::new();
     for word in words(typed.text(ROLES.name)) {
-        match find_role(rows, page.account, word)? {
+        match find_role(page, rows, word)? {
             Ok(role) => roles.push(role.value.name),
             Err(unknown) => return Ok(Err(typed.invalid(ROLES.name, unknown.sentence()))),
         }

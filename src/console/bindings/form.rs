@@ -141,7 +141,7 @@ impl BindingForm {
 
     /// The binding and its end, if all fields are valid.
     fn validate(&mut self, page: &Page<'_>) -> Result<Option<(BindingKey, Option<Timestamp>)>, Problem> {
-        let role = find_role(page.view, page.account, &self.input.role)?;
+        let role = find_role(page, page.view, &self.input.role)?;
         let role =
             self.errors.check("role", role.map(|row| row.value.name).map_err(|input| input.sentence()));
         let scope = self.input.validate_scope(page, &self.end, self.owner.is_group(), &mut self.errors);

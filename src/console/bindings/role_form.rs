@@ -36,8 +36,7 @@ const GROUP_PREFIX: &str = "group/";
 
 impl RoleBindingForm {
     fn new(page: &Page<'_>, role: &str, input: BindingInput) -> Result<Self, Problem> {
-        let role = find_role(page.view, page.account, role)?
-            .map_err(|input| Problem::not_found(input.sentence()))?;
+        let role = find_role(page, page.view, role)?.map_err(|input| Problem::not_found(input.sentence()))?;
         Ok(Self {
             frame: Frame::new(page, Section::Roles, format!("Assign the role {}", role.value.name))?,
             role: role.value.name,

@@ -82,7 +82,7 @@ pub(super) fn parse(
     }
     let (rows, mut roles, mut groups) = (page.rows()?, BTreeSet::new(), BTreeSet::new());
     for name in words(role_names) {
-        match find_role(&rows, page.account, name)? {
+        match find_role(page, &rows, name)? {
             Ok(found) => roles.insert(found.value.name),
             Err(input) => return Ok(Err(Errors::one("manages_roles", input.sentence()))),
         };

@@ -73,7 +73,7 @@ impl ServiceForm {
         let name = self.errors.check("name", UserName::parse(self.input.name.trim()).map_err(|_| rule));
         let mut roles = Vec::new();
         for word in self.input.roles.split(',').flat_map(str::split_whitespace) {
-            let found = find_role(page.view, page.account, word)?.map_err(|input| input.sentence());
+            let found = find_role(page, page.view, word)?.map_err(|input| input.sentence());
             roles.extend(self.errors.check("roles", found).map(|found| found.value.name));
         }
         Ok(name.filter(|_| self.errors.at("roles").is_none()).map(|name| (name, roles)))

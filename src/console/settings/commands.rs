@@ -302,7 +302,7 @@ impl Form<'_> {
         let mut roles: Vec<RoleName> =
             stored.iter().filter(|role| words(text).any(|word| word == role.as_str())).cloned().collect();
         for word in words(text).filter(|word| !stored.iter().any(|role| role.as_str() == *word)) {
-            match find_role(page.view, page.account, word)? {
+            match find_role(page, page.view, word)? {
                 Ok(found) => roles.push(found.value.name),
                 Err(input) => return Err(self.error(name, input.sentence())),
             }

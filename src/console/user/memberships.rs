@@ -94,7 +94,7 @@ fn name_of(page: &Page<'_>, user: UserId) -> Result<String, Problem> {
 
 pub(super) async fn add_role(page: &Page<'_>) -> Answer {
     let user = user_in(page.call)?;
-    match find_role(page.view, page.account, &field(page.call, "role")?)? {
+    match find_role(page, page.view, &field(page.call, "role")?)? {
         Ok(role) => set_role(page, user, (role.value.name, true)).await,
         Err(input) => show_user(page, Some(InvalidInput { field: "role", input })).await,
     }

@@ -59,12 +59,7 @@ impl RoleFields {
     pub(crate) fn resolve(&mut self, page: &Page<'_>) -> Result<Vec<RoleName>, Problem> {
         let mut roles = Vec::new();
         for name in &self.picker.values() {
-            // The error for an unknown role suggests a name, which only a reader of roles may learn.
-            if !page.holds(permission::READ_ROLES)? {
-                roles.push(RoleName::parse(name)?);
-                continue;
-            }
-            match find_role(page.view, page.account, name)? {
+            match find_role(page, page.view, name)? {
                 Ok(role) => roles.push(role.value.name),
                 Err(input) => {
                     self.picker.set_error(Some(input.sentence()));
