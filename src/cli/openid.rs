@@ -51,9 +51,12 @@ pub(super) async fn run(config: &Config, command: &OpenIdCliCommand) -> Result<(
             let body =
                 json!({"base": base, "root": root, "passkey_domain": passkey_domain, "confirm": confirm});
             operator::send(config, "PUT", "/v1/cluster/openid", Some(&body.to_string())).await?;
-            let said = match base {
-                Some(base) => format!("issuers are {base}/oidc/ACCOUNT"),
-                None => "OpenID Connect is off".to_owned(),
+            let said = match (base, root) {
+                (Some(base), Some(root)) => {
+                    format!("the issuer of {root} is {base}\nother issuers are {base}/oidc/ACCOUNT")
+                }
+                (Some(base), None) => format!("issuers are {base}/oidc/ACCOUNT"),
+                (None, _) => "OpenID Connect is off".to_owned(),
             };
             Ok(writeln!(io::stdout(), "{said}")?)
         }
