@@ -139,3 +139,82 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[OpenIdSetting]) -> Re
     tables::OPENID_SETTINGS.put(context.rows, context.account, &[], &settings)?;
     Ok(Reply::Changed(true))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::account::DefaultAccount;
+    use crate::authority::Caller;
+    use crate::key::{KeyAlgorithm, NewSigningKey};
+    use crate::restore::{NewPart, RestoredRow, WholeRestore};
+    use crate::testing::MemoryRows;
+    use crate::{Action, Actor, Command, Origin, RestoreId, Sealed, Timestamp};
+
+    const ACCOUNT: AccountId = AccountId::DEFAULT;
+    const AT: Timestamp = Timestamp(1);
+
+    fn png(length: usize) -> Logo {
+        Logo::for_brand(b"\x89PNG\r\n\x1a\n".iter().copied().cycle().take(length).collect()).unwrap()
+    }
+
+    fn branded(logo: Logo) -> [OpenIdSetting; 1] {
+        let name = Label::parse("Acme").unwrap();
+        [OpenIdSetting::Brand(Some(Brand {
+            name,
+            logo: Some(logo),
+            color: None,
+            help: None,
+            privacy: None,
+            terms: None,
+        }))]
+    }
+
+    fn set_logo(rows: &mut MemoryRows, logo: Logo) {
+        let origin = &Origin::default();
+        let caller = &Caller::System;
+        let mut context =
+            Context { rows, level: level::LEVEL, account: ACCOUNT, at: AT, revision: 1, caller, origin };
+        change(&mut context, &branded(logo)).unwrap();
+    }
+
+    fn run(rows: &mut MemoryRows, action: Action) {
+        let origin = Origin::default();
+        rows.apply(AT, &Command { account: ACCOUNT, by: Actor::System, origin, expect: Vec::new(), action })
+            .unwrap();
+    }
+
+    #[test]
+    fn only_a_logo_that_older_nodes_reject_waits_for_the_upgrade() {
+        assert_eq!(level_of(&branded(png(8_192))), level::OPENID);
+        for logo in [png(8_193), Logo::for_brand(b"\xff\xd8\xff".to_vec()).unwrap()] {
+            assert_eq!(level_of(&branded(logo)), level::LARGE_LOGOS);
+        }
+    }
+
+    #[test]
+    fn a_restored_logo_has_no_part_of_a_later_one() {
+        let mut rows = MemoryRows::default();
+        let private = Sealed::new(Vec::new());
+        let key =
+            NewSigningKey { id: "k".to_owned(), algorithm: KeyAlgorithm::EdDsa, public: Vec::new(), private };
+        run(
+            &mut rows,
+            Action::OpenDefaultAccount(DefaultAccount { key, roles: Vec::new(), registered: Vec::new() }),
+        );
+        set_logo(&mut rows, png(70_000));
+
+        let prefix = rows::prefix_of(ACCOUNT);
+        let backup = rows.rows.iter().filter_map(|(key, row)| {
+            Some(RestoredRow { key: key.strip_prefix(&prefix[..])?.to_vec(), value: row.value.clone() })
+        });
+        let backup: Vec<RestoredRow> = backup.collect();
+        set_logo(&mut rows, png(190_000));
+
+        let id = RestoreId::new(uuid::Uuid::from_u128(1));
+        let whole = WholeRestore { id, parts: 1, rows: backup.len() as u64, backup: 1 };
+        run(&mut rows, Action::BeginRestore { id });
+        run(&mut rows, Action::RestoreRows(NewPart { id, number: 0, rows: backup }));
+        run(&mut rows, Action::FinishRestore(whole));
+        assert_eq!(with_logo(&rows, ACCOUNT).unwrap().logo(), Some(&png(70_000)));
+    }
+}

@@ -193,3 +193,17 @@ async fn a_stale_plan_is_rejected_and_a_retry_or_a_race_applies_once() {
     assert_eq!(futures_util::future::join_all(racers).await.into_iter().flat_map(changes).count(), 1);
     assert_eq!(root.ask("GET", "/webhooks").await.items().len(), 1);
 }
+
+#[tokio::test]
+async fn the_largest_logo_moves_to_another_account() {
+    // The signature of a JPEG and then zeros: 192 KiB in base64.
+    let logo = format!("/9j/{}", "A".repeat(256 * 1024 - 4));
+    let source = Pipeline::new().await;
+    source.ask("PATCH", "/openid").json(&json!({"brand": {"name": "Acme", "logo": logo}})).await.is(200);
+    let config = source.export().await;
+
+    let target = Pipeline::new().await;
+    target.apply(&config).await.is(200);
+    target.must_match(&config).await;
+    assert_eq!(target.ask("GET", "/openid").await.is(200).json["brand"]["logo"], logo);
+}
