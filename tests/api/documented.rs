@@ -526,7 +526,7 @@ async fn check_manual(node: &Alone) {
         let response = node.get(&format!("/docs/manual/{path}")).await;
         assert_eq!(response.status, status, "{path}");
         assert!(response.header("content-type").unwrap().starts_with(content_type), "{path}");
-        assert!(String::from_utf8_lossy(&response.body).contains(text), "{path}");
+        assert!(response.body.contains(text), "{path}");
     }
 }
 

@@ -77,6 +77,22 @@ fn the_index_lists_every_page() {
 }
 
 #[test]
+fn task_pages_begin_with_the_task_and_end_with_troubleshooting() {
+    let chapters = ["docs/administer", "docs/connect", "docs/operate"];
+    for (page, text) in pages() {
+        let is_task = chapters.iter().any(|chapter| page.parent().unwrap().ends_with(chapter));
+        if !is_task || page.ends_with("troubleshooting.md") {
+            continue;
+        }
+
+        let opening = text.lines().nth(2).unwrap();
+        let last_heading = text.lines().rfind(|line| line.starts_with("## "));
+        assert!(!opening.starts_with(['#', '|', '!']), "{} has no introduction", page.display());
+        assert_eq!(last_heading, Some("## Troubleshooting"), "{}", page.display());
+    }
+}
+
+#[test]
 fn pages_show_nothing_of_the_harness() {
     for page in pages().keys() {
         let text = fs::read_to_string(page).unwrap();
