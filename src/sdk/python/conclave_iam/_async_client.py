@@ -1238,7 +1238,7 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.OpenedAccount:
         """Creates an account with its root user.
 
-        Works while tenant creation is closed, and has no rate limit.
+        Also accepts a tenant creation token. Works while tenant creation is closed, and has no rate limit.
         """
         call = Call("POST", "/v1/cluster/accounts", WriteOptions, options, json=body)
         return cast("types.OpenedAccount", await self._json(call))
@@ -1274,6 +1274,18 @@ class AsyncClient(AsyncBaseClient):
             path_values={"account": account},
         )
         return cast("types.PasswordLink", await self._json(call))
+
+    async def create_tenant_token(
+        self,
+        body: types.NewTenantToken,
+        **options: Unpack[WriteOptions],
+    ) -> types.CreatedTenantToken:
+        """Creates a tenant creation token.
+
+        It is valid only for `POST /v1/cluster/accounts`. Treat it like a password.
+        """
+        call = Call("POST", "/v1/cluster/tenant-tokens", WriteOptions, options, json=body)
+        return cast("types.CreatedTenantToken", await self._json(call))
 
     async def demote_member(self, node: str, **options: Unpack[CallOptions]) -> types.ChangedMembership:
         """Demotes a voter to a learner.
@@ -1408,6 +1420,14 @@ class AsyncClient(AsyncBaseClient):
         """
         call = Call("GET", "/v1/cluster/reports", CallOptions, options)
         return cast("types.Reports", await self._json(call))
+
+    async def list_tenant_tokens(self, **options: Unpack[ReadOptions]) -> types.TenantTokens:
+        """Lists the tenant creation tokens.
+
+        Including expired ones. The tokens themselves cannot be shown again.
+        """
+        call = Call("GET", "/v1/cluster/tenant-tokens", ReadOptions, options)
+        return cast("types.TenantTokens", await self._json(call))
 
     async def offer_setup(self, **options: Unpack[CallOptions]) -> types.SetupOffer:
         """Creates a setup link.
@@ -1627,9 +1647,19 @@ class AsyncClient(AsyncBaseClient):
 
         No node can join with it afterwards. A node that has already joined stays a member.
 
-        `token`: The join token's ID, not the token itself.
+        `token`: The token's ID, not the token itself.
         """
         call = Call("DELETE", "/v1/cluster/join-tokens/{token}", WriteOptions, options, path_values={"token": token})
+        await self._send(call)
+
+    async def revoke_tenant_token(self, token: str, **options: Unpack[WriteOptions]) -> None:
+        """Revokes a tenant creation token.
+
+        All nodes reject it at once. The accounts that it has created stay.
+
+        `token`: The token's ID, not the token itself.
+        """
+        call = Call("DELETE", "/v1/cluster/tenant-tokens/{token}", WriteOptions, options, path_values={"token": token})
         await self._send(call)
 
     async def rotate_certificate(self, node: str, **options: Unpack[CallOptions]) -> types.RotatedCertificate:
@@ -2002,6 +2032,8 @@ class AsyncClient(AsyncBaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -2020,6 +2052,12 @@ class AsyncClient(AsyncBaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
@@ -2033,6 +2071,8 @@ class AsyncClient(AsyncBaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
             },
             is_transfer=True,
@@ -2048,6 +2088,8 @@ class AsyncClient(AsyncBaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -2068,6 +2110,12 @@ class AsyncClient(AsyncBaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
@@ -2082,6 +2130,8 @@ class AsyncClient(AsyncBaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
             },
             is_transfer=True,
@@ -2097,6 +2147,8 @@ class AsyncClient(AsyncBaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -2116,6 +2168,12 @@ class AsyncClient(AsyncBaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
@@ -2130,6 +2188,8 @@ class AsyncClient(AsyncBaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
             },
             is_transfer=True,
@@ -2144,6 +2204,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -2162,6 +2224,12 @@ class AsyncClient(AsyncBaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
@@ -2175,6 +2243,8 @@ class AsyncClient(AsyncBaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
             },
             is_transfer=True,
@@ -2226,6 +2296,8 @@ class AsyncClient(AsyncBaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2246,6 +2318,12 @@ class AsyncClient(AsyncBaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
 
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
@@ -2263,6 +2341,8 @@ class AsyncClient(AsyncBaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2277,6 +2357,8 @@ class AsyncClient(AsyncBaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2293,6 +2375,8 @@ class AsyncClient(AsyncBaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2308,6 +2392,8 @@ class AsyncClient(AsyncBaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2330,6 +2416,12 @@ class AsyncClient(AsyncBaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
 
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
@@ -2348,6 +2440,8 @@ class AsyncClient(AsyncBaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2363,6 +2457,8 @@ class AsyncClient(AsyncBaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2380,6 +2476,8 @@ class AsyncClient(AsyncBaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2395,6 +2493,8 @@ class AsyncClient(AsyncBaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2416,6 +2516,12 @@ class AsyncClient(AsyncBaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
 
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
@@ -2434,6 +2540,8 @@ class AsyncClient(AsyncBaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2449,6 +2557,8 @@ class AsyncClient(AsyncBaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2466,6 +2576,8 @@ class AsyncClient(AsyncBaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2480,6 +2592,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2500,6 +2614,12 @@ class AsyncClient(AsyncBaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
 
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
@@ -2517,6 +2637,8 @@ class AsyncClient(AsyncBaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2531,6 +2653,8 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2547,6 +2671,8 @@ class AsyncClient(AsyncBaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -6142,6 +6268,8 @@ class AsyncClient(AsyncBaseClient):
         role: str | None = None,
         group: str | None = None,
         effective: bool | None = None,
+        attribute: str | None = None,
+        with_attributes: bool | None = None,
         second_factor: Literal["none"] | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         limit: int | None = None,
@@ -6151,8 +6279,8 @@ class AsyncClient(AsyncBaseClient):
         """Lists the users.
 
         With a filter, a page scans a limited number of users: it can be short or empty and still have a `next`.
-        With `search`, `role` or `group`, users are ordered by username, then by email address. Permission:
-        `iam:users:read`.
+        With `search`, `role`, `group` or `attribute`, users are ordered by username, then by email address.
+        Permission: `iam:users:read`.
 
         `search`: Only users who have all these words in their username, email address, first or last name,
         ignoring case and accents. A part of a name is enough. At most 200 characters.
@@ -6162,6 +6290,11 @@ class AsyncClient(AsyncBaseClient):
         `group`: Only direct members of this group, by its ID or name. Requires `iam:groups:read`.
 
         `effective`: `true`: `role` and `group` also match users who have them through a group, at any depth.
+
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `with_attributes`: `true`: each user has `attributes`.
 
         `second_factor`: `none`: only users without an authenticator app, passkey or security key.
 
@@ -6183,6 +6316,8 @@ class AsyncClient(AsyncBaseClient):
                 "role": role,
                 "group": group,
                 "effective": effective,
+                "attribute": attribute,
+                "with_attributes": with_attributes,
                 "second_factor": second_factor,
                 "status": status,
                 "limit": limit,
@@ -6198,6 +6333,8 @@ class AsyncClient(AsyncBaseClient):
         role: str | None = None,
         group: str | None = None,
         effective: bool | None = None,
+        attribute: str | None = None,
+        with_attributes: bool | None = None,
         second_factor: Literal["none"] | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         limit: int | None = None,
@@ -6215,6 +6352,8 @@ class AsyncClient(AsyncBaseClient):
                 "role": role,
                 "group": group,
                 "effective": effective,
+                "attribute": attribute,
+                "with_attributes": with_attributes,
                 "second_factor": second_factor,
                 "status": status,
                 "limit": limit,

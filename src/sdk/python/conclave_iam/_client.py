@@ -1218,7 +1218,7 @@ class Client(BaseClient):
     ) -> types.OpenedAccount:
         """Creates an account with its root user.
 
-        Works while tenant creation is closed, and has no rate limit.
+        Also accepts a tenant creation token. Works while tenant creation is closed, and has no rate limit.
         """
         call = Call("POST", "/v1/cluster/accounts", WriteOptions, options, json=body)
         return cast("types.OpenedAccount", self._json(call))
@@ -1254,6 +1254,18 @@ class Client(BaseClient):
             path_values={"account": account},
         )
         return cast("types.PasswordLink", self._json(call))
+
+    def create_tenant_token(
+        self,
+        body: types.NewTenantToken,
+        **options: Unpack[WriteOptions],
+    ) -> types.CreatedTenantToken:
+        """Creates a tenant creation token.
+
+        It is valid only for `POST /v1/cluster/accounts`. Treat it like a password.
+        """
+        call = Call("POST", "/v1/cluster/tenant-tokens", WriteOptions, options, json=body)
+        return cast("types.CreatedTenantToken", self._json(call))
 
     def demote_member(self, node: str, **options: Unpack[CallOptions]) -> types.ChangedMembership:
         """Demotes a voter to a learner.
@@ -1388,6 +1400,14 @@ class Client(BaseClient):
         """
         call = Call("GET", "/v1/cluster/reports", CallOptions, options)
         return cast("types.Reports", self._json(call))
+
+    def list_tenant_tokens(self, **options: Unpack[ReadOptions]) -> types.TenantTokens:
+        """Lists the tenant creation tokens.
+
+        Including expired ones. The tokens themselves cannot be shown again.
+        """
+        call = Call("GET", "/v1/cluster/tenant-tokens", ReadOptions, options)
+        return cast("types.TenantTokens", self._json(call))
 
     def offer_setup(self, **options: Unpack[CallOptions]) -> types.SetupOffer:
         """Creates a setup link.
@@ -1602,9 +1622,19 @@ class Client(BaseClient):
 
         No node can join with it afterwards. A node that has already joined stays a member.
 
-        `token`: The join token's ID, not the token itself.
+        `token`: The token's ID, not the token itself.
         """
         call = Call("DELETE", "/v1/cluster/join-tokens/{token}", WriteOptions, options, path_values={"token": token})
+        self._send(call)
+
+    def revoke_tenant_token(self, token: str, **options: Unpack[WriteOptions]) -> None:
+        """Revokes a tenant creation token.
+
+        All nodes reject it at once. The accounts that it has created stay.
+
+        `token`: The token's ID, not the token itself.
+        """
+        call = Call("DELETE", "/v1/cluster/tenant-tokens/{token}", WriteOptions, options, path_values={"token": token})
         self._send(call)
 
     def rotate_certificate(self, node: str, **options: Unpack[CallOptions]) -> types.RotatedCertificate:
@@ -1959,6 +1989,8 @@ class Client(BaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -1977,6 +2009,12 @@ class Client(BaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
@@ -1990,6 +2028,8 @@ class Client(BaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
             },
             is_transfer=True,
@@ -2005,6 +2045,8 @@ class Client(BaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -2025,6 +2067,12 @@ class Client(BaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
@@ -2039,6 +2087,8 @@ class Client(BaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
             },
             is_transfer=True,
@@ -2054,6 +2104,8 @@ class Client(BaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -2073,6 +2125,12 @@ class Client(BaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
@@ -2087,6 +2145,8 @@ class Client(BaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
             },
             is_transfer=True,
@@ -2101,6 +2161,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -2119,6 +2181,12 @@ class Client(BaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
         """
         call = Call(
@@ -2132,6 +2200,8 @@ class Client(BaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
             },
             is_transfer=True,
@@ -2183,6 +2253,8 @@ class Client(BaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2203,6 +2275,12 @@ class Client(BaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
 
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
@@ -2220,6 +2298,8 @@ class Client(BaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2234,6 +2314,8 @@ class Client(BaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2250,6 +2332,8 @@ class Client(BaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2265,6 +2349,8 @@ class Client(BaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2287,6 +2373,12 @@ class Client(BaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
 
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
@@ -2305,6 +2397,8 @@ class Client(BaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2320,6 +2414,8 @@ class Client(BaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2337,6 +2433,8 @@ class Client(BaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2352,6 +2450,8 @@ class Client(BaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2373,6 +2473,12 @@ class Client(BaseClient):
 
         `role`: Only users who have this role on `*`, directly or through a group.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
 
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
@@ -2391,6 +2497,8 @@ class Client(BaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2406,6 +2514,8 @@ class Client(BaseClient):
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         role: str | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2423,6 +2533,8 @@ class Client(BaseClient):
                 "without_mfa": without_mfa,
                 "status": status,
                 "role": role,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2437,6 +2549,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2457,6 +2571,12 @@ class Client(BaseClient):
         `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
         wait for approval.
 
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `attribute_columns`: With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a
+        column `attributes.NAME`.
+
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
 
         `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
@@ -2474,6 +2594,8 @@ class Client(BaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -2488,6 +2610,8 @@ class Client(BaseClient):
         search: str | None = None,
         without_mfa: bool | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        attribute: str | None = None,
+        attribute_columns: str | None = None,
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -2504,6 +2628,8 @@ class Client(BaseClient):
                 "search": search,
                 "without_mfa": without_mfa,
                 "status": status,
+                "attribute": attribute,
+                "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
@@ -6023,6 +6149,8 @@ class Client(BaseClient):
         role: str | None = None,
         group: str | None = None,
         effective: bool | None = None,
+        attribute: str | None = None,
+        with_attributes: bool | None = None,
         second_factor: Literal["none"] | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         limit: int | None = None,
@@ -6032,8 +6160,8 @@ class Client(BaseClient):
         """Lists the users.
 
         With a filter, a page scans a limited number of users: it can be short or empty and still have a `next`.
-        With `search`, `role` or `group`, users are ordered by username, then by email address. Permission:
-        `iam:users:read`.
+        With `search`, `role`, `group` or `attribute`, users are ordered by username, then by email address.
+        Permission: `iam:users:read`.
 
         `search`: Only users who have all these words in their username, email address, first or last name,
         ignoring case and accents. A part of a name is enough. At most 200 characters.
@@ -6043,6 +6171,11 @@ class Client(BaseClient):
         `group`: Only direct members of this group, by its ID or name. Requires `iam:groups:read`.
 
         `effective`: `true`: `role` and `group` also match users who have them through a group, at any depth.
+
+        `attribute`: `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case.
+        `NAME` alone matches any value.
+
+        `with_attributes`: `true`: each user has `attributes`.
 
         `second_factor`: `none`: only users without an authenticator app, passkey or security key.
 
@@ -6064,6 +6197,8 @@ class Client(BaseClient):
                 "role": role,
                 "group": group,
                 "effective": effective,
+                "attribute": attribute,
+                "with_attributes": with_attributes,
                 "second_factor": second_factor,
                 "status": status,
                 "limit": limit,
@@ -6079,6 +6214,8 @@ class Client(BaseClient):
         role: str | None = None,
         group: str | None = None,
         effective: bool | None = None,
+        attribute: str | None = None,
+        with_attributes: bool | None = None,
         second_factor: Literal["none"] | None = None,
         status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         limit: int | None = None,
@@ -6096,6 +6233,8 @@ class Client(BaseClient):
                 "role": role,
                 "group": group,
                 "effective": effective,
+                "attribute": attribute,
+                "with_attributes": with_attributes,
                 "second_factor": second_factor,
                 "status": status,
                 "limit": limit,

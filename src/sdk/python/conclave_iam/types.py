@@ -551,7 +551,7 @@ class Brand(TypedDict):
     help: NotRequired[str | None]
     """The URL of a help page, linked in the footer."""
     logo: NotRequired[str | None]
-    """A PNG or WebP file of at most 8 KiB, in base64."""
+    """A PNG, JPEG or WebP file of at most 192 KiB, in base64."""
     name: str
     """The organization's name, shown on every page instead of the host name."""
     privacy: NotRequired[str | None]
@@ -1241,6 +1241,17 @@ class CreatedAppPassword(TypedDict):
     """The password. It cannot be shown again."""
 
 
+class CreatedTenantToken(TypedDict):
+    """A tenant creation token, shown once."""
+
+    expires_at: str
+    """When the token expires (RFC 3339)."""
+    id: str
+    """The token's ID, by which it is revoked."""
+    token: str
+    """The bearer token. It is shown only once."""
+
+
 class CreatedToken(TypedDict):
     """A join token, shown once."""
 
@@ -1791,6 +1802,8 @@ class IdentityProvider(TypedDict):
     """For LDAP: the DN below which groups are. Missing if no groups are synced."""
     groups_filter: NotRequired[str]
     """For LDAP: the filter that groups match."""
+    hidden: bool
+    """Whether the sign-in page has no button for it."""
     id: str
     """The provider's ID."""
     issuer: NotRequired[str]
@@ -1930,6 +1943,10 @@ class IdentityProviderSettings(TypedDict):
     """For LDAP: the DN below which groups are. Without it, no groups are synced."""
     groups_filter: NotRequired[str | None]
     """For LDAP: the filter that groups match. Default: all groups."""
+    hidden: NotRequired[bool | None]
+    """Whether the sign-in page has no button for it. Users then reach it by an email address in `domains`, or by
+    `idp_hint`. Not for LDAP. Default: `false`.
+    """
     id: NotRequired[str | None]
     """The ID, which is part of the redirect URI: 1 to 128 ASCII letters, digits and `_ . -`. It cannot change."""
     issuer: NotRequired[str | None]
@@ -3286,6 +3303,10 @@ class NewIdentityProvider(TypedDict):
     """For LDAP: the DN below which groups are. Without it, no groups are synced."""
     groups_filter: NotRequired[str | None]
     """For LDAP: the filter that groups match. Default: all groups."""
+    hidden: NotRequired[bool | None]
+    """Whether the sign-in page has no button for it. Users then reach it by an email address in `domains`, or by
+    `idp_hint`. Not for LDAP. Default: `false`.
+    """
     id: str | None
     """The ID, which is part of the redirect URI: 1 to 128 ASCII letters, digits and `_ . -`. It cannot change."""
     issuer: NotRequired[str | None]
@@ -3581,6 +3602,15 @@ class NewSupportAddress(TypedDict):
     """The address. It may contain letters, digits, and `. _ + -`."""
     language: NotRequired[Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"] | None]
     """The language of the confirmation email. Default: the account's."""
+
+
+class NewTenantToken(TypedDict):
+    """A new tenant creation token."""
+
+    expires_in_s: NotRequired[int | None]
+    """Seconds until the token expires: up to 366 days, by default 90 days."""
+    name: str
+    """Its name in lists and in the audit log."""
 
 
 class NewUser(TypedDict):
@@ -5753,6 +5783,30 @@ class SupportAddress(TypedDict):
     """When the link to `pending_email` expires."""
 
 
+class TenantToken(TypedDict):
+    """A tenant creation token, without its secret."""
+
+    created_at: str
+    """When it was created (RFC 3339)."""
+    created_by: NotRequired[str | None]
+    """The ID of the operator who created it in the console. It is revoked when that user loses the rights."""
+    expires_at: str
+    """When the token expires (RFC 3339)."""
+    id: str
+    """The token's ID, by which it is revoked."""
+    name: str
+    """Its name in lists and in the audit log."""
+    state: str
+    """`active` or `expired`."""
+
+
+class TenantTokens(TypedDict):
+    """The tenant creation tokens of the cluster."""
+
+    tokens: list[TenantToken]
+    """All that are not revoked, oldest first."""
+
+
 class TestMail(TypedDict):
     """A test email."""
 
@@ -5858,6 +5912,8 @@ class TriedMailText(TypedDict):
 class User(TypedDict):
     """A user."""
 
+    attributes: NotRequired[dict[str, Any]]
+    """The user's attributes. Only the list of users has them, with `with_attributes=true`."""
     created_at: str
     """When it was created (RFC 3339)."""
     deletion_due_at: NotRequired[str]

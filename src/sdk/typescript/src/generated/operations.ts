@@ -549,7 +549,7 @@ export abstract class Operations {
   /**
    * Creates an account with its root user
    *
-   * Works while tenant creation is closed, and has no rate limit.
+   * Also accepts a tenant creation token. Works while tenant creation is closed, and has no rate limit.
    */
   createAccountAsOperator(body: t.OperatorNewAccount, options?: c.WriteOptions): c.Call<t.OpenedAccount> {
     return this.call({ method: "POST", path: () => path`/v1/cluster/accounts`, json: body, response: "json", keyed: true }, options);
@@ -580,6 +580,15 @@ export abstract class Operations {
    */
   createRootPasswordLink(account: string, options?: c.WriteOptions): c.Call<t.PasswordLink> {
     return this.call({ method: "POST", path: () => path`/v1/cluster/accounts/${account}/password-link`, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Creates a tenant creation token
+   *
+   * It is valid only for `POST /v1/cluster/accounts`. Treat it like a password.
+   */
+  createTenantToken(body: t.NewTenantToken, options?: c.WriteOptions): c.Call<t.CreatedTenantToken> {
+    return this.call({ method: "POST", path: () => path`/v1/cluster/tenant-tokens`, json: body, response: "json", keyed: true }, options);
   }
 
   /**
@@ -705,6 +714,15 @@ export abstract class Operations {
   }
 
   /**
+   * Lists the tenant creation tokens
+   *
+   * Including expired ones. The tokens themselves cannot be shown again.
+   */
+  listTenantTokens(options?: c.ReadOptions): c.Call<t.TenantTokens> {
+    return this.call({ method: "GET", path: () => path`/v1/cluster/tenant-tokens`, response: "json" }, options);
+  }
+
+  /**
    * Creates a setup link
    *
    * It works once, within 30 minutes, and replaces earlier links.
@@ -824,6 +842,15 @@ export abstract class Operations {
    */
   revokeJoinToken(token: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/cluster/join-tokens/${token}`, keyed: true }, options);
+  }
+
+  /**
+   * Revokes a tenant creation token
+   *
+   * All nodes reject it at once. The accounts that it has created stay.
+   */
+  revokeTenantToken(token: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/cluster/tenant-tokens/${token}`, keyed: true }, options);
   }
 
   /**
@@ -2940,7 +2967,7 @@ export abstract class Operations {
    * Lists the users
    *
    * With a filter, a page scans a limited number of users: it can be short or empty and still have a `next`. With
-   * `search`, `role` or `group`, users are ordered by username, then by email address. Permission:
+   * `search`, `role`, `group` or `attribute`, users are ordered by username, then by email address. Permission:
    * `iam:users:read`.
    */
   listUsers(query?: t.ListUsersQuery, options?: c.ReadOptions): c.Call<t.UserPage> {

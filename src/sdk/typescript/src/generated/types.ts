@@ -521,7 +521,7 @@ export interface Brand {
   color?: string | null;
   /** The URL of a help page, linked in the footer. */
   help?: string | null;
-  /** A PNG or WebP file of at most 8 KiB, in base64. */
+  /** A PNG, JPEG or WebP file of at most 192 KiB, in base64. */
   logo?: string | null;
   /** The organization's name, shown on every page instead of the host name. */
   name: string;
@@ -1221,6 +1221,16 @@ export interface CreatedAppPassword {
   password: string;
 }
 
+/** A tenant creation token, shown once. */
+export interface CreatedTenantToken {
+  /** When the token expires (RFC 3339). */
+  expires_at: string;
+  /** The token's ID, by which it is revoked. */
+  id: string;
+  /** The bearer token. It is shown only once. */
+  token: string;
+}
+
 /** A join token, shown once. */
 export interface CreatedToken {
   /** The peer addresses that the token contains. */
@@ -1767,6 +1777,8 @@ export interface IdentityProvider {
   groups_base?: string;
   /** For LDAP: the filter that groups match. */
   groups_filter?: string;
+  /** Whether the sign-in page has no button for it. */
+  hidden: boolean;
   /** The provider's ID. */
   id: string;
   /** The provider's issuer URL. */
@@ -1908,6 +1920,11 @@ export interface IdentityProviderSettings {
   groups_base?: string | null;
   /** For LDAP: the filter that groups match. Default: all groups. */
   groups_filter?: string | null;
+  /**
+   * Whether the sign-in page has no button for it. Users then reach it by an email address in `domains`, or by
+   * `idp_hint`. Not for LDAP. Default: `false`.
+   */
+  hidden?: boolean | null;
   /** The ID, which is part of the redirect URI: 1 to 128 ASCII letters, digits and `_ . -`. It cannot change. */
   id?: string | null;
   /** The issuer URL. Required for `oidc`; the other kinds have a default. It cannot change. */
@@ -3237,6 +3254,11 @@ export interface NewIdentityProvider {
   groups_base?: string | null;
   /** For LDAP: the filter that groups match. Default: all groups. */
   groups_filter?: string | null;
+  /**
+   * Whether the sign-in page has no button for it. Users then reach it by an email address in `domains`, or by
+   * `idp_hint`. Not for LDAP. Default: `false`.
+   */
+  hidden?: boolean | null;
   /** The ID, which is part of the redirect URI: 1 to 128 ASCII letters, digits and `_ . -`. It cannot change. */
   id: string | null;
   /** The issuer URL. Required for `oidc`; the other kinds have a default. It cannot change. */
@@ -3531,6 +3553,14 @@ export interface NewSupportAddress {
   email: string;
   /** The language of the confirmation email. Default: the account's. */
   language?: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant" | null;
+}
+
+/** A new tenant creation token. */
+export interface NewTenantToken {
+  /** Seconds until the token expires: up to 366 days, by default 90 days. */
+  expires_in_s?: number | null;
+  /** Its name in lists and in the audit log. */
+  name: string;
 }
 
 /** A new user. Only the root user may assign roles that do not exist yet. */
@@ -5680,6 +5710,28 @@ export interface SupportAddress {
   pending_expires_at?: string;
 }
 
+/** A tenant creation token, without its secret. */
+export interface TenantToken {
+  /** When it was created (RFC 3339). */
+  created_at: string;
+  /** The ID of the operator who created it in the console. It is revoked when that user loses the rights. */
+  created_by?: string | null;
+  /** When the token expires (RFC 3339). */
+  expires_at: string;
+  /** The token's ID, by which it is revoked. */
+  id: string;
+  /** Its name in lists and in the audit log. */
+  name: string;
+  /** `active` or `expired`. */
+  state: string;
+}
+
+/** The tenant creation tokens of the cluster. */
+export interface TenantTokens {
+  /** All that are not revoked, oldest first. */
+  tokens: TenantToken[];
+}
+
 /** A test email. */
 export interface TestMail {
   /** The language of the email. Default: the caller's, or else the account's. */
@@ -5784,6 +5836,8 @@ export type TypeRequest = "confidential" | "public";
 
 /** A user. */
 export interface User {
+  /** The user's attributes. Only the list of users has them, with `with_attributes=true`. */
+  attributes?: { [key: string]: unknown };
   /** When it was created (RFC 3339). */
   created_at: string;
   /**
@@ -6289,6 +6343,13 @@ export interface ExportAdministratorsQuery {
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
   /** Only users who have this role on `*`, directly or through a group. */
   role?: string;
+  /**
+   * `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches
+   * any value.
+   */
+  attribute?: string;
+  /** With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a column `attributes.NAME`. */
+  attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
 }
@@ -6309,6 +6370,13 @@ export interface ExportClientUsersQuery {
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
   /** Only users who have this role on `*`, directly or through a group. */
   role?: string;
+  /**
+   * `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches
+   * any value.
+   */
+  attribute?: string;
+  /** With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a column `attributes.NAME`. */
+  attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
 }
@@ -6329,6 +6397,13 @@ export interface ExportGroupUsersQuery {
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
   /** Only users who have this role on `*`, directly or through a group. */
   role?: string;
+  /**
+   * `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches
+   * any value.
+   */
+  attribute?: string;
+  /** With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a column `attributes.NAME`. */
+  attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
 }
@@ -6349,6 +6424,13 @@ export interface ExportRoleUsersQuery {
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
   /** Only users who have this role on `*`, directly or through a group. */
   role?: string;
+  /**
+   * `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches
+   * any value.
+   */
+  attribute?: string;
+  /** With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a column `attributes.NAME`. */
+  attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
 }
@@ -6372,6 +6454,13 @@ export interface ListAdministratorsQuery {
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
   /** Only users who have this role on `*`, directly or through a group. */
   role?: string;
+  /**
+   * `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches
+   * any value.
+   */
+  attribute?: string;
+  /** With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a column `attributes.NAME`. */
+  attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
   /**
@@ -6398,6 +6487,13 @@ export interface ListClientUsersQuery {
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
   /** Only users who have this role on `*`, directly or through a group. */
   role?: string;
+  /**
+   * `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches
+   * any value.
+   */
+  attribute?: string;
+  /** With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a column `attributes.NAME`. */
+  attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
   /**
@@ -6424,6 +6520,13 @@ export interface ListGroupUsersQuery {
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
   /** Only users who have this role on `*`, directly or through a group. */
   role?: string;
+  /**
+   * `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches
+   * any value.
+   */
+  attribute?: string;
+  /** With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a column `attributes.NAME`. */
+  attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
   /**
@@ -6450,6 +6553,13 @@ export interface ListRoleUsersQuery {
   status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
   /** Only users who have this role on `*`, directly or through a group. */
   role?: string;
+  /**
+   * `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches
+   * any value.
+   */
+  attribute?: string;
+  /** With `format=csv`: up to 20 names of attributes, separated by commas. Each becomes a column `attributes.NAME`. */
+  attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
   /**
@@ -6707,6 +6817,13 @@ export interface ListUsersQuery {
   group?: string;
   /** `true`: `role` and `group` also match users who have them through a group, at any depth. */
   effective?: boolean;
+  /**
+   * `NAME=VALUE`: only users whose attribute is this value, or a list with it, ignoring case. `NAME` alone matches
+   * any value.
+   */
+  attribute?: string;
+  /** `true`: each user has `attributes`. */
+  with_attributes?: boolean;
   /** `none`: only users without an authenticator app, passkey or security key. */
   second_factor?: "none";
   /**
