@@ -40,7 +40,7 @@ const BANNED: [(&str, Option<&str>, &str); 7] = [
 const PINNED: [&str; 4] = ["openraft", "openraft-rt", "openraft-rt-tokio", "sled"];
 
 /// The crates of this workspace. The last replaces one of the registry: see cluster/histogram.
-const OURS: [&str; 19] = [
+const OURS: [&str; 20] = [
     "conclave",
     "conclave-api",
     "conclave-backend",
@@ -54,6 +54,7 @@ const OURS: [&str; 19] = [
     "conclave-http",
     "conclave-import",
     "conclave-ldap",
+    "conclave-manual",
     "conclave-repo-checks",
     "conclave-rows",
     "conclave-saml",

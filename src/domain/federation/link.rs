@@ -61,7 +61,7 @@ pub enum Denial {
     #[error("the user must sign in with MFA at the identity provider")]
     ProviderMfaNeeded,
     /// See [`super::former_owner`]. Also for the date of an invitation to the address.
-    #[error("the end date of the user who last had this identity has passed")]
+    #[error("the end date of an invitation, or of the user who last had this identity, has passed")]
     EndDatePassed,
 }
 

@@ -240,7 +240,7 @@ pub(super) fn lines(text: &mut String) {
         LASTING_REVOCATION(b"id") = guards::lasting_revocation();
         PROVIDER_OPTIONS(b"id") = federation::options();
         HIDDEN_PROVIDER(b"id") = ();
-        LOGO_PART(b"0") = vec![1_u8, 2, 3];
+        LOGO_PART(b"0") = b"PNG".to_vec();
         PROVIDER_MFA(b"id") = federation::via().provider;
         PASSKEYS_ENABLE_MFA(&[]) = true;
         SESSION_LIMITS(&[]) = mails::session_limits();
