@@ -133,6 +133,14 @@ def use_script(visitor: Visitor) -> None:
             page.get_by_role("link", name=name, exact=True).click()
     page.set_viewport_size(DESK)
 
+    # The provider needs these URLs before the form can be saved.
+    for kind, end in (("oidc", "/providers/acme/callback"), ("saml", "/sp/acme/acs")):
+        tab = page.context.new_page()
+        tab.goto(f"{visitor.cluster.base}{console}/new-identity-provider?type={kind}")
+        tab.fill("#id", "acme")
+        tab.get_by_text(end).wait_for()
+        tab.close()
+
     # A preview opens in its frame, and saves nothing.
     visitor.open(f"{console}/mail")
     visitor.press(re.compile("."), "link", "#texts li")

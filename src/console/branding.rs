@@ -7,7 +7,7 @@ use conclave_cluster::state::View;
 use warp::http::StatusCode;
 
 use super::assets;
-use super::controls::{Controls, Rejected};
+use super::controls::{Controls, Rejected, Values};
 use super::frame::{Frame, Section};
 use super::numbers::grouped;
 use super::page::{Page, page};
@@ -20,14 +20,18 @@ use crate::domain::openid::brand::{Brand, Logo, MAX_LOGO_BYTES};
 use crate::domain::openid::client::parse_name;
 use crate::domain::openid::settings::OpenIdSetting;
 use crate::domain::{Action, Reply, Resource, level};
+use crate::http::problem::Problem;
 use crate::http::query::split_off;
 use crate::upload::{METADATA_LIMIT, SMALL_FILE};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/branding", permission::READ_SETTINGS => open),
-        page!(POST "/console/{account}/branding", permission::WRITE_SETTINGS => settings::save, "branding"),
+        page!(POST "/console/{account}/branding", permission::WRITE_SETTINGS => settings::save, "branding")
+            .upload(SMALL_FILE)
+            .body_limit(METADATA_LIMIT),
         page!(GET "/console/{account}/branding/preview.css", permission::READ_SETTINGS => preview_style),
+        // The page of release 0.5.0 sends these two forms.
         page!(POST "/console/{account}/branding/logo", permission::WRITE_SETTINGS => upload_logo)
             .upload(SMALL_FILE)
             .body_limit(METADATA_LIMIT),
@@ -35,6 +39,8 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
+/// The name of the file field.
+const LOGO: &str = "logo";
 /// What to do about a file that cannot be a logo.
 pub(super) const LOGO_RULE: &str =
     "A logo is a PNG, JPEG or WebP file of at most 192 KiB. About 200 pixels in height are enough.";
@@ -49,6 +55,9 @@ struct BrandingPage {
     has_logo: bool,
     logo_script: &'static str,
     logo_error: Option<String>,
+    /// The file of a rejected form, in base64: a page cannot fill in a file field.
+    unsaved_logo: Option<String>,
+    removes_logo: bool,
     /// The labels of the links below the hosted pages.
     links: Vec<&'static str>,
     /// The query of the style sheet with the brand's color.
@@ -56,16 +65,56 @@ struct BrandingPage {
     may_write: bool,
 }
 
-async fn open(page: &Page<'_>) -> Answer {
-    show(page, page.view, None, None)
+/// What a form does to the logo.
+pub(super) enum LogoChange {
+    Keep,
+    Remove,
+    Replace(Logo),
 }
 
-pub(super) fn show(
-    page: &Page<'_>,
-    rows: &View,
-    rejected: Option<&Rejected>,
-    logo_error: Option<String>,
-) -> Answer {
+impl LogoChange {
+    /// The inner error is the form with the reason why its file cannot be a logo.
+    pub(super) fn read(page: &Page<'_>, typed: &Values) -> Result<Result<Self, Rejected>, Problem> {
+        let form = page.call.form_text()?;
+        let field = |name: &str| split_off(form, name).0.into_iter().next();
+        let Some(text) = field(LOGO).or_else(|| field("unsaved_logo")) else {
+            return Ok(Ok(if field("remove_logo").is_some() { Self::Remove } else { Self::Keep }));
+        };
+
+        let bytes = STANDARD.decode(text).unwrap_or_default();
+        let why = explain_rejection(&bytes, MAX_LOGO_BYTES);
+        let is_upgrading = level::of(page.view)? < level::LARGE_LOGOS;
+        Ok(match Logo::for_brand(bytes) {
+            Ok(logo) if is_upgrading && logo.needs_own_rows() => Err(typed.invalid(LOGO, DURING_UPGRADE)),
+            Ok(logo) => Ok(Self::Replace(logo)),
+            Err(_) => Err(typed.invalid(LOGO, format!("{why} {LOGO_RULE}"))),
+        })
+    }
+
+    /// Adds this to the command for the other fields. That contains a first brand, because the name is required.
+    pub(super) fn add_to(self, action: &mut Action, before: &Known) {
+        let logo = match self {
+            Self::Keep => return,
+            Self::Remove => None,
+            Self::Replace(logo) => Some(logo),
+        };
+        let Action::OpenId(OpenIdCommand::ChangeSettings(changes)) = action else { return };
+
+        for change in &mut *changes {
+            if let OpenIdSetting::Brand(Some(brand)) = change {
+                brand.logo = logo;
+                return;
+            }
+        }
+        changes.push(OpenIdSetting::Brand(before.openid.brand.clone().map(|brand| Brand { logo, ..brand })));
+    }
+}
+
+async fn open(page: &Page<'_>) -> Answer {
+    show(page, page.view, None)
+}
+
+pub(super) fn show(page: &Page<'_>, rows: &View, rejected: Option<&Rejected>) -> Answer {
     let (known, may_write) = (Known::of(rows, page.account)?, page.holds(permission::WRITE_SETTINGS)?);
     let (frame, brand) = (Frame::new(page, Section::Branding, "Branding")?, known.openid.brand.as_ref());
     let revision = Resource::OpenIdSettings.revision(rows, page.account)?;
@@ -74,15 +123,23 @@ pub(super) fn show(
         stored.set("name", frame.site.as_str());
     }
     let links = [("help", "Help"), ("privacy", "Privacy"), ("terms", "Terms")];
-    let status =
-        if logo_error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { Rejected::status(rejected) };
+
+    let mut controls = Controls::new(&Part::Branding.fields(), &stored, rejected).disabled_unless(may_write);
+    let logo_error = rejected.filter(|form| form.has_error_at(LOGO)).and_then(|_| controls.take_error());
+    let unsaved = if rejected.is_some() { LogoChange::read(page, &stored)?.ok() } else { None };
+
     let template = BrandingPage {
         frame,
-        controls: Controls::new(&Part::Branding.fields(), &stored, rejected).disabled_unless(may_write),
+        controls,
         revision,
         has_logo: brand.is_some_and(|brand| brand.logo.is_some()),
         logo_script: assets::LOGO_SCRIPT.path(),
         logo_error,
+        unsaved_logo: match &unsaved {
+            Some(LogoChange::Replace(logo)) => Some(STANDARD.encode(logo.bytes())),
+            Some(LogoChange::Keep | LogoChange::Remove) | None => None,
+        },
+        removes_logo: matches!(unsaved, Some(LogoChange::Remove)),
         links: links
             .into_iter()
             .filter(|(name, _)| !stored.text(name).is_empty())
@@ -91,7 +148,7 @@ pub(super) fn show(
         color: brand.and_then(|brand| brand.color).map(|_| revision),
         may_write,
     };
-    page.render(status, &template)
+    page.render(Rejected::status(rejected), &template)
 }
 
 /// The colors of the hosted pages, for the preview alone. The content policy allows no inline styles.
@@ -102,18 +159,15 @@ async fn preview_style(page: &Page<'_>) -> Answer {
 }
 
 async fn upload_logo(page: &Page<'_>) -> Answer {
-    let (files, _) = split_off(page.call.form_text()?, "logo");
-    let bytes = files.first().and_then(|file| STANDARD.decode(file).ok()).unwrap_or_default();
-
-    let why = explain_rejection(&bytes, MAX_LOGO_BYTES);
-    let is_upgrading = level::of(page.view)? < level::LARGE_LOGOS;
-    match Logo::for_brand(bytes) {
-        Ok(logo) if is_upgrading && logo.needs_own_rows() => {
-            show(page, page.view, None, Some(DURING_UPGRADE.to_owned()))
+    let typed = Values::default();
+    let rejected = match LogoChange::read(page, &typed)? {
+        Ok(LogoChange::Replace(logo)) => return set_logo(page, Some(logo), "The logo was uploaded.").await,
+        Ok(LogoChange::Keep | LogoChange::Remove) => {
+            typed.invalid(LOGO, format!("Choose a file first. {LOGO_RULE}"))
         }
-        Ok(logo) => set_logo(page, Some(logo), "The logo was uploaded.").await,
-        Err(_) => show(page, page.view, None, Some(format!("{why} {LOGO_RULE}"))),
-    }
+        Err(rejected) => rejected,
+    };
+    show(page, page.view, Some(&rejected))
 }
 
 async fn remove_logo(page: &Page<'_>) -> Answer {

@@ -218,6 +218,11 @@ impl Controls {
         Self { is_disabled: !may_write, ..self }
     }
 
+    /// Removes the error that belongs to none of these fields, for a page that shows it at a field of its own.
+    pub(super) const fn take_error(&mut self) -> Option<String> {
+        self.error.take()
+    }
+
     /// The label of the form's button.
     pub(super) fn button(&self) -> &'static str {
         if self.theirs.is_empty() { "Save changes" } else { "Save my version" }

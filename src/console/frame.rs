@@ -161,8 +161,8 @@ pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
     let is_unknown = problem.extra().get(OUTCOME_UNKNOWN) == Some(&Value::Bool(true));
     let is_stale = problem.status() == StatusCode::PRECONDITION_FAILED;
     // The server rejects a large file before the handler of the form sees it.
-    let is_large_logo =
-        problem.status() == StatusCode::PAYLOAD_TOO_LARGE && asked.path.ends_with("/branding/logo");
+    let is_large_logo = problem.status() == StatusCode::PAYLOAD_TOO_LARGE
+        && asked.path.trim_end_matches("/logo").ends_with("/branding");
     let title = match problem.status() {
         _ if is_large_logo => "This file is too large",
         _ if problem.code() == SIGN_IN_FIRST => "Sign in to continue",

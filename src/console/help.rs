@@ -3,6 +3,8 @@
 use super::page::{Page, page};
 use crate::api::openid::redirect;
 use crate::api::{Answer, Route};
+use crate::domain::federation::{ProviderId, ProviderKind, provider};
+use crate::http::query::split_off;
 
 /// Where each node serves docs/.
 const MANUAL: &str = "/docs/manual/";
@@ -53,8 +55,6 @@ const TOPICS: &[(&str, &str)] = &[
     ("/resource", "docs/administer/roles-on-resources.md"),
     ("/new-resource", "docs/administer/roles-on-resources.md"),
     ("/check", "docs/administer/roles-on-resources.md"),
-    ("/identity-providers/{provider}/saml", "docs/administer/saml-providers.md"),
-    ("/identity-providers/{provider}/confirm-sync", "docs/administer/ldap-source.md"),
     ("/identity-providers", "docs/administer/identity-providers.md"),
     ("/new-identity-provider", "docs/administer/identity-providers.md"),
     ("/directories", "docs/administer/directories.md"),
@@ -98,8 +98,26 @@ async fn open_manual(page: &Page<'_>) -> Answer {
 
 /// The URL of the manual's page for this request.
 pub(super) fn find_url(page: &Page<'_>) -> String {
-    let file = find_topic(page.call.route, page.call.query_text()).unwrap_or(GENERAL_TOPIC);
+    let file = match find_provider_kind(page) {
+        Some(ProviderKind::Saml) => "docs/administer/saml-providers.md",
+        Some(ProviderKind::Ldap) => "docs/administer/ldap-source.md",
+        Some(ProviderKind::OAuth(_)) | None => {
+            find_topic(page.call.route, page.call.query_text()).unwrap_or(GENERAL_TOPIC)
+        }
+    };
     format!("{MANUAL}{}", file.trim_start_matches("docs/").trim_end_matches(".md"))
+}
+
+/// The kind of the identity provider that the page shows or creates. All kinds share their routes.
+fn find_provider_kind(page: &Page<'_>) -> Option<ProviderKind> {
+    if page.call.route.contains("/new-identity-provider") {
+        let (chosen, _) = split_off(page.call.query_text(), "type");
+        return ProviderKind::named(page.call.parameter("kind"))
+            .or_else(|| ProviderKind::named(chosen.first()?));
+    }
+
+    let id = ProviderId::parse(page.call.parameter("provider")).ok()?;
+    Some(provider::find(page.view, page.account, &id).ok()??.value.kind())
 }
 
 fn find_topic(route: &str, query: &str) -> Option<&'static str> {

@@ -27,6 +27,8 @@ pub(super) struct AccessPreview {
     /// Administrators, applications and roles.
     entries: Vec<Entry>,
     permissions: Vec<Entry>,
+    /// If all lines are about one person: the name, which they then leave out.
+    subject: Option<String>,
     /// The number of privileges that are not shown.
     more: usize,
     is_complete: bool,
@@ -59,6 +61,8 @@ struct Line {
     names: Vec<String>,
     /// What follows the names, such as " and 12 more".
     more: String,
+    /// Set if the line is about one person, and names them.
+    only: Option<Principal>,
 }
 
 /// The most permissions, the most other privileges, and the most ways to keep one.
@@ -123,10 +127,15 @@ impl AccessPreview {
             (false, false) => Some("Applications, roles and permissions"),
         };
 
+        let mut entries = wording.entries(&others)?;
+        let mut permission_entries = wording.entries(&permissions)?;
+        let subject = take_common_name(entries.iter_mut().chain(&mut permission_entries));
+
         let revoked = preview.differences.get(&Privilege::Credentials);
         Ok(Self {
-            entries: wording.entries(&others)?,
-            permissions: wording.entries(&permissions)?,
+            entries,
+            permissions: permission_entries,
+            subject,
             more: others.len().saturating_sub(MAX_ENTRIES) + permissions.len().saturating_sub(MAX_ENTRIES),
             is_complete: preview.is_complete,
             changes_access: preview.changes_access(),
@@ -150,6 +159,21 @@ impl AccessPreview {
     fn may_revoke(&self) -> bool {
         !self.is_complete || !self.losing_credentials.is_empty() || !self.losing_clients.is_empty()
     }
+}
+
+/// Removes the name from lines that are all about the same person, and returns it.
+fn take_common_name<'e>(entries: impl Iterator<Item = &'e mut Entry>) -> Option<String> {
+    let lines: Vec<&mut Line> = entries.flat_map(|entry| &mut entry.lines).collect();
+    let person = lines.first()?.only?;
+    if lines.iter().any(|line| line.only != Some(person)) {
+        return None;
+    }
+
+    let mut name = None;
+    for line in lines {
+        name = line.names.pop();
+    }
+    name
 }
 
 fn list_losing_clients(page: &Page<'_>, action: &Action) -> Result<Vec<ClientId>, Problem> {
@@ -282,7 +306,8 @@ impl<'w> Wording<'w> {
         let has_more = unnamed > 0 && !names.is_empty();
 
         // One person with a name needs no count.
-        let effect = if self.is_complete && names.len() == 1 && !has_more {
+        let is_one = self.is_complete && names.len() == 1 && !has_more;
+        let effect = if is_one {
             format!("{}s{}", predicate.0, predicate.1)
         } else {
             describe_count(tally, predicate, self.is_complete)
@@ -291,6 +316,7 @@ impl<'w> Wording<'w> {
         Ok(Line {
             tone,
             effect,
+            only: tally.first.first().copied().filter(|_| is_one),
             way: String::new(),
             more: if has_more { format!(" and {} more", grouped(unnamed as u64)) } else { String::new() },
             names,

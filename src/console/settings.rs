@@ -9,7 +9,7 @@ use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
-use super::branding;
+use super::branding::{self, LogoChange};
 use super::controls::{Controls, Rejected, field_error};
 use super::forms::{Change, undo_of};
 use super::frame::{Frame, Section, Undo};
@@ -147,7 +147,7 @@ fn show(page: &Page<'_>, rows: &View, tab: &str, rejected: Option<(Part, &Reject
 
 fn show_rejected(page: &Page<'_>, rows: &View, part: Part, rejected: &Rejected) -> Answer {
     if part == Part::Branding {
-        return branding::show(page, rows, Some(rejected), None);
+        return branding::show(page, rows, Some(rejected));
     }
     show(page, rows, part.tab(), Some((part, rejected)))
 }
@@ -197,11 +197,17 @@ pub(super) async fn save(page: &Page<'_>, part: &str) -> Answer {
             return show_rejected(page, &rows, part, &typed.stale());
         }
     }
-    let action = match (Form { part, values: &typed, before: &before }).action(page) {
+    let mut action = match (Form { part, values: &typed, before: &before }).action(page) {
         Ok(action) => action,
         Err(InputError::Problem(problem)) => return Err(problem),
         Err(InputError::Rejected(rejected)) => return show_rejected(page, &rows, part, &rejected),
     };
+    if part == Part::Branding {
+        match LogoChange::read(page, &typed)? {
+            Ok(change) => change.add_to(&mut action, &before),
+            Err(rejected) => return show_rejected(page, &rows, part, &rejected),
+        }
+    }
     if part == Part::DynamicClients {
         // Registrations need these keys, and an unauthenticated request must not create them.
         page.app

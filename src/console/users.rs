@@ -51,6 +51,8 @@ struct Users {
     administrators: Option<String>,
     /// The number of all users, such as `512 in total`.
     total: String,
+    /// Such as `12 of 512`, if the filters leave out some.
+    matching: Option<String>,
     /// The number of open invitations, if there are any.
     invited: Option<String>,
     has_offboardings: bool,
@@ -152,6 +154,11 @@ async fn users(page: &Page<'_>) -> Answer {
             Some(total) => format!("{} in total", grouped(total as u64)),
             None => format!("More than {} in total", grouped(MANY as u64)),
         },
+        matching: found
+            .total
+            .zip(found.unfiltered)
+            .filter(|(count, all)| (1..*all).contains(count))
+            .map(|(count, all)| format!("{} of {}", grouped(count as u64), grouped(all as u64))),
         invited: (invited > 0).then(|| counted(invited)),
         has_offboardings: super::offboarding::is_available(page)?,
         q: filters.q.clone().unwrap_or_default(),

@@ -34,8 +34,12 @@ async fn a_department_is_searched_filtered_and_exported() {
         ("/applications/wiki/users.csv?", "\"'=1+1\""),
     ] {
         let found = ada.get(&format!("{path}attribute=department&value=SALES&columns=note")).await;
-        assert!(!found.says(&ann.id).says(cell).text.contains(&ben.id), "{path}");
+        // The picker of Assign offers everybody, as `user/ID`.
+        let text = found.says(cell).text.replace(&format!("user/{}", ben.id), "");
+        assert!(text.contains(&ann.id) && !text.contains(&ben.id), "{path}");
     }
+    let page = ada.get("/users?attribute=department&value=sales&columns=note").await;
+    page.says("Filtered: 1 of 3 users").says("data-label=\"note\"");
 
     let all = [("do", "disable"), ("all", "true"), ("attribute", "department"), ("value", "sales")];
     assert_eq!(ada.post("/bulk", &all).await.says("1 user").field("value"), "sales");

@@ -38,7 +38,7 @@ async fn a_brand_is_saved_previewed_and_undone() {
     assert_eq!((&stored().await["brand"], &stored().await["language"]), (&brand, &json!("fr")));
     ada.get("/branding/preview.css").await.says(".mockup{--accent:#7a3e9d");
 
-    // The form does not know of the logo, and keeps it.
+    // A form without a file keeps the logo.
     assert_eq!(upload(&world, &ada, PNG).await.status, 303);
     let page = page.form("/branding").with(&[("privacy", "")]).submit(&mut ada).await.says("were saved");
     assert_eq!(world.get(0, format!("/oidc/{}/logo", account.id)).await.is(200).body, PNG);
@@ -99,4 +99,30 @@ async fn a_file_that_cannot_be_a_logo_gets_the_reason() {
     let mut rea = Visitor::sign_in(&world, &account, "rea").await;
     assert!(!rea.get("/branding").await.says("Preview").text.contains("Save changes"));
     upload(&world, &rea, PNG).await.answers(403, "iam:settings:write");
+}
+
+#[tokio::test]
+async fn one_form_saves_the_logo_with_the_color_and_an_error_loses_neither() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let stored = async || account.ask(&world, 2, "GET", "/openid").await.is(200).json["brand"].clone();
+    // The handler gets a file in base64.
+    let gif = "R0lGODlh";
+    let jpeg = "/9j/4A==";
+
+    let form = ada.get("/branding").await.form("/branding");
+    let page = form.with(&[("name", "Fernway"), ("logo", gif)]).submit(&mut ada).await;
+    let form = page.answers(422, "not in a supported format").form("/branding");
+    let page = form.with(&[("color", "green"), ("logo", jpeg)]).submit(&mut ada).await;
+    let form = page.answers(422, "color-error").form("/branding");
+    let page = form.with(&[("color", "#7a3e9d")]).submit(&mut ada).await.says("were saved");
+    assert_eq!(stored().await, json!({"name": "Fernway", "color": "#7a3e9d", "logo": jpeg}));
+
+    assert_eq!(page.form("/branding").upload(&world, &ada, &[("logo", PNG)]).await, 303);
+    assert_eq!(world.get(0, format!("/oidc/{}/logo", account.id)).await.is(200).body, PNG);
+
+    let form = ada.get("/branding").await.form("/branding");
+    form.with(&[("remove_logo", "true"), ("color", "")]).submit(&mut ada).await.says("were saved");
+    assert_eq!(stored().await, json!({"name": "Fernway"}));
 }

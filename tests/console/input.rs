@@ -29,7 +29,7 @@ async fn forms_trim_what_a_copy_adds_except_around_passwords() {
         .await
         .is(400);
     assert!(rejected.text("detail").contains("ASCII letters"), "{}", rejected.json);
-    ada.get("/audit").await.says("From (UTC)").says("To (UTC)");
+    ada.get("/audit").await.says("First day (UTC)").says("Last day (UTC)");
 }
 
 #[tokio::test]

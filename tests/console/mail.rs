@@ -167,3 +167,15 @@ async fn mails_are_for_those_who_may_see_users() {
     ben.post(INVITATION, &[("subject", "Hi"), ("body", "Hi")]).await.answers(403, "iam:settings:write");
     ben.post("/mail/retry", &[("mail", "1-0")]).await.answers(403, "iam:users:write");
 }
+
+#[tokio::test]
+async fn the_page_of_a_new_user_names_the_pending_link_and_the_end_date() {
+    let own = Own::start(1, "").await;
+    send_mails_to(&own.nodes[0], &format!("smtp+plain://{}", free_address())).await;
+    let account = Account::open(&own).await;
+    let mut ada = Visitor::enter(&own, &account, &account.email).await;
+
+    let ida = [("email", "ida@x.example"), ("sign_in", "link"), ("expires_at", "2099-03-31")];
+    let page = ada.post("/new-user", &ida).await.says("The link for ida@x.example expires");
+    assert!(!page.says("user’s end date is").says("Send a new link").text.contains("Reset password"));
+}

@@ -88,12 +88,14 @@ async fn groups_and_roles_past_the_cut_are_chosen_by_name() {
 async fn an_unchanged_form_keeps_choices_that_its_list_lacks() {
     let world = World::new();
     let (Company { account, .. }, mut ada) = large_company(&world).await;
-    let lead = json!({"name": "steward", "permissions": ["record:read"], "manages": {"roles": ["team-208", "team-209"], "groups": ["Team 209"]}});
+    let group =
+        account.send(&world, 0, "POST", "/groups", json!({"name": "Team 210"})).await.is(201).text("id");
+    let lead = json!({"name": "steward", "permissions": ["record:read"], "manages": {"roles": ["team-208", "team-209"], "groups": [group]}});
     account.send(&world, 0, "POST", "/roles", lead).await.is(201);
 
     let form = ada.get("/roles/steward/edit").await.form("/edit").with(&[("description", "Leads")]);
     form.submit(&mut ada).await.says("Leads");
-    ada.get("/roles/steward").await.says("Leads").says("team-208").says("team-209").says("Team 209");
+    ada.get("/roles/steward").await.says("Leads").says("team-208").says("team-209").says("Team 210");
 }
 
 #[tokio::test]

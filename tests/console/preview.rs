@@ -14,7 +14,8 @@ async fn joining_a_group_shows_what_its_outer_groups_give_and_waits_for_the_conf
 
     let question = ada.post(&format!("/users/{}/add-group", cy.id), &[("group", "Ops")]).await;
     let question = question.says("Administrator rights").says("<bdi>Vault</bdi>").says("<bdi>boss</bdi>");
-    let question = question.says("Gains:").says("<bdi>cy</bdi></p>");
+    let question = question.says("Gains:").says("What changes for <bdi>cy</bdi>");
+    assert_eq!(question.text.matches("<bdi>cy</bdi></p>").count(), 1);
     ada.get(check).await.says("Denied.");
 
     let done = question.confirm(&mut ada).await.says("was added to the group");

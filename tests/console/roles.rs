@@ -63,7 +63,7 @@ async fn the_nearest_name_is_offered_for_a_misspelt_one() {
     let world = World::new();
     let account = world.account().await;
     account.role(&world, "clerk", &["orders:read"]).await;
-    account.user(&world, "annika", &[]).await;
+    let annika = account.user(&world, "annika", &[]).await;
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
 
     let typed = [("name", "helper"), ("permissions", "iam:user:read")];
@@ -77,7 +77,8 @@ async fn the_nearest_name_is_offered_for_a_misspelt_one() {
 
     ada.get("/roles/clrek").await.answers(404, "clerk");
     let page = ada.post("/roles/clerk/add", &[("members", "anikka")]).await.answers(422, "<bdi>annika</bdi>");
-    let meant = page.field("members");
+    let meant = format!("user/{}", annika.id);
+    page.answers(422, &format!("type=\"radio\" name=\"members\" value=\"{meant}\""));
     let page =
         ada.post_and_confirm("/roles/clerk/add", &[("members", &meant)]).await.says("clerk was assigned to");
     let undo = ["members", "revision", "confirmed"].map(|name| (name, page.field(name)));

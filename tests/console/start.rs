@@ -220,4 +220,20 @@ async fn help_leads_to_the_manual() {
 
     ada.get("/users").await.says("href=\"/docs/manual/administer/users\"");
     ada.get("/settings?tab=mfa").await.says("href=\"/docs/manual/administer/mfa\"");
+    for (kind, topic) in [("saml", "saml-providers"), ("ldap", "ldap-source"), ("oidc", "identity-providers")]
+    {
+        let url = format!("/docs/manual/administer/{topic}");
+        ada.get(&format!("/new-identity-provider?type={kind}")).await.says(&url);
+        ada.post(&format!("/new-identity-provider/{kind}"), &[("name", "")]).await.answers(422, &url);
+    }
+}
+
+#[tokio::test]
+async fn the_page_of_factors_leads_an_administrator_back() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+
+    let page = ada.get(&format!("/oidc/{}/factors", account.id)).await;
+    page.says(&format!("/console/{}\">Admin console", account.id)).says("My account");
 }

@@ -16,12 +16,15 @@ use super::{factor_names, passkeys, phones, providers, remembered, step_up};
 use crate::app::openid::authorize::Browser;
 use crate::app::{Caller, Failure, Request};
 use crate::call::Call;
+use crate::domain::authority::permission;
+use crate::domain::directory::ldap;
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, MAX_PASSKEYS, MAX_TOTP, Passkey};
 use crate::domain::sign_in::{Kind, allows};
 use crate::domain::sms::PhoneNumber;
 use crate::domain::user::{self, User};
 use crate::domain::{
-    Action, DeviceId, FactorId, Label, Principal, Rejection, Timestamp, UserId, mail, self_service,
+    AccountId, Action, DeviceId, FactorId, Label, Principal, Read, Rejection, Timestamp, UserId, mail,
+    operator, self_service,
 };
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
@@ -107,6 +110,7 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
     };
     let takes_phone =
         user.as_ref().map_or(Ok(false), |user| factor::may_add_phone(view, visit.account, user.id))?;
+    let uses_password = user.as_ref().map_or(Ok(false), |user| has_password(view, visit.account, user.id))?;
     let email = user
         .and_then(|user| user.email)
         .map(|email| crate::domain::readable(email.as_str()))
@@ -121,6 +125,8 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
     let page = Factors {
         frame: visit.frame(Some(("factors", &[])))?,
         is_on,
+        summary: visit.texts.describe_factors(is_on, uses_password),
+        console: find_console(visit, browser)?,
         has_codes: count(|factor| factor.codes_left().is_some()) > 0,
         codes_left: codes_left(visit, browser)?,
         has_room: may_add(Kind::Totp)? && count(Factor::is_active_totp) < MAX_TOTP,
@@ -136,6 +142,28 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
     };
     let status = if wrong.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { visit.status() };
     visit.show_own(status, &page).map(with_script)
+}
+
+/// Whether the user has a password, here or in an LDAP directory.
+pub fn has_password(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
+    Ok(user::find_password(rows, account, id)?.is_some()
+        || ldap::password_holder(rows, account, id)?.is_some())
+}
+
+/// The console sends administrators and operators here to add a factor.
+fn find_console(visit: &Visit<'_>, browser: &Browser) -> Result<Option<String>, Rejection> {
+    let session = &browser.session;
+    let Ok(caller) = visit.api.app.browser_caller(&visit.view, visit.account, session.id) else {
+        return Ok(None);
+    };
+    for name in permission::ALL {
+        if name.ends_with(":read") && caller.holds(&visit.view, name)? {
+            return Ok(Some(format!("/console/{}", visit.account)));
+        }
+    }
+
+    let rights = operator::rights_in(&visit.view, visit.account, &session.principal, session.id)?;
+    Ok(rights.map(|_| "/console/cluster".to_owned()))
 }
 
 fn factors_of(visit: &Visit<'_>, browser: &Browser) -> Result<Vec<Factor>, Problem> {

@@ -166,6 +166,9 @@ pub(super) struct Factors<'p> {
     pub(super) frame: Frame,
     /// Whether sign-ins ask for a code.
     pub(super) is_on: bool,
+    pub(super) summary: &'static str,
+    /// The URL of the console, for an administrator or operator.
+    pub(super) console: Option<String>,
     pub(super) list: &'p [ListedFactor],
     /// Whether the user has a set of recovery codes. A passkey brings one when it is first used as a second factor.
     pub(super) has_codes: bool,

@@ -266,8 +266,7 @@ pub(super) fn invitation_page(
     email: &Email,
 ) -> Answer {
     let form = Form::by_link(visit, token)?;
-    let fields: Vec<_> = form.hidden.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    if let Some(response) = by_domain::offer_to_invited(visit, pending, email, visit.at("link", &fields))? {
+    if let Some(response) = by_domain::offer_to_invited(visit, pending, email, &form.hidden)? {
         return Ok(response);
     }
 

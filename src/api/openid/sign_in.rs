@@ -108,6 +108,7 @@ pub(super) fn sign_in_page_with(
     };
     // An account without a brand has no name that its users would know.
     let (title, application) = match (&frame.brand, application) {
+        _ if providers.routing_url.is_some() => (t.without_sso.to_owned(), application),
         (Some(_), _) => (fill(t.sign_in_at, &[("app", &frame.site)]), application),
         (None, Some(name)) => (fill(t.sign_in_to, &[("app", name)]), None),
         (None, None) => (t.sign_in.to_owned(), None),

@@ -103,6 +103,11 @@ const PAGE: usize = 25;
 const MAX_USERS: usize = 1_000;
 
 impl Row {
+    /// `default` works like a slug, but is not stored as one.
+    fn is_default(&self) -> bool {
+        self.id == AccountId::DEFAULT
+    }
+
     fn new(view: &View, account: &Account, now: Timestamp) -> Result<Self, Rejection> {
         // An account that is being restored must not break the list.
         let rows = &Ungated(view);

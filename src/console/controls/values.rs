@@ -159,6 +159,10 @@ impl Rejected {
         self.typed.has(field.name)
     }
 
+    pub(crate) fn has_error_at(&self, name: &str) -> bool {
+        self.errors.contains_key(name)
+    }
+
     /// The status of a page that may show a rejected form.
     pub(crate) fn status(rejected: Option<&Self>) -> StatusCode {
         match rejected.map(Self::is_stale) {

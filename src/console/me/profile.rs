@@ -58,8 +58,10 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
         waiting.filter(|issued| !is_same_address(level::LEVEL, Some(&issued.email), user.email.as_ref()));
     let (frame, name) = (Frame::new(me, Tab::Profile)?, called(user));
     let first_name = user.first_name.as_ref().map(Label::as_str).filter(|name| !name.is_empty());
+    // A whole email address is too long for a heading.
+    let short_name = first_name.unwrap_or(&name).split('@').find(|part| !part.is_empty()).unwrap_or_default();
     let template = ProfilePage {
-        welcome: fill(t.welcome, &[("user", first_name.unwrap_or(&name))]),
+        welcome: fill(t.welcome, &[("user", short_name)]),
         welcome_hint: fill(t.welcome_hint, &[("app", &frame.site)]),
         frame,
         user,

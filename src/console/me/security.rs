@@ -7,7 +7,7 @@ use super::{Me, Tab, When};
 use crate::api::Answer;
 use crate::api::openid::providers::identities::{Connection, connections};
 use crate::api::openid::texts::fill;
-use crate::api::openid::{icon_of, way_back};
+use crate::api::openid::{has_password, icon_of, way_back};
 use crate::domain::directory::ldap;
 use crate::domain::factor::{self, Factor, FactorKind, MAX_PASSKEYS, MAX_TOTP, Passkey, RememberedDevice};
 use crate::domain::federation::exclusive;
@@ -35,6 +35,8 @@ struct SecurityPage {
 #[expect(clippy::struct_excessive_bools, reason = "each shows a part of the page")]
 pub(super) struct Protection {
     pub(super) is_on: bool,
+    pub(super) has_password: bool,
+    pub(super) summary: &'static str,
     pub(super) takes_app: bool,
     pub(super) takes_passkey: bool,
     takes_phone: bool,
@@ -62,8 +64,12 @@ impl Protection {
         let apps = all.iter().filter(|factor| factor.is_active_totp()).count();
         let passkeys = all.iter().filter(|factor| matches!(factor.kind, FactorKind::Passkey(_))).count();
         let phones = all.iter().filter_map(Factor::active_phone).count();
+        let is_on = apps + passkeys + phones > 0 && factor::is_required(rows, account, &me.user, me.now)?;
+        let has_password = has_password(rows, account, me.user.id)?;
         Ok(Self {
-            is_on: apps + passkeys + phones > 0 && factor::is_required(rows, account, &me.user, me.now)?,
+            is_on,
+            has_password,
+            summary: me.t.describe_factors(is_on, has_password),
             takes_app: apps < MAX_TOTP && allows(rows, account, Kind::Totp)?,
             takes_passkey: passkeys < MAX_PASSKEYS
                 && me.page.app.has_passkeys(rows)

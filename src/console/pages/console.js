@@ -422,6 +422,16 @@ document.addEventListener("click", async (event) => {
   }
 });
 
+// data-follows-id: the URLs of a new provider contain the ID in its form.
+for (const name of ["input", "pageshow"]) {
+  addEventListener(name, () => {
+    for (const url of document.querySelectorAll("[data-follows-id] .key code")) {
+      const id = encodeURIComponent(document.getElementById("id").value.trim() || "ID");
+      url.textContent = url.textContent.replace(/(?<=\/\d{12}\/(providers|sp)\/)[^/]+/, id);
+    }
+  });
+}
+
 // data-max-bytes: a file field. The server may close the connection during a very large upload, without an explanation.
 document.addEventListener("change", ({ target }) => {
   if (target.matches("[data-max-bytes]")) {

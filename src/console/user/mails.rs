@@ -49,7 +49,10 @@ pub(super) async fn mail_password(page: &Page<'_>) -> Answer {
     let changed = page.execute(Action::Link(command)).await?;
     // The ID of the email contains the revision of the command.
     let mail = ItemId { revision: changed.revision, number: 0 };
-    let text = if outbox::find(&changed.view, page.account, mail)?.is_some() {
+    let queued = outbox::find(&changed.view, page.account, mail)?;
+    let text = if queued.as_ref().is_some_and(|one| matches!(one.content, outbox::Content::FirstPassword)) {
+        format!("A link to choose a password is on its way to {login}. It expires in 7 days.")
+    } else if queued.is_some() {
         format!("A password reset link is on its way to {login}. It expires in 30 minutes.")
     } else {
         "No email was sent, because this user received several recently. The newest link still works."

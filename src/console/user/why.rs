@@ -3,8 +3,9 @@
 use super::parts::{Button, password_button};
 use super::{About, activity};
 use crate::app::console::access::Obstacle;
+use crate::domain::mail::link::{self, Purpose};
 use crate::domain::user::UserStatus;
-use crate::domain::{Action, Timestamp, directory};
+use crate::domain::{Action, Timestamp, directory, readable};
 use crate::http::problem::Problem;
 use crate::time::Moment;
 
@@ -12,6 +13,8 @@ use crate::time::Moment;
 pub(super) struct Why {
     /// Whether the user is locked out, and has not only typed a wrong password.
     pub(super) is_out: bool,
+    /// The class of the note.
+    pub(super) tone: &'static str,
     pub(super) what: String,
     pub(super) by: Option<String>,
     pub(super) more: String,
@@ -24,13 +27,15 @@ impl Why {
         let at = |at: Timestamp| Some(about.moment(at));
         let out = |what: &str, more: String, at, remedy| Self {
             is_out: true,
+            tone: "bad",
             what: what.to_owned(),
             by: None,
             more,
             at,
             remedy,
         };
-        let warning = |what, more, remedy| Self { is_out: false, what, by: None, more, at: None, remedy };
+        let warning =
+            |what, more, remedy| Self { is_out: false, tone: "warn", what, by: None, more, at: None, remedy };
         let (rows, account, user) = (about.permit.rows(), about.permit.account(), about.user.id);
         if let Some(id) = directory::users::disabled_by(rows, account, user)?
             && let Some(row) = directory::find(rows, account, id)?
@@ -69,7 +74,18 @@ impl Why {
                 let more = format!(" after 100 wrong codes{}, until unlocked", source(&from));
                 out("Locked out", more, None, unlocking(about)?)
             }
-            Obstacle::NoPassword => out("No password is set", String::new(), None, password_button(about)?),
+            Obstacle::NoPassword => match link::newest(rows, account, user, Purpose::NewPassword, about.now)?
+            {
+                Some((_, issued)) => {
+                    let more = format!(". The link for {} expires", readable(issued.email.as_str()));
+                    let remedy = password_button(about)?.map(offer_new_link);
+                    Self {
+                        tone: "info",
+                        ..out("Has not chosen a password yet", more, at(issued.expires_at), remedy)
+                    }
+                }
+                None => out("No password is set", String::new(), None, password_button(about)?),
+            },
             Obstacle::PasswordExpired { set_at } => {
                 let more = ": the sign-in page asks for a new one. It was set".to_owned();
                 out("The password has expired", more, at(set_at), password_button(about)?)
@@ -96,6 +112,11 @@ pub(super) const fn is_typo(obstacle: &Obstacle) -> bool {
         obstacle,
         Obstacle::WrongPasswords { failures: 0..=2, .. } | Obstacle::WrongCodes { failures: 0..=2, .. }
     )
+}
+
+fn offer_new_link(mut button: Button) -> Button {
+    button.label = if button.verb.starts_with("mail") { "Send a new link" } else { "Create a new link" };
+    button
 }
 
 fn enabling(about: &About<'_>, label: &'static str) -> Result<Option<Button>, Problem> {

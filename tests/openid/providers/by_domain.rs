@@ -54,7 +54,8 @@ async fn a_password_works_until_it_has_confirmed_the_link() {
     let without_sso = async || {
         let mut browser = stage.browser();
         let page = open(&mut browser, &stage.application.request(&[])).await.unwrap();
-        let page = follow_link(&mut browser, &page, "local=yes").await.unwrap();
+        let page = says(follow_link(&mut browser, &page, "local=yes").await, "<h1>Sign in without SSO");
+        assert!(!page.contains("Continue with") && page.contains(">Cancel</a>"), "{page}");
         stage.submit(&mut browser, &page, &typed).await
     };
     assert_eq!(stage.id_token(without_sso().await).await["sub"], ann);
@@ -81,8 +82,11 @@ async fn a_hidden_provider_is_named_only_to_its_users() {
 
     let page = open(&mut browser, &stage.application.request(&[])).await.unwrap();
     let page = says(stage.submit(&mut browser, &page, &[("sso", "yes")]).await, "work email address");
+    assert!(page.contains("sign-in?chosen=language"), "{page}");
     let url = stage.submit(&mut browser, &page, &[("login", "ann@acme.test")]).await.unwrap_err();
     stage.id_token(come_back(&mut browser, &stage.mock.authorize(&url, person("ann"))).await).await;
+    let factors = says(open(&mut browser, &stage.at("factors")).await, "verification is off.</p>");
+    assert!(!factors.contains("Admin console"), "{factors}");
     for page in ["sign-in", "identities"] {
         assert!(!says(open(&mut browser, &stage.at(page)).await, "Mock oidc").contains("Mock google"));
     }

@@ -171,6 +171,7 @@ impl Reader {
             buttons: ["google", "microsoft"].map(button).into(),
             sso: Some(text()),
             local_url: Some(self.address.clone()),
+            routing_url: None,
             is_local: false,
         }
     }
@@ -300,6 +301,8 @@ impl Reader {
             takes_phone: true,
             frame: frame(),
             is_on: true,
+            summary: t.factors_on,
+            console: Some("/console/123456789012".to_owned()),
             list: &[listed(), listed()],
             has_codes: true,
             codes_left: t.codes_left.to_owned(),

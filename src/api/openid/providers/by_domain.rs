@@ -74,7 +74,7 @@ pub(in crate::openid) fn continue_with_sso(
     hidden.extend(pending_link::announced(visit));
 
     let page = OneField {
-        frame: visit.frame(None)?,
+        frame: visit.frame(None)?.with_form("sign-in", hidden.clone()),
         title: &fill(t.continue_with, &[("app", SSO)]),
         text: t.sso_hint,
         action: "sign-in",
@@ -92,12 +92,12 @@ pub(in crate::openid) fn continue_with_sso(
     visit.show(if error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK }, &page)
 }
 
-/// The page of an invitation that a sign-in at a provider accepts. `url` is its own.
+/// The page of an invitation that a sign-in at a provider accepts. `hidden` has the fields of its link.
 pub(in crate::openid) fn offer_to_invited(
     visit: &Visit<'_>,
     pending: &PendingRequest,
     email: &Email,
-    url: String,
+    hidden: &[(&'static str, String)],
 ) -> Result<Option<Response>, Problem> {
     let now = visit.api.app.now(&visit.view);
     let hint = [("login_hint", email.as_str().to_owned())];
@@ -111,9 +111,10 @@ pub(in crate::openid) fn offer_to_invited(
         return Ok(None);
     }
 
-    let back = keep_local(url, true);
-    let page =
-        ProviderChoice { frame: visit.frame(None)?, buttons, back, back_text: visit.texts.without_sso };
+    let fields: Vec<_> = hidden.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    let back = keep_local(visit.at("link", &fields), true);
+    let frame = visit.frame(Some(("link", hidden)))?;
+    let page = ProviderChoice { frame, buttons, back, back_text: visit.texts.without_sso };
     visit.show(visit.status(), &page).map(Some)
 }
 
@@ -198,7 +199,14 @@ fn lead_to(visit: &Visit<'_>, pending: &PendingRequest, providers: &[Provider], 
         return redirect(&only.url);
     }
 
+    // The language menu asks for the same providers again.
+    let mut hidden = pending.hidden();
+    hidden.push(("login", login.to_owned()));
+    hidden.extend(providers.iter().any(|one| !one.is_exclusive).then(|| ("sso", "yes".to_owned())));
+    hidden.extend(pending_link::announced(visit));
+
+    let frame = visit.frame(None)?.with_form("sign-in", hidden);
     let back = pending.through(visit, "sign-in");
-    let page = ProviderChoice { frame: visit.frame(None)?, buttons, back, back_text: visit.texts.cancel };
+    let page = ProviderChoice { frame, buttons, back, back_text: visit.texts.cancel };
     visit.show(StatusCode::OK, &page)
 }

@@ -44,6 +44,8 @@ pub(super) struct ProviderOffer {
     pub(super) sso: Option<String>,
     /// If this form routes by domain: the URL of one that does not.
     pub(super) local_url: Option<String>,
+    /// If the user has selected "Sign in without SSO": the URL of the usual form.
+    pub(super) routing_url: Option<String>,
     /// Whether this form does not route, although a domain enforces SSO.
     pub(super) is_local: bool,
 }
@@ -77,6 +79,14 @@ impl ProviderOffer {
         announced: &[(&'static str, String)],
     ) -> Result<Self, Rejection> {
         let all = routing::list_reachable(&visit.view, visit.account)?;
+        let is_enforced = all.iter().any(by_domain::enforces_domain);
+        // A link is confirmed in another way than at its provider, so routing would be a loop.
+        let is_local = !announced.is_empty() || by_domain::is_local_step_up(visit, pending)?;
+        if is_enforced && visit.is_local && !is_local {
+            let routing_url = Some(pending.through(visit, "sign-in"));
+            return Ok(Self { buttons: Vec::new(), sso: None, local_url: None, routing_url, is_local: true });
+        }
+
         let mut buttons = Vec::new();
         let mut has_hidden_domain = false;
         for provider in &all {
@@ -87,15 +97,12 @@ impl ProviderOffer {
             }
         }
 
-        // A link is confirmed in another way than at its provider, so routing would be a loop.
-        let is_local =
-            visit.is_local || !announced.is_empty() || by_domain::is_local_step_up(visit, pending)?;
-        let is_enforced = all.iter().any(by_domain::enforces_domain);
         let local_url = || by_domain::keep_local(pending.through(visit, "sign-in"), true);
         Ok(Self {
             buttons,
             sso: has_hidden_domain.then(|| fill(visit.texts.continue_with, &[("app", SSO)])),
             local_url: (is_enforced && !is_local).then(local_url),
+            routing_url: None,
             is_local: is_enforced && is_local,
         })
     }

@@ -61,7 +61,7 @@ pub struct Texts {
 
     // Changing the password
     pub change_password: &'static str,
-    pub(crate) choose_password: &'static str,
+    pub choose_password: &'static str,
     pub(crate) password_expired: &'static str,
     pub(crate) directory_password_expired: &'static str,
     pub password_in_directory: &'static str,
@@ -385,6 +385,12 @@ impl Texts {
         self.continue_to.split_once("{app}").unwrap_or_default()
     }
 
+    /// Says whether two-step verification is on. The second sentence of both texts is about the password.
+    pub fn describe_factors(&self, is_on: bool, has_password: bool) -> &'static str {
+        let text = if is_on { self.factors_on } else { self.factors_off };
+        if has_password { text } else { text.split_inclusive(['.', '。', '।']).next().unwrap_or(text) }
+    }
+
     /// Says that a rate limit was reached, and for how long, if that is known.
     pub(crate) fn too_often_for(&self, seconds: Option<u64>) -> String {
         let Some(seconds) = seconds else { return self.limit_reached.to_owned() };
@@ -514,6 +520,16 @@ mod tests {
         }
         let lines = shown.lines().filter_map(|line| line.trim().strip_suffix(',')?.split_once(": "));
         lines.map(|(name, text)| (name.to_owned(), text.to_owned())).collect()
+    }
+
+    #[test]
+    fn the_sentence_about_the_password_can_be_left_out_in_each_language() {
+        for t in ALL {
+            for is_on in [false, true] {
+                let whole = t.describe_factors(is_on, true).len();
+                assert!((20..whole).contains(&t.describe_factors(is_on, false).len()), "{}", t.tag);
+            }
+        }
     }
 
     fn words(text: &str) -> Vec<&str> {
