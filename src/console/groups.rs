@@ -15,7 +15,7 @@ use super::bindings::{Assignments, grants_of_group};
 use super::directories::managed::ManagedBy;
 use super::effective_access::{AssignedApplications, MemberCounts, MembersHeader};
 use super::frame::{Frame, Section, Undo};
-use super::listed::{ListQuery, Listed, MAX_ROWS};
+use super::listed::{ListQuery, Listed, PAGE, find_matches};
 use super::members::{BATCH, Cursor, FieldInput, Members, find, find_role};
 use super::page::{Page, page};
 use super::picker;
@@ -68,8 +68,6 @@ struct Groups {
     list: Listed<GroupRow>,
     /// One for each row.
     counts: Vec<MemberCounts>,
-    /// Whether there are more groups than the page reads.
-    is_cut: bool,
     may_write: bool,
 }
 
@@ -151,11 +149,16 @@ fn existing(permit: &Permit<ReadGroups>, call: &Call) -> Result<Stored<Group>, P
 async fn list(page: &Page<'_>) -> Answer {
     let listing = page.caller.authorize_listing::<ReadGroups>(page.view, page.view)?;
     let (rows, account) = (listing.permit().rows(), listing.permit().account());
-    let found = listing.groups(None, MAX_ROWS + 1)?;
-    let is_cut = found.len() > MAX_ROWS;
-    let list = Listed::sorted(&page.call.path(), &page.call.query::<ListQuery>()?, found, |row| {
-        row.value.name.as_str()
-    });
+    let query: ListQuery = page.call.query()?;
+    let search = query.search();
+    let after = query.after.as_deref();
+
+    let found = find_matches::<Stored<Group>>(
+        PAGE + 1,
+        |last, size| listing.groups_by_name(last.map(|row| row.value.name.as_str()).or(after), size),
+        |row| Ok(search.matches(row.value.name.as_str())),
+    )?;
+    let list = Listed::new(&page.call.path(), &query, found, |row| row.value.name.as_str());
     let list = list.show(|Stored { value: Group { id, name, description, .. }, .. }| {
         Ok(GroupRow {
             id,
@@ -171,7 +174,6 @@ async fn list(page: &Page<'_>) -> Answer {
         frame: Frame::new(page, Section::Groups, "Groups")?,
         list,
         counts,
-        is_cut,
         may_write: page.holds(permission::WRITE_GROUPS)?,
     };
     page.show(&template)

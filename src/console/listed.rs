@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 
+use crate::domain::Rejection;
 use crate::domain::search::Search;
 use crate::http::problem::Problem;
 use crate::http::query::encode;
@@ -24,28 +25,49 @@ pub(super) struct Listed<T> {
     pub(super) next: Option<String>,
 }
 
-/// The maximum number of rows that are read for one page.
+/// The maximum number of matches that are sorted, in a list that is not stored by name.
 pub(super) const MAX_ROWS: usize = 5_000;
-const PAGE: usize = 50;
+pub(super) const PAGE: usize = 50;
+/// The number of rows that a search reads at once.
+const BATCH: usize = 100;
+
+/// The first `limit` matches of a whole list. Only the request's read budget limits how far it reads.
+pub(super) fn find_matches<T: Clone>(
+    limit: usize,
+    read_after: impl Fn(Option<&T>, usize) -> Result<Vec<T>, Rejection>,
+    is_match: impl Fn(&T) -> Result<bool, Rejection>,
+) -> Result<Vec<T>, Rejection> {
+    let mut found = Vec::new();
+    let mut last = None;
+    while found.len() < limit {
+        let rows = read_after(last.as_ref(), BATCH)?;
+        let Some(end) = rows.last() else { break };
+        last = Some(end.clone());
+        for row in rows {
+            if is_match(&row)? {
+                found.push(row);
+            }
+        }
+    }
+
+    found.truncate(limit);
+    Ok(found)
+}
+
+impl ListQuery {
+    pub(super) fn search(&self) -> Search {
+        Search::new(self.q.as_deref().unwrap_or_default())
+    }
+}
 
 impl<T> Listed<T> {
-    /// The first page of sorted rows. `goes_on` means that there are more rows after them.
-    pub(super) fn new(
-        path: &str,
-        query: &ListQuery,
-        rows: Vec<T>,
-        goes_on: bool,
-        name: fn(&T) -> &str,
-    ) -> Self {
+    /// The first page of sorted matches. More than [`PAGE`] mean that another follows.
+    pub(super) fn new(path: &str, query: &ListQuery, mut rows: Vec<T>, name: fn(&T) -> &str) -> Self {
         let q = query.q.clone().unwrap_or_default();
-        let wanted = Search::new(&q);
-        let mut last = rows.last().filter(|_| goes_on).map(|row| name(row).to_owned());
-        let found = rows.into_iter().filter(|row| wanted.matches(name(row)));
-        let mut rows: Vec<T> = found.take(PAGE + 1).collect();
-        if rows.len() > PAGE {
-            rows.truncate(PAGE);
-            last = rows.last().map(|row| name(row).to_owned());
-        }
+        let goes_on = rows.len() > PAGE;
+        rows.truncate(PAGE);
+
+        let last = rows.last().filter(|_| goes_on).map(|row| name(row).to_owned());
         let next = last.map(|last| format!("{path}?{}", encode(&[("q", &q), ("after", &last)])));
         Self { rows, q, next }
     }
@@ -55,7 +77,7 @@ impl<T> Listed<T> {
         let after = query.after.as_deref().map(str::to_lowercase);
         rows.retain(|row| after.as_ref().is_none_or(|after| name(row).to_lowercase() > *after));
         rows.sort_by_cached_key(|row| name(row).to_lowercase());
-        Self::new(path, query, rows, false, name)
+        Self::new(path, query, rows, name)
     }
 
     /// Converts the rows of the page.
@@ -85,11 +107,15 @@ mod tests {
     }
 
     #[test]
-    fn a_search_that_finds_nothing_in_the_first_rows_goes_on() {
-        let query = ListQuery { q: Some("FÉ".to_owned()), after: None };
-        let page = Listed::new("/roles", &query, vec!["café", "tea"], false, |name| name);
-        assert_eq!((page.rows, page.next), (vec!["café"], None));
-        let page = Listed::new("/roles", &query, vec!["tea"], true, |name| name);
-        assert_eq!((page.rows.len(), page.next.as_deref()), (0, Some("/roles?q=F%C3%89&after=tea")));
+    fn the_limit_counts_matches_and_not_rows() {
+        let find_from = |first: usize| {
+            find_matches::<usize>(
+                3,
+                |last, size| Ok((last.map_or(0, |n| n + 1)..10_000).take(size).collect()),
+                |n| Ok(*n >= first),
+            )
+        };
+        assert_eq!(find_from(9_999).unwrap(), [9_999]);
+        assert_eq!(find_from(4_999).unwrap(), [4_999, 5_000, 5_001]);
     }
 }

@@ -11,7 +11,7 @@ use super::bindings::{self, Grantees};
 use super::effective_access::{self, AssignedApplications, MemberCounts, MembersHeader};
 use super::forms::{Change, by_api};
 use super::frame::{Frame, Section, Undo};
-use super::listed::{ListQuery, Listed, MAX_ROWS};
+use super::listed::{ListQuery, Listed, PAGE, find_matches};
 use super::members::{
     BATCH, Cursor, FieldInput, MemberInput, Members, Names, find, find_role_as_reader, quoted,
 };
@@ -173,9 +173,14 @@ async fn list(page: &Page<'_>) -> Answer {
     let listing = page.caller.authorize_listing::<ReadRoles>(page.view, page.view)?;
     let query: ListQuery = page.call.query()?;
     let after = query.after.as_deref().and_then(|name| RoleName::parse(name).ok());
-    let rows = listing.roles(after.as_ref(), MAX_ROWS)?;
-    let goes_on = rows.len() == MAX_ROWS;
-    let list = Listed::new(&page.call.path(), &query, rows, goes_on, |row| row.value.name.as_str());
+    let search = query.search();
+
+    let rows = find_matches::<Stored<Role>>(
+        PAGE + 1,
+        |last, size| listing.roles(last.map(|row| &row.value.name).or(after.as_ref()), size),
+        |row| Ok(search.matches(row.value.name.as_str())),
+    )?;
+    let list = Listed::new(&page.call.path(), &query, rows, |row| row.value.name.as_str());
     let list = list.show(|row| RoleRow::new(listing.permit(), &row.value))?;
 
     let roles = list.rows.iter().map(|row| Entitlement::Role(row.name.clone())).collect();

@@ -8,6 +8,7 @@ use serde::Deserialize;
 use uuid::Uuid;
 
 use super::frame::{Frame, Section};
+use super::listed::find_matches;
 use super::members::{Names, page_of};
 use super::page::{Page, page};
 use super::users::{Row, with};
@@ -21,8 +22,8 @@ use crate::domain::openid::client::{self, Client, ClientId};
 use crate::domain::search::Search;
 use crate::domain::user::{User, UserStatus};
 use crate::domain::{
-    AccountId, Action, ApiKeyId, GroupId, Principal, ServiceId, SessionId, Stored, Timestamp, UserId, role,
-    service, session,
+    AccountId, Action, ApiKeyId, GroupId, Principal, Rejection, ServiceId, SessionId, Stored, Timestamp,
+    UserId, role, service, session,
 };
 use crate::http::problem::Problem;
 
@@ -83,8 +84,6 @@ static VERBS: [Verb; 3] = [
 ];
 /// The maximum number of users that are shown, and of results of each other kind.
 const SHOWN: usize = 20;
-/// The maximum number of rows of each kind that are searched.
-const LOOKED_AT: usize = 5_000;
 
 impl Hit {
     fn icon(&self) -> &'static str {
@@ -279,14 +278,20 @@ fn by_name(page: &Page<'_>, text: &str) -> Result<Vec<Hit>, Problem> {
     let (view, account, text) = (page.view, page.account, Search::new(text));
     let mut hits = Vec::new();
     if page.holds(permission::READ_GROUPS)? {
-        let found = group::list(view, account, None, LOOKED_AT)?;
-        let found = first(found, &text, |group| group.name.as_str());
-        hits.extend(found.map(|group| of_group(account, &group)));
+        let found = first::<Group>(
+            |last, size| group::list(view, account, last.map(|row| row.value.id), size),
+            &text,
+            |group| group.name.as_str(),
+        )?;
+        hits.extend(found.into_iter().map(|group| of_group(account, &group)));
     }
     if page.holds(permission::READ_ROLES)? {
-        let found = role::list(view, account, None, LOOKED_AT)?;
-        let found = first(found, &text, |role| role.name.as_str());
-        hits.extend(found.map(|role| Hit {
+        let found = first::<role::Role>(
+            |last, size| role::list(view, account, last.map(|row| &row.value.name), size),
+            &text,
+            |role| role.name.as_str(),
+        )?;
+        hits.extend(found.into_iter().map(|role| Hit {
             kind: "Role",
             name: role.name.to_string(),
             about: role.description.map(String::from).unwrap_or_default(),
@@ -294,14 +299,20 @@ fn by_name(page: &Page<'_>, text: &str) -> Result<Vec<Hit>, Problem> {
         }));
     }
     if page.holds(permission::READ_CLIENTS)? {
-        let found = client::list(view, account, None, LOOKED_AT)?;
-        let found = first(found, &text, |client| client.name.as_str());
-        hits.extend(found.map(|client| of_application(account, &client)));
+        let found = first::<Client>(
+            |last, size| client::list(view, account, last.map(|row| &row.value.id), size),
+            &text,
+            |client| client.name.as_str(),
+        )?;
+        hits.extend(found.into_iter().map(|client| of_application(account, &client)));
     }
     if page.holds(permission::READ_SERVICES)? {
-        let found = service::list(view, account, None, LOOKED_AT)?;
-        let found = first(found, &text, |service| service.name.as_str());
-        hits.extend(found.map(|service| Hit {
+        let found = first::<service::ServiceAccount>(
+            |last, size| service::list(view, account, last.map(|row| row.value.id), size),
+            &text,
+            |service| service.name.as_str(),
+        )?;
+        hits.extend(found.into_iter().map(|service| Hit {
             kind: "Service account",
             name: service.name.to_string(),
             about: if service.is_active { String::new() } else { "disabled".to_owned() },
@@ -312,8 +323,13 @@ fn by_name(page: &Page<'_>, text: &str) -> Result<Vec<Hit>, Problem> {
 }
 
 /// The first rows of a kind whose name contains the text.
-fn first<T>(found: Vec<Stored<T>>, search: &Search, name: fn(&T) -> &str) -> impl Iterator<Item = T> {
-    found.into_iter().map(|row| row.value).filter(move |one| search.matches(name(one))).take(SHOWN)
+fn first<T: Clone>(
+    read_after: impl Fn(Option<&Stored<T>>, usize) -> Result<Vec<Stored<T>>, Rejection>,
+    search: &Search,
+    name: fn(&T) -> &str,
+) -> Result<Vec<T>, Rejection> {
+    let found = find_matches::<Stored<T>>(SHOWN, read_after, |row| Ok(search.matches(name(&row.value))))?;
+    Ok(found.into_iter().map(|row| row.value).collect())
 }
 
 #[cfg(test)]

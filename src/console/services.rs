@@ -11,7 +11,7 @@ use warp::http::StatusCode;
 use super::credential_authors::ServiceAuthors;
 use super::frame::{Frame, Section, Undo};
 use super::groups::groups_of;
-use super::listed::{ListQuery, Listed, MAX_ROWS};
+use super::listed::{ListQuery, Listed, MAX_ROWS, find_matches};
 use super::members::{FieldInput, find_role, page_of, quoted};
 use super::page::{Page, page};
 use super::picker;
@@ -56,7 +56,7 @@ pub(super) fn routes() -> Vec<Route> {
 struct Services {
     frame: Frame,
     list: Listed<ServiceRow>,
-    /// Whether there are more service accounts than the page reads.
+    /// Whether more service accounts match than the page sorts.
     is_cut: bool,
     may_write: bool,
 }
@@ -161,11 +161,16 @@ fn existing(permit: &Permit<ReadServices>, call: &Call) -> Result<ServiceAccount
 async fn list(page: &Page<'_>) -> Answer {
     let permit = page.permit::<ReadServices>()?;
     let (rows, account, now) = (permit.rows(), permit.account(), page.now());
-    let found = service::list(rows, account, None, MAX_ROWS + 1)?;
+    let query: ListQuery = page.call.query()?;
+    let search = query.search();
+
+    let found = find_matches::<Stored<ServiceAccount>>(
+        MAX_ROWS + 1,
+        |last, size| service::list(rows, account, last.map(|row| row.value.id), size),
+        |row| Ok(search.matches(row.value.name.as_str())),
+    )?;
     let is_cut = found.len() > MAX_ROWS;
-    let list = Listed::sorted(&page.call.path(), &page.call.query::<ListQuery>()?, found, |row| {
-        row.value.name.as_str()
-    });
+    let list = Listed::sorted(&page.call.path(), &query, found, |row| row.value.name.as_str());
     let list = list.show(|Stored { value: service, .. }| {
         let keys = service::list_keys(rows, account, service.id)?;
         let keys = keys.iter().filter(|key| key.value.is_good(now)).count();

@@ -9,13 +9,13 @@ use super::saml;
 use super::secrets::{SecretRow, needs_secret};
 use crate::api::Answer;
 use crate::app::permit::ReadClients;
-use crate::domain::Rejection;
+use crate::domain::Stored;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{self, Client, ClientId, ClientType};
 use crate::domain::openid::{access, cli_client};
 use crate::frame::{Frame, Section};
 use crate::http::query::encode;
-use crate::listed::{ListQuery, Listed, MAX_ROWS};
+use crate::listed::{ListQuery, Listed, MAX_ROWS, find_matches};
 use crate::page::Page;
 use crate::time::Moment;
 
@@ -29,7 +29,7 @@ struct Applications {
     chips: [Chip; 2],
     /// Whether the account has no applications at all.
     is_empty: bool,
-    /// Whether there are more applications than the page reads.
+    /// Whether more applications match than the page sorts.
     is_cut: bool,
     may_write: bool,
     /// Whether the account lacks `conclave-cli`, and the user may create it.
@@ -98,21 +98,29 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
     let permit = page.permit::<ReadClients>()?;
     let (rows, account, now) = (permit.rows(), permit.account(), page.now());
     let (query, filter) = (page.call.query::<ListQuery>()?, page.call.query::<Filter>()?);
-    let found = client::list(rows, account, None, MAX_ROWS + 1)?;
-    let (is_empty, is_cut) = (found.is_empty(), found.len() > MAX_ROWS);
-    let all = found.into_iter().map(|row| Ok((Kind::of(rows, account, &row.value)?, row.value)));
-    let mut matching = all.collect::<Result<Vec<_>, Rejection>>()?;
-    matching.retain(|(kind, client)| filter.matches(*kind, client));
+    let search = query.search();
     // Several applications may have the same name. The search finds them by their ID too.
-    let named =
-        matching.into_iter().map(|(kind, client)| (format!("{} {}", client.name, client.id), kind, client));
-    let list = Listed::sorted(&page.call.path(), &query, named.collect(), |(key, ..)| key.as_str());
-    let mut list = list.show(|(_, kind, client)| {
+    let key_of = |client: &Client| format!("{} {}", client.name, client.id);
+
+    let found = find_matches::<Stored<Client>>(
+        MAX_ROWS + 1,
+        |last, size| client::list(rows, account, last.map(|row| &row.value.id), size),
+        |row| {
+            let client = &row.value;
+            Ok(search.matches(&key_of(client)) && filter.matches(Kind::of(rows, account, client)?, client))
+        },
+    )?;
+    let is_empty = client::list(rows, account, None, 1)?.is_empty();
+    let is_cut = found.len() > MAX_ROWS;
+
+    let named: Vec<_> = found.into_iter().map(|row| (key_of(&row.value), row.value)).collect();
+    let list = Listed::sorted(&page.call.path(), &query, named, |(key, _)| key.as_str());
+    let mut list = list.show(|(_, client)| {
         let secrets = SecretRow::list(rows, account, &client.id, now)?;
         let needed = needs_secret(rows, account, &client).then_some(secrets.as_slice());
         Ok(ApplicationRow {
             name: client.name.to_string(),
-            kind,
+            kind: Kind::of(rows, account, &client)?,
             status: status(&client, needed, saml::Status::of(page, rows, &client)?),
             host: host(&client),
             access: summary(access::of(rows, account, &client.id)?),

@@ -17,9 +17,12 @@ use crate::domain::audit::search::{By, Wanted};
 use crate::domain::authority::permission;
 use crate::domain::openid::client;
 use crate::domain::search::Search;
-use crate::domain::{AccountId, Lifetime, Principal, Rejection, Timestamp, group, named, service, user};
+use crate::domain::{
+    AccountId, Lifetime, Principal, Rejection, Stored, Timestamp, group, named, service, user,
+};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use crate::listed::find_matches;
 use crate::page::Page;
 
 /// The filters, and the record after which the page starts.
@@ -51,8 +54,6 @@ pub(super) struct AuditQuery {
 pub(crate) const FAILED_SIGN_INS: &str = "failed-sign-ins";
 /// The most users that a search offers.
 const CANDIDATES: usize = 8;
-/// The most applications among which a name is searched.
-const APPLICATIONS: usize = 1_000;
 
 impl AuditQuery {
     pub(super) fn trail(&self) -> TrailName {
@@ -265,9 +266,13 @@ fn object(page: &Page<'_>, text: &str) -> Result<Option<String>, Problem> {
         return Ok(Some(text.to_owned()));
     }
     if page.holds(permission::READ_CLIENTS)? {
-        let (mut clients, lower) =
-            (client::list(rows, account, None, APPLICATIONS)?.into_iter(), text.to_lowercase());
-        if let Some(row) = clients.find(|row| row.value.name.as_str().to_lowercase() == lower) {
+        let lower = text.to_lowercase();
+        let found = find_matches::<Stored<client::Client>>(
+            1,
+            |last, size| client::list(rows, account, last.map(|row| &row.value.id), size),
+            |row| Ok(row.value.name.as_str().to_lowercase() == lower),
+        )?;
+        if let Some(row) = found.first() {
             return Ok(Some(format!("client/{}", row.value.id)));
         }
     }

@@ -11,6 +11,7 @@ use crate::domain::search::Search;
 use crate::domain::service::{self, ServiceAccount};
 use crate::domain::{GroupId, Principal, Rejection, RoleName, Stored, directory};
 use crate::http::problem::Problem;
+use crate::listed::find_matches;
 use crate::members::{Names, Somebody, by_key};
 use crate::page::Page;
 use crate::search::users_named;
@@ -57,8 +58,6 @@ pub(super) struct Matches {
 
 /// The maximum number of matching groups, of roles, and of service accounts.
 const SHOWN: usize = 25;
-/// The number of rows that a search reads at once.
-const BATCH: usize = 100;
 const ABOUT_ADMIN: &str = "Built in. Has every permission, also in all applications.";
 
 impl Source {
@@ -128,7 +127,7 @@ impl Source {
         if let Some(listing) = self.groups(page) {
             let found = matches.read_first::<Stored<Group>>(
                 listing.group_named(text)?.as_ref(),
-                |last| listing.groups_by_name(last.map(|row| row.value.name.as_str()), BATCH),
+                |last, size| listing.groups_by_name(last.map(|row| row.value.name.as_str()), size),
                 |row| is_match(&self.describe_group(&row.value)),
             )?;
             for row in found {
@@ -139,7 +138,7 @@ impl Source {
         if let Some(listing) = self.roles(page) {
             let mut found = matches.read_first::<Stored<Role>>(
                 listing.role_named(text)?.as_ref(),
-                |last| listing.roles(last.map(|row| &row.value.name), BATCH),
+                |last, size| listing.roles(last.map(|row| &row.value.name), size),
                 |row| is_match(&self.pick_role(&row.value)),
             )?;
             // It comes first by name, and is rarely the right choice.
@@ -179,7 +178,7 @@ impl Source {
             let search = Search::new(&matches.text);
             let services = matches.read_first::<Stored<ServiceAccount>>(
                 None,
-                |last| service::list(page.view, page.account, last.map(|row| row.value.id), BATCH),
+                |last, size| service::list(page.view, page.account, last.map(|row| row.value.id), size),
                 |row| search.matches(row.value.name.as_str()),
             )?;
             found.extend(services.iter().map(|row| Principal::Service(row.value.id)));
@@ -285,17 +284,15 @@ impl Matches {
     fn read_first<T: Clone + PartialEq>(
         &mut self,
         exact: Option<&T>,
-        read_after: impl Fn(Option<&T>) -> Result<Vec<T>, Rejection>,
+        read_after: impl Fn(Option<&T>, usize) -> Result<Vec<T>, Rejection>,
         is_match: impl Fn(&T) -> bool,
     ) -> Result<Vec<T>, Rejection> {
         let mut found: Vec<T> = exact.into_iter().filter(|row| is_match(row)).cloned().collect();
-        let mut last = None;
-        while found.len() <= SHOWN {
-            let rows = read_after(last.as_ref())?;
-            let Some(end) = rows.last() else { break };
-            last = Some(end.clone());
-            found.extend(rows.into_iter().filter(|row| exact != Some(row) && is_match(row)));
-        }
+        found.extend(find_matches::<T>(
+            SHOWN + 1,
+            read_after,
+            |row| Ok(exact != Some(row) && is_match(row)),
+        )?);
 
         self.has_more |= found.len() > SHOWN;
         found.truncate(SHOWN);
@@ -313,7 +310,8 @@ mod tests {
 
     #[test]
     fn the_last_of_10_000_rows_is_found() {
-        let read_after = |last: Option<&usize>| Ok((last.map_or(0, |n| n + 1)..10_000).take(BATCH).collect());
+        let read_after =
+            |last: Option<&usize>, size: usize| Ok((last.map_or(0, |n| n + 1)..10_000).take(size).collect());
         let mut matches = Matches::default();
         assert_eq!(matches.read_first::<usize>(None, read_after, |n| *n == 9_999).unwrap(), [9_999]);
         assert!(!matches.has_more);
