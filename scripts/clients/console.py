@@ -17,6 +17,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from pages import DESK, PHONE, chromium, code_of
+from pickers import check_typed_names
 from playwright.sync_api import Browser, sync_playwright
 from visitor import Visitor, Way
 
@@ -530,6 +531,7 @@ def main(pictures: Path | None, is_quick: bool) -> None:
         administrator.sign_in()
         sections = walk(administrator)
         use_script(administrator)
+        check_typed_names(administrator.context.new_page(), f"{cluster.base}/console/{cluster.account}")
         follow(administrator)
         if not is_quick:
             check_roles_and_tasks(browser, administrator, sections)

@@ -1,7 +1,7 @@
 //! The field in which every form chooses users, groups or roles.
 //!
-//! A picker has three parts: what is chosen, a text field, and the first matches. All three are native controls that send the
-//! field's name, so an exact name can always be typed. `console.js` makes a combobox of them.
+//! A picker has three parts: what is chosen, a text field, and the first matches. All three are native controls,
+//! so an exact name can always be typed. `console.js` makes a combobox of them.
 
 mod dialog;
 mod lookup;
@@ -58,7 +58,7 @@ pub(super) struct PickerField {
 enum Mode {
     One,
     Many,
-    /// One, in a GET form. A query cannot repeat a name, so the parts have suffixes.
+    /// One, in a GET form. A query cannot repeat a name, so what is chosen has a suffix too.
     Query,
     /// One, in each row of a list. It has no visible label, and the page has no matches for it.
     Row,

@@ -76,7 +76,10 @@ async fn groups_and_roles_past_the_cut_are_chosen_by_name() {
     }
     ada.get("/users?group=team%20209").await.says("Group: <bdi>Team 209</bdi>").says("1–1 of 1");
 
-    ada.get("/users?role.kept=team-000&role=team&role.picked=team-209").await.says("<bdi>zoe</bdi>");
+    ada.get("/users?role.kept=team-000&role=team&role.picked=team-209&role.searched=team")
+        .await
+        .says("<bdi>zoe</bdi>");
+    ada.get("/users?role=team-209&role.picked=team-000").await.says("<bdi>zoe</bdi>");
 
     let zoe = account.ask(&world, 0, "GET", "/users/zoe").await.is(200).text("id");
     let page = ada.get(&format!("/users/{zoe}?find=207")).await.says("?find=\"");
@@ -96,6 +99,38 @@ async fn an_unchanged_form_keeps_choices_that_its_list_lacks() {
     let form = ada.get("/roles/steward/edit").await.form("/edit").with(&[("description", "Leads")]);
     form.submit(&mut ada).await.says("Leads");
     ada.get("/roles/steward").await.says("Leads").says("team-208").says("team-209").says("Team 210");
+}
+
+#[tokio::test]
+async fn lists_and_the_search_read_past_their_first_rows() {
+    let world = World::new();
+    let (_, mut ada) = large_company(&world).await;
+
+    ada.get("/search?q=209").await.says("Team 209").says("team-209");
+    ada.get("/roles?q=209").await.says("team-209");
+    ada.get("/groups?q=209").await.says("Team 209");
+    ada.get("/groups?q=team").await.says("after=Team%20049");
+    let next = ada.get("/groups?q=team&after=Team%20049").await.says("<bdi>Team 050<");
+    assert!(!next.text.contains("<bdi>Team 049<"));
+}
+
+#[tokio::test]
+async fn a_typed_name_replaces_the_selected_match() {
+    let world = World::new();
+    let Company { account, ops, .. } = Company::new(&world).await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let add = format!("/groups/{ops}/add");
+    ada.get(&format!("/groups/{ops}")).await.says("name=\"members.picked\" value=\"\">None of these");
+
+    // The error shows which of the two names was read.
+    for (path, field) in [(add.as_str(), "members"), ("/new-user", "like")] {
+        let picked = format!("{field}.picked");
+        for (typed, read) in [("who-is-typed", "who-is-typed"), ("", "who-is-picked")] {
+            let form =
+                [("name", "zoe"), ("sign_in", "without"), (field, typed), (picked.as_str(), "who-is-picked")];
+            ada.post(path, &form).await.answers(422, read);
+        }
+    }
 }
 
 #[tokio::test]

@@ -78,7 +78,7 @@ async fn the_nearest_name_is_offered_for_a_misspelt_one() {
     ada.get("/roles/clrek").await.answers(404, "clerk");
     let page = ada.post("/roles/clerk/add", &[("members", "anikka")]).await.answers(422, "<bdi>annika</bdi>");
     let meant = format!("user/{}", annika.id);
-    page.answers(422, &format!("type=\"radio\" name=\"members\" value=\"{meant}\""));
+    page.answers(422, &format!("type=\"radio\" name=\"members.picked\" value=\"{meant}\""));
     let page =
         ada.post_and_confirm("/roles/clerk/add", &[("members", &meant)]).await.says("clerk was assigned to");
     let undo = ["members", "revision", "confirmed"].map(|name| (name, page.field(name)));

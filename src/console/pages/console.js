@@ -330,15 +330,13 @@ const enhancePicker = (picker) => {
     activate(text && !list.hidden ? list.firstElementChild : undefined);
   };
   const open = () => {
+    clearTimeout(timer);
     setOpen(true);
-    search();
+    return search();
   };
   const close = () => {
     clearTimeout(timer);
     setOpen(false);
-    if (isMany) {
-      input.value = "";
-    }
   };
   const removeChosen = (value) => boxes().forEach((box) => (!isMany || box.value === value) && box.parentNode.remove());
   const choose = (option) => {
@@ -354,6 +352,17 @@ const enhancePicker = (picker) => {
     close();
     status.textContent = `Selected: ${chip.textContent}`;
     chip.control.dispatchEvent(new Event("input", { bubbles: true }));
+  };
+  // The user has not seen the matches yet.
+  const chooseTyped = async () => {
+    const text = input.value;
+    await open();
+    const options = [...list.children];
+    const isExact = (option) => option.querySelector("bdi")?.textContent.toLowerCase() === text.trim().toLowerCase();
+    const found = options.length === 1 ? options : options.filter(isExact);
+    if (text === input.value && text === list.dataset.text && found.length === 1) {
+      choose(found[0]);
+    }
   };
 
   input.addEventListener("input", () => {
@@ -373,7 +382,11 @@ const enhancePicker = (picker) => {
       return;
     }
     if (event.key === "Enter") {
-      choose(active);
+      if (active && list.dataset.text === input.value) {
+        choose(active);
+      } else if (input.value.trim()) {
+        chooseTyped();
+      }
     } else if (event.key === "Escape" && !list.hidden) {
       close();
     } else if (event.key === "ArrowDown" && list.hidden) {
@@ -393,14 +406,10 @@ const enhancePicker = (picker) => {
   // Not when the focus leaves: the form would move between pressing a button and releasing it.
   input.form.addEventListener("click", ({ target }) => picker.contains(target) || close());
 
-  // An abandoned search must not add a role or a group.
-  if (isMany) {
-    input.removeAttribute("name");
-  }
   Object.assign(input, { role: "combobox", ariaAutoComplete: "list", placeholder: "Search" });
   Object.assign(list, { role: "listbox", ariaLabel: label, tabIndex: -1 });
   input.setAttribute("aria-controls", list.id);
-  picker.querySelector("[data-fallback]")?.remove();
+  picker.querySelectorAll("[data-fallback]").forEach((part) => part.remove());
   picker.append(status);
   markOptions();
   setOpen(document.activeElement === input);

@@ -8,14 +8,25 @@ use crate::http::problem::Problem;
 use crate::http::{form, query};
 use crate::page::Page;
 
-/// Keeps the last value of each field. Without the script, all parts of a picker can send one: a selected match then replaces
-/// the typed text, which replaces the earlier choice.
+/// Keeps the last value of each field. Without the script, all parts of a picker can send one: a typed name then replaces the
+/// selected match, which replaces the earlier choice. The text that the page came with (`.searched`) does not count as typed.
 pub(crate) fn keep_last(text: &str) -> String {
+    let pairs = || text.split('&').filter_map(|pair| pair.split_once('='));
+    // The text field follows the earlier choice, and is sent even if it is empty.
+    let sent: BTreeMap<&str, &str> = pairs().collect();
+    let is_typed = |name: &str| {
+        let searched = sent.get(format!("{name}.searched").as_str());
+        sent.get(name).is_some_and(|typed| !typed.trim_matches('+').is_empty() && Some(typed) != searched)
+    };
+
     let mut last = BTreeMap::new();
-    for (name, value) in text.split('&').filter_map(|pair| pair.split_once('=')) {
-        if !value.is_empty() {
-            last.insert(name.trim_end_matches(".kept").trim_end_matches(".picked"), value);
-        }
+    for (name, value) in pairs().filter(|(_, value)| !value.is_empty()) {
+        let field = match name.rsplit_once('.') {
+            Some((field, part)) if part == "searched" || (part == "picked" && is_typed(field)) => continue,
+            Some((field, "kept" | "picked")) => field,
+            Some(_) | None => name,
+        };
+        last.insert(field, value);
     }
     last.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join("&")
 }
@@ -37,7 +48,7 @@ pub(crate) fn read_lines(page: &Page<'_>, name: &str) -> Result<String, Problem>
 
 /// The value of a picker whose field has one of these names.
 pub(crate) fn chosen(page: &Page<'_>, names: &[&str]) -> Result<String, Problem> {
-    let mut pairs = query::all_pairs(page.call.form_text()?).into_iter();
+    let mut pairs = query::all_pairs(&keep_last(page.call.form_text()?)).into_iter();
     Ok(pairs.rfind(|(name, _)| names.contains(&name.as_str())).map(|(_, text)| text).unwrap_or_default())
 }
 
@@ -50,7 +61,13 @@ mod tests {
         for (sent, read) in [
             ("role=old&role=", "role=old"),
             ("role=old&role=typed&on=a%2Fb", "on=a%2Fb&role=typed"),
-            ("who.kept=old&who=ty&who.picked=new", "who=new"),
+            ("who=old&who=&who.picked=new", "who=new"),
+            ("who=+&who.picked=new", "who=new"),
+            ("who=old&who=&who.picked=", "who=old"),
+            ("who.kept=old&who=typed&who.picked=new", "who=typed"),
+            ("who=ne&who.picked=new&who.searched=ne", "who=new"),
+            ("who=typed&who.picked=new&who.searched=ne", "who=typed"),
+            ("who=&who.searched=ne", ""),
         ] {
             assert_eq!(keep_last(sent), read);
         }

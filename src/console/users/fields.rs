@@ -34,7 +34,7 @@ impl RoleFields {
     /// The selection in a submitted form, or an empty one.
     pub(crate) fn new(page: &Page<'_>, text: &str) -> Result<Self, Problem> {
         let (given, rest) = Self::split_off(text);
-        let like = query::split_off(&rest, "like").0.pop().unwrap_or_default();
+        let like = query::split_off(&picker::keep_last(&rest), "like").0.pop().unwrap_or_default();
         Ok(Self {
             picker: Picker::many(page, picker::ROLES, words(&given.join("\n")))?,
             colleague: Picker::one(page, LIKE, &like)?,

@@ -126,7 +126,11 @@ impl MappingInput {
         let all = |field: &str| -> Vec<String> {
             pairs.iter().filter(|(name, _)| name == field).map(|(_, text)| text.trim().to_owned()).collect()
         };
-        let text = |field: &str| all(field).pop().unwrap_or_default();
+        let last = all_pairs(&crate::picker::keep_last(form));
+        let text = |field: &str| {
+            let found = last.iter().find(|(name, _)| name == field);
+            found.map(|(_, text)| text.trim().to_owned()).unwrap_or_default()
+        };
         Self {
             name: text("name"),
             from: text("from"),
@@ -246,5 +250,11 @@ mod tests {
             let saved = MappingInput::of_entry(&entry).parse(Protocol::Oidc, Some(&entry)).ok();
             assert_eq!(saved, Some(entry));
         }
+    }
+
+    #[test]
+    fn a_condition_is_selected_or_typed() {
+        let input = MappingInput::of_form("if_group=&if_group.picked=ops&if_role=typed&if_role.picked=other");
+        assert_eq!((input.if_group.as_str(), input.if_role.as_str()), ("ops", "typed"));
     }
 }
