@@ -4,7 +4,7 @@
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
 //! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`],
 //! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`], [`end_dates`], [`resources`], [`decisions`],
-//! [`workloads`], [`leases`]. This file tests that replicas agree.
+//! [`workloads`], [`leases`], [`onboarding`]. This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
 mod access;
@@ -28,6 +28,7 @@ mod leases;
 mod links;
 mod mails;
 mod offboarding;
+mod onboarding;
 mod pools;
 mod preview;
 mod protocols;

@@ -71,6 +71,13 @@ fn check(name: &str, text: &str) {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// Checks `setup`, and returns a function that runs one more line and returns its result. It serves generated scripts.
+pub(super) fn start(setup: &'static str) -> impl FnMut(&str) -> String {
+    let mut runner = Runner::default();
+    runner.play(setup);
+    move |line: &str| runner.run(line).pop().flatten().unwrap_or_default()
+}
+
 macro_rules! scripts {
     ($($name:ident),* $(,)?) => {$(
         #[test]
@@ -101,6 +108,7 @@ scripts!(
     factors,
     families,
     first_factors,
+    first_passwords,
     former_owners,
     groups,
     guarded_links,

@@ -267,6 +267,26 @@ async fn a_first_password_signs_in_and_has_no_notice() {
 }
 
 #[tokio::test]
+async fn a_first_password_opens_no_session_past_a_guard() {
+    let post = Post::new();
+    let mfa = json!({"second_factor": {"required": true, "grace_days": 0}, "confirm": true});
+    for (method, path, body, status) in
+        [("PATCH", "/settings", mfa, 200), ("POST", "/users/ann/disable", json!({}), 410)]
+    {
+        let account = Account::open(&post).await;
+        let ann = address("ann");
+        let user = json!({"name": "ann", "email": ann, "invite": true});
+        account.send(&post, 0, "POST", "/users", user).await.is(201);
+        let link = link_in(&post.letter(&ann, "Choose your password").await);
+        account.send(&post, 0, method, path, body).await.is(200);
+
+        post.use_link(1, &link, "password", &[("new", PASSWORD)]).await.is(status);
+        let sessions = account.ask(&post, 2, "GET", "/users/ann/sessions").await.is(200);
+        assert!(sessions.items().is_empty(), "{path}");
+    }
+}
+
+#[tokio::test]
 async fn an_invitation_gives_its_groups_while_its_author_could() {
     let post = Post::new();
     let account = Account::open(&post).await;

@@ -14,6 +14,7 @@ use crate::mail::{self, ItemId, invitation};
 use crate::openid::{Base, OpenIdCommand};
 use crate::session::Proof;
 use crate::sign_in::SignInSetting;
+use crate::user::{PasswordlessUser, UserCommand};
 use crate::{AccountId, Action, Email, Label, PasswordHash, Read, Timestamp, UserId, UserName, user};
 
 /// The action of the line, if it is about mails.
@@ -50,6 +51,19 @@ pub(super) fn action(
         "cluster-address" => {
             let base = Some(Base::new(label(first)));
             return Some(Action::OpenId(OpenIdCommand::SetBase { base }));
+        }
+        "create-passwordless" => {
+            return Some(Action::User(UserCommand::CreatePasswordless(PasswordlessUser {
+                id: labels.user(first),
+                name: UserName::parse(first).ok(),
+                email: words.option("email").map(email),
+                first_name: None,
+                last_name: None,
+                roles: words.roles(),
+            })));
+        }
+        "send-first-password" => {
+            return Some(Action::User(UserCommand::SendFirstPassword { user: labels.user(first) }));
         }
         "registration" => {
             let domains = words.option("domains").into_iter().flat_map(|names| names.split(','));
@@ -113,7 +127,7 @@ fn link_command(
             LinkCommand::invite(
                 emails,
                 words.roles(),
-                Vec::new(),
+                words.options("group").map(|name| labels.group(name)).collect(),
                 language,
                 profile,
                 words.option("end").map(moment),
