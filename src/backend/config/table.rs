@@ -75,7 +75,11 @@ pub const SETTINGS: [Setting; 95] = [
         "host:port at which the other nodes reach this node; default: peer_listen",
     ),
     setting("public_url", "", "base URL at which clients reach this node"),
-    setting("manual_url", "", "URL that Manual in the console's Help menu opens, instead of the node's own copy"),
+    setting(
+        "manual_url",
+        "",
+        "URL that Manual in the console's Help menu opens, instead of the node's own copy",
+    ),
     setting("ldap_listen", "", "IP address and port of the LDAP server, with StartTLS; default: off"),
     setting(
         "ldaps_listen",
