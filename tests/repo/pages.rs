@@ -131,6 +131,22 @@ fn pages_named_in_code_exist() {
 }
 
 #[test]
+fn links_of_the_console_lead_to_pages() {
+    let pages = pages();
+    let templates: String =
+        files(&["src/console/pages"]).iter().map(|file| fs::read_to_string(file).unwrap()).collect();
+    let links: Vec<&str> =
+        templates.split("\"/docs/manual/").skip(1).filter_map(|rest| rest.split('"').next()).collect();
+    assert!(!links.is_empty());
+
+    for link in links {
+        let (name, heading) = link.split_once('#').unwrap_or((link, ""));
+        let page = pages.get(&root().join(format!("docs/{name}.md")));
+        assert!(page.is_some_and(|page| heading.is_empty() || has(page, heading)), "{link}");
+    }
+}
+
+#[test]
 fn the_readme_is_short() {
     assert!(include_str!("../../README.md").lines().count() <= 150);
 }
