@@ -24,8 +24,12 @@ pub(super) static STYLE: LazyLock<Asset> = LazyLock::new(|| {
 });
 pub(super) static SCRIPT: LazyLock<Asset> =
     LazyLock::new(|| Asset::new(include_str!("pages/console.js"), "text/javascript; charset=utf-8", "js"));
-pub(super) static LOGO_SCRIPT: LazyLock<Asset> =
-    LazyLock::new(|| Asset::new(include_str!("pages/logo.js"), "text/javascript; charset=utf-8", "logo.js"));
+/// Replaces `SCRIPT` on the branding page, because a page requests only one script.
+pub(super) static LOGO_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
+    // The block keeps the names of the two files apart.
+    let text = concat!(include_str!("pages/console.js"), "{\n", include_str!("pages/logo.js"), "}\n");
+    Asset::new(text, "text/javascript; charset=utf-8", "logo.js")
+});
 
 impl Asset {
     fn new(text: impl Into<Bytes>, content_type: &'static str, extension: &str) -> Self {
