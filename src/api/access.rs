@@ -99,8 +99,9 @@ impl Authorized for AccountCreator {
         token.map(Self::Token).ok_or_else(|| {
             Problem::unauthenticated(
                 "not_operator",
-                "This requires a valid tenant creation token; an access token is not enough. An operator creates one under \
-                 Cluster > Accounts in the console, or with `conclave account token create` on a node.",
+                "This requires a tenant creation token that has not expired or been revoked. An access token is not enough. \
+                 An operator creates one under Cluster > Accounts in the console, or with \
+                 `conclave account token create` on a node.",
             )
         })
     }

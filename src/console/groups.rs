@@ -94,6 +94,8 @@ struct GroupPage {
     /// `None` if the user may not see them; the same for `applications`.
     roles: Option<Assignments>,
     applications: Option<AssignedApplications>,
+    /// Whether an identity provider maps one of its groups to this one.
+    is_mapped: bool,
     has_ldap_name: bool,
     may_assign: bool,
 }
@@ -211,6 +213,7 @@ async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
     let header = MembersHeader::of_group(page, &group).await?;
     let template = GroupPage {
         header,
+        is_mapped: !takes_dates && managed_by.name.is_none(),
         frame: Frame::new(page, Section::Groups, group.name.to_string())?,
         members,
         created: Moment::new(group.created_at, page.now()),

@@ -304,7 +304,10 @@ pub(super) fn find(page: &Page<'_>, text: &str) -> Result<Result<Principal, Fiel
     match found.as_slice() {
         [one] if !is_ambiguous => Ok(Ok(*one)),
         [] if !is_ambiguous => {
-            let error = format!("There is no user or service account {}.", quoted(text));
+            let error = format!(
+                "There is no user or service account with the username, email address or ID {}.",
+                quoted(text)
+            );
             Ok(Err(FieldInput::unknown(text, error, Names::new(page)?.nearest(text)?)))
         }
         _ => {

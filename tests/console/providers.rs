@@ -86,6 +86,7 @@ async fn a_provider_is_created_tested_changed_and_deleted() {
     ada.post(&format!("{path}/disable"), &[]).await.says("Nobody can sign in through");
     ada.post(&format!("{path}/enable"), &[]).await.says("was enabled");
     ada.get("/audit?about=identity-provider/sso").await.says("created the identity provider");
+    ada.get(&format!("/groups/{group}")).await.says("An identity provider maps this group");
     account.ask(&world, 0, "PUT", &format!("/groups/{group}/members/users/me")).await.is(200);
     let question = ada.get(&format!("{path}/delete")).await;
     question.says("all its identities are deleted").says("1 membership in its mapped groups stays");

@@ -61,7 +61,10 @@ impl TestedUser {
         let is_unknown = !text.is_empty() && found.is_empty();
         let user = if !text.is_empty() && found.len() == 1 { found.pop() } else { None };
         let mut picker = show_user(page, user.as_ref(), &text)?.with_people(page).await?;
-        picker.set_error(is_unknown.then(|| format!("There is no user {}.", quoted(&text))));
+        picker.set_error(
+            is_unknown
+                .then(|| format!("There is no user with the username or email address {}.", quoted(&text))),
+        );
         Ok(Self { here, kept, button, text, user, picker })
     }
 

@@ -132,7 +132,9 @@ pub(super) async fn same_roles(page: &Page<'_>) -> Answer {
             let message = format!("The user now has the same roles as {}.", quoted(&name));
             return replace_roles(page, roles, message).await;
         }
-        Ok(_) | Err(NotNamed::Missing) => format!("There is no user {}.", quoted(&text)),
+        Ok(_) | Err(NotNamed::Missing) => {
+            format!("There is no user with the username or email address {}.", quoted(&text))
+        }
         Err(NotNamed::Ambiguous(_)) => {
             format!("{} has more than one match. Enter the ID instead.", quoted(&text))
         }
