@@ -76,7 +76,7 @@ pub(super) async fn run(config: &Config, command: &TenantTokenCommand) -> Result
             say(operator::read::<CreatedToken>(response.expose())?.token.expose());
         }
         TenantTokenCommand::List { json: true, .. } => {
-            say(operator::ask(config, "GET", PATH).await?.trim_end())
+            say(operator::ask(config, "GET", PATH).await?.trim_end());
         }
         TenantTokenCommand::List { json: false, .. } => {
             let TokenList { tokens } = operator::read(&operator::ask(config, "GET", PATH).await?)?;

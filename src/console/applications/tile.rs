@@ -105,14 +105,12 @@ pub(super) async fn upload_icon(page: &Page<'_>) -> Answer {
     let (files, _) = split_off(page.call.form_text()?, ICON.name);
     let bytes = files.first().and_then(|file| STANDARD.decode(file).ok()).unwrap_or_default();
     let why = explain_rejection(&bytes, MAX_ICON_BYTES);
-    match Logo::new(bytes) {
-        Ok(icon) => set_icon(page, Some(icon)).await,
-        Err(_) => {
-            let error = format!("{why} An icon is a PNG or WebP file of at most 8 KiB.");
-            let rejected = Values::typed(&[ICON], "").invalid(ICON.name, error);
-            show(page, page.view, Tab::Settings, Some(&rejected)).await
-        }
-    }
+    let Ok(icon) = Logo::new(bytes) else {
+        let error = format!("{why} An icon is a PNG or WebP file of at most 8 KiB.");
+        let rejected = Values::typed(&[ICON], "").invalid(ICON.name, error);
+        return show(page, page.view, Tab::Settings, Some(&rejected)).await;
+    };
+    set_icon(page, Some(icon)).await
 }
 
 pub(super) async fn remove_icon(page: &Page<'_>) -> Answer {

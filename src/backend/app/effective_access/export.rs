@@ -137,7 +137,7 @@ impl AccessReader {
 
         match report {
             Report::Users { audience, filter, columns } => {
-                self.write_users(audience, filter, columns, &mut file)?
+                self.write_users(audience, filter, columns, &mut file)?;
             }
             Report::User(id) => self.write_user_access(*id, &mut file)?,
         }
