@@ -2,15 +2,14 @@
 
 prepare() { sign_in_cli; }
 
-a_machine_gets_a_token() {
-  local secret
-  api POST roles '{"name": "order-reader", "permissions": ["orders:read"]}'
-  api POST service-accounts '{"name": "reports", "roles": ["order-reader"]}'
-  secret=$(api POST clients '{"id": "reports", "name": "Reports", "service_account": "reports"}' | jq -er .client_secret)
-  ACCESS_TOKEN=$(curl -sS "$ISSUER/token" -u "reports:$secret" -d grant_type=client_credentials -d 'scope=orders:read roles' \
-    -d resource=https://api.example.com | jq -er .access_token)
+# The first step of machine-to-machine.md.
+register_the_service() {
+  conclave app create example-api --set 'resources=["https://api.example.com"]'
+  conclave role create order-reader --permission orders:read
+  conclave api POST service-accounts --data '{"name": "reports", "roles": ["order-reader"]}'
+  conclave app create reports --type machine --service-account reports --json > reports.json
 }
-before pyjwt a_machine_gets_a_token
+before reports.json register_the_service
 
 other_tokens_are_rejected() {
   export ISSUER PYTHONPATH=packages
