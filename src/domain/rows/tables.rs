@@ -1,5 +1,7 @@
 //! All tables with their tags. A tag must never be reused for another table.
 
+mod checks;
+
 use super::void::Void;
 use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, RestoreRule, Table, from_bytes};
 use crate::account::Account;
@@ -7,12 +9,12 @@ use crate::audit::{AuditHead, AuditRecord, Released};
 use crate::binding::Validity;
 use crate::cluster::{ClusterSecrets, SetupOffer};
 use crate::configuration::{Ownership, WrongGuess};
+use crate::credential::LastingRevocation;
 use crate::credential::machine::MachineAuthors;
 use crate::credential::origin::{AuthorSet, Authors};
 use crate::credential::promotion::PromotionSweep;
 use crate::credential::recovery::RepairStep;
 use crate::credential::redirects::RedirectAuthors;
-use crate::credential::{Cause, LastingRevocation};
 use crate::delegation::Manages;
 use crate::directory::Directory;
 use crate::directory::activity::Activity;
@@ -47,11 +49,11 @@ use crate::level::{
     OPENID, RESOURCE_GUARDS, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
 use crate::level::{CLIENT_PROFILES, REQUESTED_CLAIMS};
-use crate::level::{DIRECTORY_IMPORTS, IMPORTED_NAME_IDS, LATIN_NAMES};
+use crate::level::{DIRECTORY_IMPORTS, IMPORTED_NAME_IDS};
 use crate::level::{END_DATES, GUARDS, IMPORT_REVOCATIONS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
 use crate::level::{EVIDENCE, LASTING_USES, OFFBOARDING};
 use crate::level::{HIDDEN_PROVIDERS, LARGE_LOGOS};
-use crate::level::{INVITATION_END_DATES, KEPT_END_DATES, OPERATOR_GRANTORS, REVOKED_MIGRATIONS, TOMBSTONES};
+use crate::level::{INVITATION_END_DATES, KEPT_END_DATES, OPERATOR_GRANTORS, TOMBSTONES};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::first_password::DailyCount;
@@ -137,7 +139,7 @@ use crate::{IdentityId, ProviderUid};
 /// | `since` | the feature level that introduced the table |
 /// | `restore` | a [`RestoreRule`] |
 /// | `times` | what a new cluster does with times in the future: `shift` them (see `has_times!`); `none` if the rows have no times; `dropped` if it deletes the rows; `chain` for audit records |
-/// | `check` | only if the type got new variants later: whether a cluster of a given level can decode a value |
+/// | `check` | only if the type got new variants later: a function in [`checks`] |
 /// | `exempt` | only if writes need not wait for the holders of read leases: `always`, or a rule in [`exemptions`] |
 ///
 /// Each table also needs an export rule, in `tests/golden/export_rules.rs`.
@@ -169,7 +171,7 @@ macro_rules! tables {
     (@exempt always) => { Exemption::Always };
     (@exempt $rule:ident) => { Exemption::If(exemptions::$rule) };
     (@check $value:ty) => { |value, _| from_bytes::<$value>(value).is_ok() };
-    (@check $value:ty, $check:ident) => { $check };
+    (@check $value:ty, $check:ident) => { checks::$check };
 }
 
 tables! {
@@ -692,71 +694,3 @@ pub(crate) const TENANT_TOKEN: GlobalTable<Option<TenantToken>> = GlobalTable::n
 
 /// The tables of the cluster whose writes do not wait for the holders of read leases.
 pub(crate) const EXEMPT_GLOBALS: [u8; 2] = [MAIL_DUE.tag, LEADER_WORK.tag];
-
-/// Sessions have new variants that nodes of an older release cannot decode.
-fn is_session(value: &[u8], level: u32) -> bool {
-    from_bytes::<Session>(value).is_ok_and(|session| session.level() <= level)
-}
-
-/// Nodes of an older release cannot decode a client with `groups_claim`.
-fn is_client(value: &[u8], level: u32) -> bool {
-    let Ok(client) = from_bytes::<Client>(value) else { return false };
-    level >= CLIENT_SESSIONS || client.groups_claim.is_default()
-}
-
-/// Nor an app password that says whose MFA has created it.
-fn is_app_password(value: &[u8], level: u32) -> bool {
-    from_bytes::<AppPassword>(value).is_ok_and(|one| level >= GUARDS || one.is_by_provider_mfa.is_none())
-}
-
-/// Nor a gateway with an API key.
-fn is_sms_gateway(value: &[u8], level: u32) -> bool {
-    from_bytes::<Gateway>(value).is_ok_and(|gateway| gateway.protocol.level() <= level)
-}
-
-/// The same applies to the proofs of their users.
-fn is_proof(value: &[u8], level: u32) -> bool {
-    from_bytes::<SessionProof>(value).is_ok_and(|proof| proof.level() <= level)
-}
-
-/// And to the causes of revocations.
-fn is_lasting_revocation(value: &[u8], level: u32) -> bool {
-    from_bytes::<LastingRevocation>(value).is_ok_and(|last| {
-        level >= REVOKED_MIGRATIONS
-            || !matches!(
-                last.cause,
-                Cause::MigrationTurnedOff
-                    | Cause::SourcePasswordRevoked
-                    | Cause::SourceFactorRevoked
-                    | Cause::ImportedUserLinked
-            )
-    })
-}
-
-/// And to usernames outside ASCII.
-fn is_user(value: &[u8], level: u32) -> bool {
-    from_bytes::<User>(value)
-        .is_ok_and(|user| level >= LATIN_NAMES || user.name.is_none_or(|name| name.is_ascii()))
-}
-
-fn is_deleted_login(value: &[u8], level: u32) -> bool {
-    from_bytes::<DeletedLogin>(value)
-        .is_ok_and(|row| level >= LATIN_NAMES || row.name.is_none_or(|name| name.is_ascii()))
-}
-
-/// And to hidden ranges.
-fn is_void(value: &[u8], level: u32) -> bool {
-    from_bytes::<Void>(value).is_ok_and(|void| void.range.level() <= level)
-}
-
-/// And to purges.
-fn is_purge(value: &[u8], level: u32) -> bool {
-    from_bytes::<purge::Task>(value).is_ok_and(|task| {
-        level >= REVOKED_MIGRATIONS || !matches!(task.purge, purge::Purge::MigratedPasswords(_))
-    })
-}
-
-/// And to the contents of emails.
-fn is_mail(value: &[u8], level: u32) -> bool {
-    from_bytes::<Mail>(value).is_ok_and(|mail| mail.content.level() <= level)
-}
