@@ -6,6 +6,15 @@ pub(super) const SECTION: Section = Section { title: "Sign-ins and sessions", ev
 
 #[rustfmt::skip]
 const EVENTS: &[Event] = &[
+    Event::new("alert.dismiss", "Alert dismissed", "check")
+        .target("alert/42")
+        .done("{actor} dismissed alert {number}"),
+    Event::new("alert.password_spraying", "Password spraying detected", "alert")
+        .target("address/203.0.113.7")
+        .failed("Password spraying: {number} tried to sign in as {users} users | Password spraying from many IP addresses"),
+    Event::new("alert.repeated_failures", "Repeated failed sign-ins detected", "alert")
+        .target("user/ID")
+        .failed("{attempts} sign-ins of {user} failed within an hour | Repeated failed sign-ins for many users"),
     Event::new("denied", "Access denied", "ban")
         .target("METHOD ROUTE iam:users:write")
         .failed("{actor} was denied access: missing permission {permission} | {actor} was denied access"),
