@@ -294,7 +294,9 @@ impl Call {
 
     /// The same without an idempotency key, for APIs whose standards do not define one.
     pub fn request_once(&self) -> Request {
-        Request::once(self.context.deadline, self.origin()).counted(self.context.source, self.left.clone())
+        Request::once(self.context.deadline, self.origin())
+            .counted(self.context.source, self.left.clone())
+            .sent_from(self.address())
     }
 
     /// The content of a request beside its route: path parameters, `If-Match`, query and body. It tells a retry from
@@ -315,6 +317,11 @@ impl Call {
 
     pub(super) const fn asker(&self) -> &Asker {
         &self.asker
+    }
+
+    /// The address of the client as access policies see it; `None` if it is unknown.
+    pub const fn address(&self) -> Option<IpAddr> {
+        self.context.address
     }
 
     /// The address and the program of the client, for the audit trail.

@@ -12,6 +12,7 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 
 use crate::domain::Rejection;
+use crate::domain::alert;
 use crate::domain::audit::AuditRecord;
 use crate::domain::audit::changes::{BY_INVITATION, Changes};
 use crate::domain::audit::search::things;
@@ -184,7 +185,7 @@ impl Values<'_> {
             "parents" => Some(
                 target.split_once(" in ")?.1.split(' ').map(name_resource).collect::<Vec<_>>().join(", "),
             ),
-            "number" => target.split_once('/').map(|(_, number)| number.to_owned()),
+            "number" | "name" => target.split_once('/').map(|(_, rest)| rest.to_owned()),
             "template" => {
                 let (kind, language) = target.strip_prefix("mail-text/")?.split_once('/')?;
                 Some(format!("{} ({language})", kind.replace(['_', '-'], " ")))
@@ -207,6 +208,8 @@ impl Values<'_> {
                 count => format!("{count} emails"),
             },
             "fields" => fields(detail),
+            "users" => alert::parse_detail(detail)?.0.to_string(),
+            "attempts" => alert::parse_detail(detail)?.1.to_string(),
             "report" if detail == FAILURES_REPORT || detail == OFFBOARDING_REPORT => detail.clone(),
             "invitation" if self.changes.cause == Some(BY_INVITATION) => "an invitation".to_owned(),
             "topic" => topic(&self.record.action, self.changes)?.to_owned(),

@@ -7,6 +7,7 @@
 
 mod leases;
 
+use std::net::IpAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -22,6 +23,8 @@ use crate::domain::node;
 use crate::domain::{self, Command, Read, Rejection, Reply, Timestamp};
 
 const VERSION: u8 = 1;
+/// In place of [`VERSION`]: the command is followed by the address of its request, for access policies.
+const WITH_ADDRESS: u8 = 2;
 /// Initial capacity: most commands are encoded without a reallocation.
 const USUAL_BYTES: usize = 512;
 
@@ -31,9 +34,11 @@ pub struct Rules;
 
 impl Machine for Rules {
     fn apply(&self, at: LogTime, revision: u64, rows: &mut Transaction<'_>, command: &[u8]) -> Verdict {
-        let command = decode_command(command);
-        let is_idempotent = command.as_ref().is_ok_and(|command| command.action.is_idempotent());
-        let outcome = command.and_then(|command| domain::apply(rows, Timestamp(at.0), revision, &command));
+        let decoded = decode_with_address(command);
+        let is_idempotent = decoded.as_ref().is_ok_and(|(command, _)| command.action.is_idempotent());
+        let outcome = decoded.and_then(|(command, address)| {
+            domain::apply_from(rows, Timestamp(at.0), revision, &command, address)
+        });
 
         // A reply that cannot be encoded stays empty. `decode_reply` returns `Damaged` for it, on every node alike.
         let reply = postcard::to_extend(&outcome, vec![VERSION]).unwrap_or_default();
@@ -122,9 +127,20 @@ pub const MAX_COMMAND_BYTES: usize = conclave_cluster::Proposal::MAX_COMMAND_BYT
 /// # Errors
 /// [`Rejection::Damaged`] if the command cannot be encoded, which is the case for none of our commands.
 pub fn encode_command(command: &Command) -> Result<Bytes, Rejection> {
+    encode_with_address(command, None)
+}
+
+/// The same with the address of its request, which requires [`level::ACCESS_POLICIES`].
+pub(crate) fn encode_with_address(command: &Command, address: Option<IpAddr>) -> Result<Bytes, Rejection> {
     let mut bytes = Vec::with_capacity(USUAL_BYTES);
-    bytes.push(VERSION);
-    postcard::to_extend(command, bytes).map(Bytes::from).map_err(|_| Rejection::Damaged)
+    let encoded = if let Some(address) = address {
+        bytes.push(WITH_ADDRESS);
+        postcard::to_extend(&(command, address), bytes)
+    } else {
+        bytes.push(VERSION);
+        postcard::to_extend(command, bytes)
+    };
+    encoded.map(Bytes::from).map_err(|_| Rejection::Damaged)
 }
 
 /// The number of actions in an encoded command. A short one counts as one, which saves decoding it.
@@ -148,14 +164,21 @@ pub fn decode_reply(reply: &[u8]) -> Result<Reply, Rejection> {
 }
 
 pub(crate) fn decode_command(command: &[u8]) -> Result<Command, Rejection> {
-    match command.split_first() {
-        Some((&VERSION, rest)) => {
-            let command: Command = postcard::from_bytes(rest).map_err(|_| Rejection::UnknownCommand)?;
-            // Only a build with a lowered `LEVEL`, which acts as an older release, decodes commands that it must not know.
-            if command.level() > LEVEL { Err(Rejection::UnknownCommand) } else { Ok(command) }
+    decode_with_address(command).map(|(command, _)| command)
+}
+
+fn decode_with_address(bytes: &[u8]) -> Result<(Command, Option<IpAddr>), Rejection> {
+    let decoded = match bytes.split_first() {
+        Some((&VERSION, rest)) => postcard::from_bytes::<Command>(rest).map(|command| (command, None)),
+        Some((&WITH_ADDRESS, rest)) => {
+            postcard::from_bytes::<(Command, IpAddr)>(rest).map(|(command, address)| (command, Some(address)))
         }
-        _ => Err(Rejection::UnknownCommand),
-    }
+        _ => return Err(Rejection::UnknownCommand),
+    };
+    let (command, address) = decoded.map_err(|_| Rejection::UnknownCommand)?;
+
+    // Only a build with a lowered `LEVEL`, which acts as an older release, decodes commands that it must not know.
+    if command.level_from(address) > LEVEL { Err(Rejection::UnknownCommand) } else { Ok((command, address)) }
 }
 
 /// The consistency of a read, as the caller requests it.
@@ -298,5 +321,17 @@ mod tests {
         assert_eq!(send(&mut state), Err(Rejection::Restoring));
         apply(&mut state, account, Action::Restore(RestoreCommand::Continue));
         assert_eq!(send(&mut state), Ok(Reply::Done));
+    }
+
+    #[test]
+    fn an_address_follows_the_unchanged_bytes_of_its_command() {
+        let command = leases::command_for(LeaseChange::Enter(NodeId(1)));
+        let address = Some(IpAddr::from([203, 0, 113, 7]));
+        let plain = encode_command(&command).unwrap();
+        let addressed = encode_with_address(&command, address).unwrap();
+
+        assert_eq!(addressed.to_vec(), [&[2_u8][..], &plain[1..], &[0, 203, 0, 113, 7]].concat());
+        assert_eq!(decode_with_address(&plain), Ok((command.clone(), None)));
+        assert_eq!(decode_with_address(&addressed), Ok((command, address)));
     }
 }

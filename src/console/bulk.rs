@@ -315,7 +315,7 @@ async fn preview_access(
         return Ok(None);
     }
 
-    match page.app.preview_access(page.caller, page.view, actions).await {
+    match page.app.preview_access(page.caller, page.call.address(), page.view, actions).await {
         Ok(mut preview) => {
             preview.is_complete &= !is_partial;
             Ok(Some(Ok(AccessPreview::new(page, &preview)?)))

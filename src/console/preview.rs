@@ -105,7 +105,7 @@ impl AccessPreview {
             let unknown = Preview { differences: BTreeMap::new(), is_complete: false };
             return Self::new(page, &unknown).map(Ok);
         };
-        match page.app.preview_access(page.caller, &rows, vec![action.clone()]).await {
+        match page.app.preview_access(page.caller, page.call.address(), &rows, vec![action.clone()]).await {
             Ok(preview) => Self::new(page, &preview).map(Ok),
             Err(Failure::Rejected(rejection)) => Ok(Err(rejection)),
             Err(failure) => Err(page.problem(failure)),
@@ -181,10 +181,12 @@ fn list_losing_clients(page: &Page<'_>, action: &Action) -> Result<Vec<ClientId>
     let rows = page.rows()?;
 
     // Running a rejected action tells why.
-    let Ok((mut draft, _)) = Draft::of(&rows, (page.account, &by), page.now(), vec![action.clone()]) else {
+    let Ok((mut draft, _)) =
+        Draft::of(&rows, (page.account, &by, page.call.address()), page.now(), vec![action.clone()])
+    else {
         return Ok(Vec::new());
     };
-    Ok(draft.run_guards(&rows, (page.account, &by), page.now())?)
+    Ok(draft.run_guards(&rows, (page.account, &by, page.call.address()), page.now())?)
 }
 
 /// A kind of privilege, such as a role on `record/42`.

@@ -5,8 +5,10 @@
 //! the command is applied, other log entries may have ended the session or removed a role. Only here are check and
 //! effect one step, so this check decides.
 
+use core::net::IpAddr;
 use std::rc::Rc;
 
+use crate::access_policy::lockout::LockoutCheck;
 use crate::authority::{self, Caller, KnownRights};
 use crate::credential::origin::non_operators;
 use crate::effective::Grantor;
@@ -34,6 +36,8 @@ pub(crate) struct Context<'a> {
     pub(crate) revision: u64,
     pub(crate) caller: &'a Caller,
     pub(crate) origin: &'a Origin,
+    /// The address of the request as access policies see it; `None` if it is unknown. That in `origin` may be a proxy's.
+    pub(crate) address: Option<IpAddr>,
 }
 
 /// Applies one command at the leader's time `at`, as number `revision` of all commands. After a rejection, the caller of
@@ -47,7 +51,18 @@ pub fn apply(
     revision: u64,
     command: &Command,
 ) -> Result<Reply, Rejection> {
-    lease::waiting::mark(rows, at, |rows| check_and_perform(rows, at, revision, command))
+    apply_from(rows, at, revision, command, None)
+}
+
+/// Like [`apply`], with the address of the request as access policies see it.
+pub fn apply_from(
+    rows: &mut dyn Rows,
+    at: Timestamp,
+    revision: u64,
+    command: &Command,
+    address: Option<IpAddr>,
+) -> Result<Reply, Rejection> {
+    lease::waiting::mark(rows, at, |rows| check_and_perform(rows, at, revision, command, address))
 }
 
 fn check_and_perform(
@@ -55,9 +70,10 @@ fn check_and_perform(
     at: Timestamp,
     revision: u64,
     command: &Command,
+    address: Option<IpAddr>,
 ) -> Result<Reply, Rejection> {
     let level = level::of(rows)?;
-    if command.level() > level {
+    if command.level_from(address) > level {
         return Err(Rejection::UnknownCommand);
     }
     if !restore::passes_gate(rows, command.account, &command.action)? {
@@ -73,7 +89,7 @@ fn check_and_perform(
     check_rehashes(command)?;
 
     let (account, origin) = (command.account, &command.origin);
-    let mut context = Context { rows, level, account, at, revision, caller: &caller, origin };
+    let mut context = Context { rows, level, account, at, revision, caller: &caller, origin, address };
     let action = command.action.without_page().1;
     let is_exempt =
         action.effects().iter().any(|one| matches!(one, Effect::Restores | Effect::RunsOwnGuards));
@@ -94,12 +110,16 @@ fn perform_command(context: &mut Context<'_>, command: &Command) -> Result<Reply
     let (page, action) = command.action.without_page();
     page.map_or(Ok(()), |page| page.before(context, action))?;
     let review = ListedReview::begin(context, action)?;
+    let lockout_check = LockoutCheck::begin(context, action)?;
 
-    let reply = if let Action::Transaction(actions) = action {
-        perform_transaction(context, actions)?
+    let performed = if let Action::Transaction(actions) = action {
+        perform_transaction(context, actions)
     } else {
-        perform(context, action)?
+        perform(context, action)
     };
+    // Also after a rejection: an action may have failed because an earlier one has locked the caller out.
+    lockout_check.map_or(Ok(()), |check| check.finish(context))?;
+    let reply = performed?;
 
     review.finish(context, &reply)?;
     page.map_or(Ok(()), |page| page.after(context, action))?;
@@ -170,6 +190,7 @@ pub(crate) fn perform_authorized(context: &mut Context<'_>, action: &Action) -> 
         audit::append_change(context, action, &reply, &before)?;
     }
     touched.record(context, action, &reply)?;
+    crate::alert::attempt::note(context, action, &reply)?;
     if reply != Reply::Changed(false) {
         non_operators::record_action(context, action)?;
     }

@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::access_policy::{NetworkName, PolicyName};
 use crate::binding::Target;
 use crate::openid::client::{self, ClientId};
 use crate::rows::tables;
@@ -48,6 +49,8 @@ pub enum Resource {
     Provisioning(ClientId),
     /// A registered resource of an application.
     Registered(Target),
+    Network(NetworkName),
+    AccessPolicy(PolicyName),
 }
 
 impl Expectation {
@@ -93,6 +96,7 @@ impl Resource {
                 .max(tables::MFA_FOR_RESOURCE_ROLES.revision(rows, account, &[]))
                 .max(tables::REVIEW_MANUAL_GRANTS.revision(rows, account, &[]))
                 .max(tables::STRICT_OFFBOARDING.revision(rows, account, &[]))
+                .max(tables::ALERT_SETTINGS.revision(rows, account, &[]))
                 .max(tables::SESSION_LIMITS.revision(rows, account, &[]))
                 .max(tables::KEEP_DELETED_LOGINS.revision(rows, account, &[]))
                 .max(tables::STATUS_ENABLED.revision(rows, account, &[]))
@@ -107,6 +111,10 @@ impl Resource {
             }
             Self::Registered(target) => {
                 tables::REGISTERED.revision(rows, account, target.as_str().as_bytes())
+            }
+            Self::Network(name) => tables::NETWORK.revision(rows, account, name.as_str().as_bytes()),
+            Self::AccessPolicy(name) => {
+                tables::ACCESS_POLICY.revision(rows, account, name.as_str().as_bytes())
             }
             Self::OpenIdSettings => tables::OPENID_SETTINGS.revision(rows, account, &[]),
             Self::Webhook(id) => webhook::find(rows, account, *id)?.map(|row| row.revision),
@@ -135,6 +143,8 @@ impl std::fmt::Display for Resource {
             Self::Provider(id) => write!(f, "identity-provider/{id}"),
             Self::Provisioning(id) => write!(f, "provisioning/{id}"),
             Self::Registered(target) => write!(f, "resource/{target}"),
+            Self::Network(name) => write!(f, "network/{name}"),
+            Self::AccessPolicy(name) => write!(f, "access-policy/{name}"),
             Self::OpenIdSettings => f.write_str("openid-settings"),
             Self::Webhook(id) => write!(f, "webhook/{id}"),
             Self::Attributes(id) => write!(f, "attributes/{id}"),

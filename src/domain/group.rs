@@ -21,7 +21,7 @@ use crate::rows::void::{self, Range};
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, Spec};
 use crate::{
     AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Stored, Timestamp,
-    account, address, delegation, directory, level, purge,
+    access_policy, account, address, delegation, directory, level, purge,
 };
 
 /// A group. Its name is unique in the account, without regard to case.
@@ -320,7 +320,8 @@ pub fn groups_of(
     found.iter().map(|(key, _)| id(key).ok_or(Rejection::Damaged)).collect()
 }
 
-/// Whether membership gives something: the group, or one that contains it, has a binding or is named by a client.
+/// Whether membership gives something: the group, or one that contains it, has a binding, is named by a client, or is exempt from
+/// an access policy.
 pub fn gives_rights(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<bool, Rejection> {
     Ok(select_giving_rights(rows, account, [group])?.contains(&group))
 }
@@ -338,7 +339,9 @@ pub(crate) fn select_giving_rights(
     let others = &groups - &giving;
     if !others.is_empty() {
         let named = options::named_groups(rows, account)?;
-        giving.extend(nested::select_within(rows, account, &others, |one| Ok(named.contains(&one)))?);
+        let exempt = access_policy::index::read_groups(rows, account)?;
+        let is_named = |one| Ok(named.contains(&one) || exempt.contains(one));
+        giving.extend(nested::select_within(rows, account, &others, is_named)?);
     }
     Ok(giving)
 }
@@ -475,6 +478,7 @@ pub(crate) fn delete(context: &mut Context<'_>, id: GroupId) -> Result<Reply, Re
     delegation::forget_group(context, id)?;
     configuration::forget(context, &Object::Group(id))?;
     options::forget_group(context, id)?;
+    access_policy::references::forget_group(context, id)?;
     directory::groups::set_managed(context, id, None)?;
     purge::hide_if_large(context, &Range::GroupMembers(id))?;
     for member in members_of(context.rows, context.account, id, None, usize::MAX)? {

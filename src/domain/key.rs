@@ -153,6 +153,7 @@ mod tests {
                 revision,
                 caller: &caller,
                 origin: &origin,
+                address: None,
             };
             super::rotate(&mut context, &new, Lifetime(10)).unwrap();
         };

@@ -21,6 +21,8 @@
 //! - Do not add fields to a kind of command: an older release would misread the bytes after them.
 //! - Raise [`LEVEL`] by one in each release that adds anything.
 
+use core::net::IpAddr;
+
 use crate::configuration::ConfigurationCommand;
 use crate::reseal::SealedSecret;
 use crate::rows::tables;
@@ -207,6 +209,12 @@ pub const LARGE_LOGOS: u32 = 8;
 pub const FIRST_PASSWORDS: u32 = 8;
 /// An invitation applies to the user whom a provider creates.
 pub const INVITATIONS_BY_SSO: u32 = 8;
+/// The log of denials, and the options of webhooks.
+pub const SIEM_EVENTS: u32 = 8;
+/// Networks and access policies, and the address beside a command.
+pub const ACCESS_POLICIES: u32 = 8;
+/// Alerts about password spraying and repeated failures.
+pub const ALERTS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {
@@ -240,6 +248,11 @@ impl Command {
     pub fn level(&self) -> u32 {
         let expected = self.expect.iter().map(|expectation| expectation.resource.level()).max();
         self.action.level().max(self.by.level()).max(expected.unwrap_or(FIRST))
+    }
+
+    /// The same if it is sent with this address.
+    pub fn level_from(&self, address: Option<IpAddr>) -> u32 {
+        self.level().max(if address.is_some() { ACCESS_POLICIES } else { FIRST })
     }
 }
 
@@ -309,6 +322,7 @@ impl Resource {
             Self::Directory(_) | Self::DirectoryUser(_) => DIRECTORIES,
             Self::Provisioning(_) => PROVISIONING,
             Self::Registered(_) => RESOURCES,
+            Self::Network(_) | Self::AccessPolicy(_) => ACCESS_POLICIES,
         }
     }
 }

@@ -6,8 +6,10 @@
 //!
 //! This module must not know HTTP, Raft, encoded tokens or plaintext passwords.
 
+pub mod access_policy;
 pub mod account;
 mod address;
+pub mod alert;
 mod apply;
 pub mod audit;
 pub mod authority;
@@ -32,6 +34,7 @@ pub mod holder;
 pub mod hosted;
 mod id;
 pub mod import;
+mod ip_range;
 pub mod key;
 pub mod language;
 pub mod ldap;
@@ -94,7 +97,7 @@ use serde::{Deserialize, Serialize};
 use account::{DefaultAccount, NewAccount, Reopening};
 pub use address::{is_invisible, is_same as is_same_address, readable};
 pub(crate) use apply::Context;
-pub use apply::{MAX_TRANSACTION, apply};
+pub use apply::{MAX_TRANSACTION, apply, apply_from};
 use audit::{Observation, TrailCommand};
 use binding::BindingCommand;
 use cluster::ClusterSecrets;
@@ -110,6 +113,7 @@ pub use id::{
     AccountId, ApiKeyId, AppPasswordId, DeviceId, FactorId, GroupId, IdentityId, ImportId, ProviderUid,
     ProvisioningId, RestoreId, SamlKeyId, ServiceId, SessionId, StatusListId, SubjectId, UserId, WebhookId,
 };
+pub use ip_range::{BadIpRange, IpRange};
 use key::NewSigningKey;
 use lockout::RefusedSignIn;
 use mail::link::LinkCommand;
@@ -421,6 +425,10 @@ pub enum Action {
     Resource(resource::ResourceCommand),
     /// Read leases, and their holders.
     Lease(lease::LeaseCommand),
+    /// Networks and access policies.
+    AccessPolicy(access_policy::AccessPolicyCommand),
+    /// Alerts about failed sign-ins.
+    Alert(alert::AlertCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

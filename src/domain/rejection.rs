@@ -5,6 +5,7 @@ mod wording;
 use serde::{Deserialize, Serialize};
 
 use crate::Timestamp;
+use crate::access_policy::PolicyName;
 use crate::node::TokenFault;
 
 /// The reason why a command was refused, with a stable code for clients.
@@ -132,7 +133,7 @@ pub enum Rejection {
     /// The rows are no longer those from which a plan was derived.
     #[error("the account has changed since the plan was made; review the new plan")]
     PlanChanged,
-    /// After a plan, its caller would lack this.
+    /// After a plan or a change of access policies, its caller would lack this.
     #[error("this configuration would lock you out: you would lose {0}")]
     WouldLockOut(String),
     /// The leader has yet to apply an end date of the principal, or to revoke its credentials after a promotion. The same request
@@ -146,6 +147,11 @@ pub enum Rejection {
     ResourceHasChildren,
     #[error("a resource has at most {} ancestors", crate::resource::MAX_ANCESTORS)]
     TooManyAncestors,
+    /// The name is for the audit log. Responses deliberately name neither the policy nor a network.
+    #[error("an access policy denies this request")]
+    DeniedByPolicy(PolicyName),
+    #[error("the access policy `{0}` uses this network; remove it there first")]
+    NetworkInUse(PolicyName),
 }
 
 /// The kinds of resources that can be missing.
@@ -177,6 +183,9 @@ pub enum Noun {
     ProvisionedUser,
     Resource,
     TenantToken,
+    Network,
+    AccessPolicy,
+    Alert,
 }
 
 impl std::fmt::Display for Noun {
@@ -192,6 +201,7 @@ impl std::fmt::Display for Noun {
             Self::Node => "node",
             Self::JoinToken => "join token",
             Self::TenantToken => "tenant creation token",
+            Self::Alert => "alert",
             Self::Group => "group",
             Self::Client => "client",
             Self::DeviceRequest => "device with that code",
@@ -208,6 +218,8 @@ impl std::fmt::Display for Noun {
             Self::Provisioning => "provisioning configuration",
             Self::ProvisionedUser => "provisioned user",
             Self::Resource => "registered resource",
+            Self::Network => "network",
+            Self::AccessPolicy => "access policy",
         })
     }
 }
@@ -281,6 +293,8 @@ impl Rejection {
             Self::ResourceCycle => "resource_cycle",
             Self::ResourceHasChildren => "resource_has_children",
             Self::TooManyAncestors => "too_many_ancestors",
+            Self::DeniedByPolicy(_) => "denied_by_policy",
+            Self::NetworkInUse(_) => "network_in_use",
         }
     }
 }

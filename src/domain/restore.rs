@@ -21,6 +21,7 @@
 //! | logout targets | none | as in the cluster; applications get logout tokens |
 //! | used client assertions | as in the backup | as in the cluster |
 //! | signing keys, audit trails | as in the backup | as in the cluster |
+//! | networks, access policies | as in the backup | as in the cluster; see `access_policy/references.rs` |
 //! | webhooks | as in the backup, but paused | as in the cluster |
 //! | provisioning, and its links | as in the backup, but paused | as in the cluster, but only removals are sent |
 //! | scheduled deletions of users | as in the backup | as in the cluster, unless the restore enables the user |
@@ -204,7 +205,8 @@ pub fn renew(
     let (caller, origin, level) = (Caller::System, Origin::default(), level::of(rows)?);
     // The last node of a cluster may be in the middle of a restore.
     for account in leader_work::accounts_with(rows, Work::Restore)? {
-        let mut context = Context { rows, level, account, at, revision, caller: &caller, origin: &origin };
+        let mut context =
+            Context { rows, level, account, at, revision, caller: &caller, origin: &origin, address: None };
         while steps::merge_next(&mut context)? {}
         leader_work::set(rows, account, Work::Restore, false)?;
     }
@@ -281,7 +283,8 @@ pub fn renew(
         used: None,
     };
     let account = AccountId::CLUSTER;
-    let mut context = Context { rows, level, account, at, revision, caller: &caller, origin: &origin };
+    let mut context =
+        Context { rows, level, account, at, revision, caller: &caller, origin: &origin, address: None };
     audit::observe(&mut context, &[seen])?;
     Ok(dropped)
 }
@@ -299,7 +302,8 @@ pub fn is_known(key: &[u8], value: &[u8]) -> bool {
 /// Whether a row belongs to an audit trail, judged by the part of its key after the account. If the cluster already has the
 /// account, it keeps its own trails.
 pub fn is_of_trail(below_account: &[u8]) -> bool {
-    let tags = [tables::AUDIT.tag(), tables::AUDIT_HEAD.tag(), tables::AUDIT_RELEASED.tag()];
+    let tags =
+        [tables::AUDIT.tag(), tables::AUDIT_HEAD.tag(), tables::AUDIT_RELEASED.tag(), tables::DENIAL.tag()];
     below_account.first().is_some_and(|tag| tags.contains(tag))
 }
 
@@ -501,6 +505,9 @@ fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     if context.level >= level::DIRECTORIES {
         crate::directory::restore::conclude(context)?;
     }
+    if context.level >= level::ACCESS_POLICIES {
+        crate::access_policy::references::conclude_restore(context)?;
+    }
     provisioning::restore::conclude(context, is_known)?;
     crate::purge::note_work(context)?;
     end_date::note_work(context.rows, context.account)?;
@@ -533,7 +540,7 @@ fn skip_own_events(context: &mut Context<'_>) -> Result<(), Rejection> {
         let state = WebhookState { position, replays: Vec::new(), ..state };
         tables::WEBHOOK_STATE.put(context.rows, context.account, &id, &state)?;
     }
-    Ok(())
+    webhook::skip_denials(context)
 }
 
 /// The restore, if all its parts are staged.

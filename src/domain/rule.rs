@@ -120,6 +120,8 @@ impl Action {
             Self::Offboarding(command) => Some(command),
             Self::Resource(command) => Some(command),
             Self::Lease(command) => Some(command),
+            Self::AccessPolicy(command) => Some(command),
+            Self::Alert(command) => Some(command),
             // This list is closed: a new command goes into an enum that implements `Rule`.
             Self::InstallSecrets(_)
             | Self::CreateAccount(_)

@@ -423,6 +423,7 @@ mod tests {
                 revision: 1,
                 caller: &caller,
                 origin: &origin,
+                address: None,
             };
             assert_eq!(set_client(&mut context, id(1), &client(title)), Ok(Reply::Changed(changes)));
             let service = find(&rows, ACCOUNT, id(1)).unwrap().unwrap().value;

@@ -246,6 +246,7 @@ mod tests {
                 revision,
                 caller: &caller,
                 origin: &origin,
+                address: None,
             };
             used(&mut context, subject, id, at).unwrap();
         };

@@ -62,7 +62,8 @@ pub fn replace_keys(
     let level = level::of(rows)?;
     let caller = Caller::System;
     let origin = Origin::default();
-    let mut context = Context { rows, level, account, at, revision, caller: &caller, origin: &origin };
+    let mut context =
+        Context { rows, level, account, at, revision, caller: &caller, origin: &origin, address: None };
     if let Some(signing) = &new.signing {
         key::add(&mut context, signing)?;
     }

@@ -1,12 +1,13 @@
 //! Rows in memory, for tests of the domain rules and of the layers above them.
 
+use core::net::IpAddr;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use crate::audit::{Observation, Trail};
 use crate::level::LEVEL;
 use crate::rows::tables;
-use crate::{Actor, Command, Origin, RawRow, Read, Rejection, Reply, Rows, Timestamp, apply};
+use crate::{Actor, Command, Origin, RawRow, Read, Rejection, Reply, Rows, Timestamp, apply_from};
 
 /// Rows in a map. By default, the rows of a new cluster at the feature level of this release.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -86,12 +87,22 @@ impl MemoryRows {
     /// # Errors
     /// The rejection of the command.
     pub fn apply(&mut self, at: Timestamp, command: &Command) -> Result<Reply, Rejection> {
+        self.apply_from(at, command, None)
+    }
+
+    /// The same for a request from this address.
+    pub fn apply_from(
+        &mut self,
+        at: Timestamp,
+        command: &Command,
+        address: Option<IpAddr>,
+    ) -> Result<Reply, Rejection> {
         self.revision += 1;
         #[cfg(test)]
         crate::tests::decisions::recorder::note(self.revision, at, command);
 
         let revision = self.revision;
-        let (result, before) = self.record_changes(|rows| apply(rows, at, revision, command));
+        let (result, before) = self.record_changes(|rows| apply_from(rows, at, revision, command, address));
         if result.is_err() {
             self.undo_changes(before);
         }

@@ -80,6 +80,16 @@ text!(
     "a permission has 1 to 128 of: letters, digits, and _ - . : /, and may end in *"
 );
 text!(
+    /// The name of a network; case-sensitive.
+    NetworkName, parse, "name", is_plain_name,
+    "a name has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
+);
+text!(
+    /// The name of an access policy; case-sensitive.
+    PolicyName, parse, "name", is_plain_name,
+    "a name has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
+);
+text!(
     /// A first or last name, a description or a label: displayed, never compared.
     Label, parse, "text", is_label, "a text has at most 200 characters and no control characters"
 );
@@ -186,6 +196,12 @@ const fn is_latin_letter(c: char) -> bool {
 
 fn is_role_name(text: &str) -> bool {
     all(text, 64, "_-.:")
+}
+
+fn is_plain_name(text: &str) -> bool {
+    text.len() <= 64
+        && text.starts_with(|first: char| first.is_ascii_alphanumeric())
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte))
 }
 
 /// The most characters of a permission.

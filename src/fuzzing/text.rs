@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use super::{must, utf8};
 use crate::api::rodmena::time as naive_time;
 use crate::clock::{parse_rfc3339, rfc3339};
-use crate::config::{Config, Network};
+use crate::config::{Config, IpRange};
 use crate::domain::audit::search::Pattern;
 use crate::domain::{AccountId, Email, Label, Permission, RoleName, Timestamp, UserId, UserName};
 use crate::rate::Rate;
@@ -71,7 +71,7 @@ pub(super) fn rate(data: &[u8]) {
         assert!(again.parse() == Ok(rate), "a rate is another one now: {text} {again}");
         assert!(rate.count().get() <= Rate::MAX_COUNT && rate.per() <= Rate::MAX_PER, "a rate: {text}");
     }
-    let Ok(network) = text.parse::<Network>() else { return };
+    let Ok(network) = text.parse::<IpRange>() else { return };
     let address = text.trim().split('/').next().unwrap_or_default().parse::<IpAddr>();
     // One in the dress of IPv6 is the IPv4 address, and so in no network of IPv6.
     if let Ok(address) = address.map(|address| address.to_canonical())

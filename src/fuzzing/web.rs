@@ -128,6 +128,7 @@ pub(super) fn headers(data: &[u8]) {
         request_id: id,
         peer: local,
         source: local.ip(),
+        address: None,
         deadline: tokio::time::Instant::now(),
         secure: false,
         upload: None,

@@ -23,6 +23,8 @@ pub struct Context {
     pub peer: SocketAddr,
     /// The address that the request comes from: the peer, or the caller's address as a trusted proxy reports it.
     pub source: IpAddr,
+    /// The same for access policies: `None` if it is a proxy's.
+    pub address: Option<IpAddr>,
     /// When the caller is told that the outcome is unknown. Work for the request should end before.
     pub deadline: Instant,
     /// Whether the connection is under TLS.

@@ -331,6 +331,7 @@ impl From<Rejection> for Problem {
             | Rejection::ResourceCycle
             | Rejection::ResourceHasChildren
             | Rejection::TooManyAncestors
+            | Rejection::NetworkInUse(_)
             | Rejection::RevocationPending
             | Rejection::IdentityTaken
             | Rejection::LastCredential
@@ -338,7 +339,7 @@ impl From<Rejection> for Problem {
             Rejection::SlugTaken => Self::conflict(code, said).with("field", "slug"),
             Rejection::SmsLimit { seconds, is_of_account } => sms_limit(code, seconds, is_of_account),
             Rejection::UrlAlreadySet(_) => Self::conflict(code, said).with("field", "organization.url"),
-            Rejection::RegistrationClosed | Rejection::JoinToken(_) | Rejection::ProviderDenied(_) => Self::forbidden(code, said),
+            Rejection::RegistrationClosed | Rejection::JoinToken(_) | Rejection::ProviderDenied(_) | Rejection::DeniedByPolicy(_) => Self::forbidden(code, said),
             Rejection::PreconditionFailed { resource, actual, .. } => {
                 Self::precondition_failed(said).with("resource", resource).with("revision", actual)
             }

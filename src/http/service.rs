@@ -86,10 +86,12 @@ impl Edge {
         let origin = parts.headers.get(ORIGIN).cloned();
         let languages = parts.headers.get(ACCEPT_LANGUAGE).cloned();
         let echoed_id = surface.and_then(|surface| surface.request_id_to_echo(&parts.headers));
+        let source = self.proxies.source(ends.peer.ip(), &parts.headers);
         let context = Context {
             request_id: id.clone(),
             peer: ends.peer,
-            source: self.proxies.source(ends.peer.ip(), &parts.headers),
+            source,
+            address: self.proxies.known_address(ends.peer.ip(), source, &parts.headers),
             deadline: started,
             secure: ends.secure,
             upload: None,

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use warp::http::HeaderMap;
 
-use crate::config::Network;
+use crate::config::IpRange;
 
 /// The trusted proxies; none by default.
 ///
@@ -19,7 +19,7 @@ use crate::config::Network;
 /// A proxy that sets only that header forwards a forged `X-Forwarded-For` of the caller, which would then be trusted.
 #[derive(Clone, Debug, Default)]
 pub struct Proxies {
-    networks: Vec<Network>,
+    networks: Vec<IpRange>,
     /// Whether an untrusted `X-Forwarded-For` was logged already.
     has_warned: Arc<AtomicBool>,
     /// Whether an `X-Real-IP` without `X-Forwarded-For` was logged already.
@@ -28,13 +28,14 @@ pub struct Proxies {
 
 const FORWARDED_FOR: &str = "x-forwarded-for";
 const REAL_IP: &str = "x-real-ip";
+const FORWARDED: &str = "forwarded";
 
 /// No real network has more proxies in a row.
 const MAX_HOPS: usize = 32;
 
 impl Proxies {
     /// Trusts the proxies in these networks.
-    pub fn new(networks: Vec<Network>) -> Self {
+    pub fn new(networks: Vec<IpRange>) -> Self {
         Self { networks, ..Self::default() }
     }
 
@@ -59,6 +60,14 @@ impl Proxies {
             nearest = address;
         }
         nearest
+    }
+
+    /// The [`Self::source`] of a request as access policies see it: unknown if it is a proxy's. Otherwise a proxy in the office
+    /// would put the whole internet there.
+    pub fn known_address(&self, peer: IpAddr, source: IpAddr, headers: &HeaderMap) -> Option<IpAddr> {
+        let is_untrusted_proxy = !self.trusts(peer)
+            && headers.keys().any(|name| matches!(name.as_str(), FORWARDED_FOR | FORWARDED | REAL_IP));
+        (!is_untrusted_proxy && !self.trusts(source)).then_some(source)
     }
 
     /// Logs once that the proxy is not trusted: all its users then count as one source and share its limits.
@@ -135,6 +144,30 @@ mod tests {
         }
         let long = vec!["10.0.0.1"; 100_000].join(",");
         assert_eq!(source("10.0.0.2", &[&long]), "10.0.0.1");
+    }
+
+    #[test]
+    fn the_address_of_a_proxy_is_unknown_to_policies() {
+        let proxies = Proxies::new(vec!["10.0.0.0/8".parse().unwrap()]);
+        for (peer, name, value, expected) in [
+            ("203.0.113.9", "accept", "", "203.0.113.9"),
+            ("::ffff:203.0.113.9", "accept", "", "203.0.113.9"),
+            ("::ffff:10.0.0.1", FORWARDED_FOR, "192.0.2.1, 203.0.113.7", "203.0.113.7"),
+            ("10.0.0.1", "accept", "", "unknown"),
+            ("10.0.0.1", FORWARDED_FOR, "10.0.0.2", "unknown"),
+            ("10.0.0.1", FORWARDED_FOR, "203.0.113.7, x", "unknown"),
+            ("10.0.0.1", REAL_IP, "203.0.113.7", "unknown"),
+            ("203.0.113.9", FORWARDED_FOR, "203.0.113.7", "unknown"),
+            ("203.0.113.9", FORWARDED, "for=203.0.113.7", "unknown"),
+            ("203.0.113.9", REAL_IP, "203.0.113.7", "unknown"),
+        ] {
+            let peer: IpAddr = peer.parse().unwrap();
+            let mut headers = HeaderMap::new();
+            headers.insert(name, HeaderValue::from_static(value));
+
+            let known = proxies.known_address(peer, proxies.source(peer, &headers), &headers);
+            assert_eq!(known, expected.parse::<IpAddr>().ok(), "{peer} {name}: {value}");
+        }
     }
 
     #[test]

@@ -268,7 +268,8 @@ fn check_layers(layers: &[&str], top: &str, path: &str) -> Option<String> {
     let is_wrong = match layers.iter().position(|layer| *layer == top) {
         // The root crate depends on the client only to export it.
         Some(rank) => layers[..rank].contains(&other) || other == "client",
-        None => LEAVES.contains(&top) && !LEAVES.contains(&other),
+        // Settings and access policies share one parser of ranges.
+        None => LEAVES.contains(&top) && !LEAVES.contains(&other) && path != "crate::domain::IpRange",
     };
     is_wrong.then(|| format!("{top} must not import {other}"))
 }

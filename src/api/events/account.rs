@@ -6,6 +6,20 @@ pub(super) const SECTION: Section = Section { title: "Account", events: EVENTS }
 
 #[rustfmt::skip]
 const EVENTS: &[Event] = &[
+    Event::new("access-policy.create", "Access policy created", "policy")
+        .target("access-policy/office-only")
+        .changes()
+        .done("{actor} created the access policy {name}"),
+    Event::new("access-policy.delete", "Access policy deleted", "policy")
+        .target("access-policy/office-only")
+        .changes()
+        .done("{actor} deleted the access policy {name}"),
+    Event::new("access-policy.suspend", "Access policies suspended", "policy")
+        .done("{actor} set the access policies for administration to report-only"),
+    Event::new("access-policy.update", "Access policy changed", "policy")
+        .target("access-policy/office-only")
+        .changes()
+        .done("{actor} changed the access policy {name}: {changes} | {actor} changed the access policy {name}"),
     Event::new("access.export", "Access report exported", "building")
         .target("client/ID")
         .done("{actor} exported the users of {the client} | {actor} exported the users of {the group} | \
@@ -44,6 +58,18 @@ const EVENTS: &[Event] = &[
         .changes(),
     Event::new("audit.lose", "Events dropped by an overloaded node", "log")
         .failed("An overloaded node dropped events"),
+    Event::new("network.create", "Network created", "globe")
+        .target("network/office")
+        .changes()
+        .done("{actor} created the network {name}"),
+    Event::new("network.delete", "Network deleted", "globe")
+        .target("network/office")
+        .changes()
+        .done("{actor} deleted the network {name}"),
+    Event::new("network.update", "Network changed", "globe")
+        .target("network/office")
+        .changes()
+        .done("{actor} changed the network {name}: {changes} | {actor} changed the network {name}"),
     Event::new("openid-key.add", "OIDC signing keys created", "key")
         .done("{actor} created the OIDC signing keys"),
     Event::new("openid-key.reseal", "OIDC signing key re-encrypted", "key")

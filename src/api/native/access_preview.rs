@@ -3,6 +3,8 @@
 mod step;
 mod view;
 
+use std::net::IpAddr;
+
 use conclave_cluster::state::View;
 use serde::Deserialize;
 use serde_json::json;
@@ -13,6 +15,7 @@ use super::{Api, Operation, route};
 use crate::app::access_preview::compare_access;
 use crate::app::permit::{ReadGroups, ReadRoles, ReadUsers};
 use crate::app::{App, Caller};
+use crate::call::Call;
 use crate::domain::{MAX_TRANSACTION, Rejection};
 use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
@@ -53,6 +56,7 @@ struct PreviewRequest {
 async fn preview(
     by: Reader<ReadUsers>,
     api: &Api,
+    call: &Call,
     body: Json<'_, PreviewRequest>,
 ) -> Result<Shown<PreviewView>, Problem> {
     let Signed { caller, now: rows, .. } = &by.signed;
@@ -67,7 +71,8 @@ async fn preview(
 
     let shared = api.clone();
     let copy = rows.clone();
-    let work = move |_: &App, caller: &Caller| preview_steps(&shared, &copy, caller, steps);
+    let address = call.address();
+    let work = move |_: &App, caller: &Caller| preview_steps(&shared, &copy, caller, address, steps);
     let view = in_background(api, caller, work).await?;
     Ok(Shown::new(rows.revision(), &view))
 }
@@ -77,6 +82,7 @@ fn preview_steps(
     api: &Api,
     rows: &View,
     caller: &Caller,
+    address: Option<IpAddr>,
     steps: Vec<PreviewStep>,
 ) -> Result<PreviewView, Problem> {
     let mut actions = Vec::new();
@@ -86,6 +92,6 @@ fn preview_steps(
         actions.extend(parsed);
     }
 
-    let preview = compare_access(caller, rows, api.app.now(rows), &actions)?;
+    let preview = compare_access(caller, address, rows, api.app.now(rows), &actions)?;
     PreviewView::new(rows, caller, &preview)
 }

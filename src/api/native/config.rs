@@ -201,7 +201,7 @@ async fn apply(
     for attempt in 0..=RETRIES {
         let request = first.step(attempt);
         let rows = api.app.rows_for(&request).await?;
-        let Planned { view, command, denials } =
+        let Planned { view, command, denials, .. } =
             prepare(api, &by.signed, &rows, &request, &body, |planned, _, _| planned).await?;
         if denials.is_empty() && command.action.each().iter().any(needs_openid_keys) {
             api.app.make_openid_keys(caller.account(), &request).await?;

@@ -96,7 +96,7 @@ pub async fn download(
     let reading = begin_long_read(&api.app, caller).map_err(ExportError::Invalid)?;
     let export =
         Export { caller: caller.clone(), settings, rows: rows.clone(), describe_client: client_json };
-    let request = Request::once(call.context.deadline, call.origin());
+    let request = Request::once(call.context.deadline, call.origin()).sent_from(call.address());
     let file = api.app.export(export, reading, &request).await.map_err(ExportError::Failed)?;
     let mut response = stream::reply(format.media_type(), file.parts);
     response.headers_mut().insert(REVISION, HeaderValue::from(file.revision));
@@ -121,7 +121,7 @@ fn download_changes(
     };
 
     let reading = begin_long_read(&api.app, caller)?;
-    let request = Request::once(call.context.deadline, call.origin());
+    let request = Request::once(call.context.deadline, call.origin()).sent_from(call.address());
     let file = api.app.export_changes(caller.clone(), rows.clone(), is_csv, reading, &request)?;
 
     let mut response = stream::reply(media_type, file.parts);

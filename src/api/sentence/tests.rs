@@ -8,7 +8,8 @@ use uuid::Uuid;
 use super::*;
 use crate::domain::{Actor, Origin, Principal, SessionId, Timestamp, UserId};
 
-const BY_SYSTEM: [&str; 15] = [
+const BY_SYSTEM: [&str; 16] = [
+    "access-policy.suspend",
     "tenant-token.",
     "read-lease.",
     "realm-issuer.",
@@ -50,6 +51,8 @@ fn record(action: &str, target: &str, detail: &str) -> AuditRecord {
 fn example(action: &str) -> AuditRecord {
     let detail = match action {
         "session.open" => "passkey",
+        "alert.password_spraying" => "users: 10; attempts: 10",
+        "alert.repeated_failures" => "users: 1; attempts: 15",
         "session.refuse" => "wrong password",
         "user.update" => "last_name",
         _ => "",

@@ -1,5 +1,6 @@
 //! Previews who gains and who loses what by a change, as far as the caller may read it.
 
+use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 use conclave_cluster::state::View;
@@ -21,11 +22,15 @@ impl App {
     pub async fn preview_access(
         &self,
         caller: &Caller,
+        address: Option<IpAddr>,
         rows: &View,
         actions: Vec<Action>,
     ) -> Result<Preview, Failure> {
         let (now, caller, rows) = (self.now(rows), caller.clone(), rows.clone());
-        Ok(self.scans.run(caller.account(), move || compare_access(&caller, &rows, now, &actions)).await??)
+        Ok(self
+            .scans
+            .run(caller.account(), move || compare_access(&caller, address, &rows, now, &actions))
+            .await??)
     }
 }
 
@@ -35,6 +40,7 @@ impl App {
 /// The rule that rejects an action.
 pub fn compare_access(
     caller: &Caller,
+    address: Option<IpAddr>,
     rows: &View,
     now: Timestamp,
     actions: &[Action],
@@ -43,7 +49,7 @@ pub fn compare_access(
     let by = authority::caller(rows, account, &caller.actor(), now)?;
 
     // The change that is previewed may be a revocation, which must go on.
-    let compare = || preview::of_actions(rows, (account, &by), now, actions, &start_timer());
+    let compare = || preview::of_actions(rows, (account, &by, address), now, actions, &start_timer());
     let preview = run_optional(compare).unwrap_or(Ok(Preview::UNKNOWN))?;
     keep_readable(preview, caller, rows)
 }

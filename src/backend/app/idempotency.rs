@@ -24,6 +24,8 @@ pub struct Request {
     /// The node responds by this time, whatever the result is.
     pub deadline: Instant,
     pub origin: Origin,
+    /// The address of the client as access policies see it; `None` if it is unknown.
+    pub address: Option<IpAddr>,
     source: Option<IpAddr>,
     left: Left,
     named: Option<Named>,
@@ -67,7 +69,16 @@ impl Request {
         // Without randomness, the mint fails right after this, with an error.
         let _ = aws_lc_rs::rand::fill(&mut random);
         let new = New { at: SystemClock.now(), random, fingerprint: 0 };
-        Self { deadline, origin, source: None, left: Left::default(), named: None, new, page: None }
+        Self {
+            deadline,
+            origin,
+            address: None,
+            source: None,
+            left: Left::default(),
+            named: None,
+            new,
+            page: None,
+        }
     }
 
     /// Marks a request that this node may send again for hours: the log remembers it for a day.
@@ -82,6 +93,13 @@ impl Request {
     pub fn counted(mut self, source: IpAddr, left: Left) -> Self {
         self.source = Some(source);
         self.left = left;
+        self
+    }
+
+    /// Sets the address that goes to `apply` with each command of the request.
+    #[must_use]
+    pub fn sent_from(mut self, address: Option<IpAddr>) -> Self {
+        self.address = address;
         self
     }
 

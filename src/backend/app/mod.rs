@@ -191,6 +191,7 @@ pub struct App {
     opened: OnceLock<()>,
     counts: counts::Counts,
     observer: observer::Observer,
+    limited_sign_ins: admit::limited::LimitedSignIns,
     /// Whether the node is stopping. It then reports that it is not ready, but still answers requests.
     pub is_stopping: AtomicBool,
     /// Held by the leader while the membership changes.
@@ -281,6 +282,7 @@ impl App {
             opened: OnceLock::new(),
             counts: counts::Counts::new(),
             observer: observer::Observer::default(),
+            limited_sign_ins: admit::limited::LimitedSignIns::default(),
             is_stopping: AtomicBool::new(false),
             changing: tokio::sync::Mutex::default(),
             imports: imports::Imports::default(),
@@ -327,9 +329,12 @@ impl App {
             let proposed = request.proposed();
             let hosted = self.with_page(command, request)?;
             let sent = hosted.as_ref().unwrap_or(command);
+            let address = self.address_to_send(command, request).await?;
             read_budget::record_command();
-            let decided =
-                self.leader.submit(sent, proposed.id, proposed.fingerprint, request.deadline).await?;
+            let decided = self
+                .leader
+                .submit(sent, address, proposed.id, proposed.fingerprint, request.deadline)
+                .await?;
             if decided.replayed {
                 self.must_still_be(command, &decided, request).await.map_err(Failure::after_the_fact)?;
             }
@@ -337,6 +342,9 @@ impl App {
             let applied = applying.instrument(tracing::debug_span!("apply")).await;
             let now = applied.map_err(|late| Failure::from(late).after_the_fact())?;
             let view = now.as_of(decided.revision).unwrap_or(now);
+            if !decided.replayed {
+                self.counts.count_alerts(&view, command, decided.revision);
+            }
             Ok(Done { revision: decided.revision, at: decided.at, reply: decided.reply, view })
         })
     }

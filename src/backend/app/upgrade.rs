@@ -14,6 +14,7 @@
 //! operator removes it. If the level cannot rise any further, the leader asks nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -24,7 +25,7 @@ use tokio::time::Instant;
 use super::nodes::messages::{NodeRequest, NodeResponse};
 use super::{App, Failure, Request};
 use crate::domain::level::{self, FIRST, LEVEL, RELEASE};
-use crate::domain::{AccountId, Action, Origin};
+use crate::domain::{AccountId, Action, Actor, Command, Origin};
 use crate::replica::Consistency;
 
 /// The program of a member, as far as this node knows.
@@ -199,6 +200,24 @@ impl App {
             }
             None => "all nodes run the new release by now; retry in a few seconds".to_owned(),
         }))
+    }
+
+    /// The address that goes with the command. Nodes of a release without access policies cannot decode one.
+    pub(super) async fn address_to_send(
+        &self,
+        command: &Command,
+        request: &Request,
+    ) -> Result<Option<IpAddr>, Failure> {
+        if request.address.is_none() || self.level()? >= level::ACCESS_POLICIES {
+            return Ok(request.address);
+        }
+        if !matches!(command.by, Actor::SignedIn { .. }) {
+            return Ok(None);
+        }
+
+        // Such a write follows no read, so this node may be behind. A policy would then deny it for its unknown address.
+        let current = level::of(&self.view(Consistency::Linearizable, request.deadline).await?)?;
+        Ok(request.address.filter(|_| current >= level::ACCESS_POLICIES))
     }
 
     /// The response to a node that asks for this node's program.

@@ -36,13 +36,14 @@ use hyper::http::Uri;
 use crate::rate::Rate;
 use crate::secret::Secret;
 
+pub use crate::domain::IpRange;
 pub use address::host_of;
 use backup_target::AwsVariables;
 pub(crate) use backup_target::S3Credentials;
 pub use backup_target::{BackupLocation, BackupSettings, BackupTarget, S3Location};
 pub use listed_host::ListedHost;
 pub use memory::MIN_OUTBOUND_BYTES;
-pub use network::{Destination, Network};
+pub use network::Destination;
 pub use older::unused_variables;
 pub use outbound_proxy::OutboundProxy;
 pub use read_lease::ReadLease;
@@ -82,7 +83,7 @@ pub struct Config {
     /// Web origins whose pages may read replies; `*` allows all.
     pub allowed_origins: Vec<String>,
     /// The proxies whose `X-Forwarded-For` is trusted.
-    pub trusted_proxies: Vec<Network>,
+    pub trusted_proxies: Vec<IpRange>,
     /// Allowed destinations for requests on behalf of applications, besides public addresses.
     pub outbound_allow: Vec<Destination>,
     /// The HTTP proxy for those requests; without one, the node connects directly.

@@ -3,50 +3,7 @@
 use std::net::IpAddr;
 use std::str::FromStr;
 
-/// An address, or a network in CIDR notation (RFC 4632 and RFC 4291 section 2.3).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Network {
-    first: IpAddr,
-    prefix: u32,
-}
-
-/// The text is not a network.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("is not an IP address like 10.1.2.3 or a network like 10.0.0.0/8")]
-pub struct BadNetwork;
-
-impl Network {
-    /// Whether the network contains the address. An IPv4-mapped IPv6 address counts as the IPv4 address.
-    pub fn contains(&self, address: IpAddr) -> bool {
-        masked(address.to_canonical(), self.prefix) == Some(self.first)
-    }
-}
-
-impl FromStr for Network {
-    type Err = BadNetwork;
-
-    fn from_str(text: &str) -> Result<Self, BadNetwork> {
-        let (address, prefix) = match text.trim().split_once('/') {
-            Some((address, prefix)) => (address, Some(prefix)),
-            None => (text.trim(), None),
-        };
-        let address: IpAddr = address.parse().map_err(|_| BadNetwork)?;
-        let prefix = match prefix {
-            // Without this check, `/+8` and `/08` would be parsed as numbers too.
-            Some(text)
-                if text.bytes().all(|b| b.is_ascii_digit()) && (text == "0" || !text.starts_with('0')) =>
-            {
-                text.parse().map_err(|_| BadNetwork)?
-            }
-            Some(_) => return Err(BadNetwork),
-            None if address.is_ipv4() => 32,
-            None => 128,
-        };
-        // Bits beyond the prefix are a mistake, and the intended network is unknown.
-        masked(address, prefix).filter(|first| *first == address).ok_or(BadNetwork)?;
-        Ok(Self { first: address, prefix })
-    }
-}
+use super::IpRange;
 
 /// An allowed destination for requests of a node, besides public addresses: `HOSTS` or `ACCOUNT=HOSTS`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,7 +18,7 @@ enum Hosts {
     /// The host with this name.
     Named(String),
     /// Every address in this network.
-    Network(Network),
+    Network(IpRange),
 }
 
 const DEFAULT_ACCOUNT: &str = "000000000001";
@@ -118,20 +75,6 @@ impl FromStr for Destination {
     }
 }
 
-/// The first address of the network that contains this one; `None` if the address has fewer bits than the prefix.
-fn masked(address: IpAddr, prefix: u32) -> Option<IpAddr> {
-    match address {
-        IpAddr::V4(v4) => {
-            let hidden = 32u32.checked_sub(prefix)?;
-            Some(IpAddr::V4((v4.to_bits() & u32::MAX.checked_shl(hidden).unwrap_or(0)).into()))
-        }
-        IpAddr::V6(v6) => {
-            let hidden = 128u32.checked_sub(prefix)?;
-            Some(IpAddr::V6((v6.to_bits() & u128::MAX.checked_shl(hidden).unwrap_or(0)).into()))
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -158,32 +101,6 @@ mod tests {
         assert!(allows("default=10.0.0.0/8", other) && allows("10.0.0.5", own) && allows("10.0.0.5", None));
         for bad in ["=10.0.0.5", "acme=10.0.0.5", "default=", "default=default=10.0.0.5"] {
             assert!(bad.parse::<Destination>().is_err(), "{bad}");
-        }
-    }
-
-    #[test]
-    fn a_network_contains_what_begins_alike() {
-        for (network, inside, outside) in [
-            ("10.0.0.0/8", "10.255.1.2", "11.0.0.0"),
-            ("10.1.2.3", "10.1.2.3", "10.1.2.4"),
-            ("10.1.2.3", "::ffff:10.1.2.3", "::10.1.2.3"),
-            ("192.168.4.0/22", "192.168.7.255", "192.168.8.0"),
-            ("0.0.0.0/0", "255.1.1.1", "::1"),
-            ("2001:db8::/32", "2001:db8:ffff::1", "2001:db9::"),
-            ("::/0", "fe80::1", "1.2.3.4"),
-            ("::1", "::1", "::2"),
-        ] {
-            let network: Network = network.parse().unwrap();
-            assert!(network.contains(inside.parse().unwrap()), "{network:?} {inside}");
-            assert!(!network.contains(outside.parse().unwrap()), "{network:?} {outside}");
-        }
-    }
-
-    #[test]
-    fn what_is_no_network_is_refused() {
-        let bad = ["", "*", "10.0.0.1/8", "10.0.0.0/33", "::/129", "10.0.0.0/", "10.0.0.0/+8", "10.0.0.0/08"];
-        for text in bad.into_iter().chain(["10.0.0", "host", "10.0.0.0/8/8", "10.0.0.0/a", "10.0.0.1:80"]) {
-            assert_eq!(text.parse::<Network>(), Err(BadNetwork), "{text}");
         }
     }
 }

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use hyper::http::uri::Authority;
 
-use super::{Network, host_of};
+use super::{IpRange, host_of};
 use crate::secret::Secret;
 
 /// An HTTP proxy that opens tunnels with `CONNECT`.
@@ -28,7 +28,7 @@ pub(super) enum Bypass {
     Host(String),
     /// All names with this ending, which begins with a dot.
     Suffix(String),
-    Network(Network),
+    Network(IpRange),
 }
 
 impl OutboundProxy {

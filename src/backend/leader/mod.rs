@@ -10,6 +10,7 @@ mod handler;
 pub mod limits;
 pub mod wire;
 
+use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -162,11 +163,12 @@ impl Leader {
     pub async fn submit(
         &self,
         command: &Command,
+        address: Option<IpAddr>,
         request: RequestId,
         fingerprint: u64,
         deadline: Instant,
     ) -> Result<Decided, LeaderError> {
-        let bytes = replica::encode_command(command)?;
+        let bytes = replica::encode_with_address(command, address)?;
         if bytes.len() > Proposal::MAX_COMMAND_BYTES {
             return Err(Rejection::invalid("body", "the command is too long").into());
         }

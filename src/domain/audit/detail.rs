@@ -5,6 +5,7 @@ mod tests;
 
 use super::changes;
 use super::facts::{Facts, Value};
+use crate::access_policy::{self, network};
 use crate::directory;
 use crate::federation::{self, provider};
 use crate::openid::{self, OpenIdCommand, client, federated, options};
@@ -110,7 +111,9 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         }
         Audited::Webhook(id) => {
             let header = webhook::header(rows, account, id)?;
-            webhook::find(rows, account, id)?.map(|row| Facts::of_webhook(&row.value, header.as_ref()))
+            let options = webhook::options(rows, account, id)?;
+            webhook::find(rows, account, id)?
+                .map(|row| Facts::of_webhook(&row.value, header.as_ref(), options))
         }
         Audited::Provisioning(id) => provisioning::find(rows, account, id)?.map(|row| {
             let is_vouched = provisioning::rejects_duplicates(rows, account, row.value.id);
@@ -118,6 +121,12 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         }),
         Audited::EmailTemplate(kind, language) => {
             mail::text::find(rows, account, kind, language.as_str())?.as_ref().map(Facts::of_email_template)
+        }
+        Audited::Network(name) => {
+            network::find(rows, account, name)?.map(|row| Facts::of_network(&row.value))
+        }
+        Audited::AccessPolicy(name) => {
+            access_policy::find(rows, account, name)?.map(|row| Facts::of_access_policy(&row.value))
         }
         Audited::SmsGateway => sms::find_gateway(rows, account)?.as_ref().map(Facts::of_sms_gateway),
         Audited::PasswordSource => {

@@ -33,6 +33,7 @@ fn observe_at(rows: &mut MemoryRows, at: u64, trail: Trail, count: usize) -> Res
         revision: 1,
         caller: &caller,
         origin: &origin,
+        address: None,
     };
     observe(&mut context, &vec![seen(trail); count])
 }
@@ -59,6 +60,7 @@ fn what_strangers_name_at_length_is_cut_once_all_nodes_do_so() {
             revision: 1,
             caller: &caller,
             origin: &origin,
+            address: None,
         };
         observe(&mut context, &[Observation { target: long.clone(), ..seen(Trail::Acts) }]).unwrap();
         let record = get(&rows, ACCOUNT, Trail::Acts, 1).unwrap().unwrap();

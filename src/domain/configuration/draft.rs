@@ -1,5 +1,7 @@
 //! Runs the real rules on rows whose changes stay in the memory of one node.
 
+use core::net::IpAddr;
+
 use super::MAX_ACTIONS;
 use crate::apply::dispatch;
 use crate::authority::{self, Caller};
@@ -32,14 +34,15 @@ impl Draft {
     /// It stops once there are more actions than a plan can have.
     pub fn of(
         base: &dyn Read,
-        (account, caller): (AccountId, &Caller),
+        (account, caller, address): (AccountId, &Caller, Option<IpAddr>),
         at: Timestamp,
         actions: Vec<Action>,
     ) -> Result<(Self, Option<Rejection>), Rejection> {
         let (mut draft, mut denial) = (Self::default(), None);
         let mut rows = Overlay { base, changes: &mut draft.changes, revision: REVISION };
         let (level, origin) = (level::of(base)?, &Origin::default());
-        let mut context = Context { rows: &mut rows, level, account, at, revision: REVISION, caller, origin };
+        let mut context =
+            Context { rows: &mut rows, level, account, at, revision: REVISION, caller, origin, address };
         for action in actions {
             let decision = authority::refused(context.rows, account, caller, &action);
             if dispatch(&mut context, &action)? != Reply::Changed(false) {
@@ -58,7 +61,7 @@ impl Draft {
     pub fn run_guards(
         &mut self,
         base: &dyn Read,
-        (account, caller): (AccountId, &Caller),
+        (account, caller, address): (AccountId, &Caller, Option<IpAddr>),
         at: Timestamp,
     ) -> Result<Vec<ClientId>, Rejection> {
         let mut changes = Changes::default();
@@ -66,7 +69,7 @@ impl Draft {
         let level = level::of(base)?;
         let origin = &Origin::default();
         let mut context =
-            Context { rows: &mut after, level, account, at, revision: REVISION, caller, origin };
+            Context { rows: &mut after, level, account, at, revision: REVISION, caller, origin, address };
 
         let by = Grantor::of_caller(&context);
         let guarded = guard::run(&mut context, &by, |context| {
@@ -112,11 +115,17 @@ impl Draft {
 }
 
 /// The reply that the command would get.
-pub fn rehearse(base: &dyn Read, at: Timestamp, command: &Command) -> Result<Reply, Rejection> {
-    crate::apply(
+pub fn rehearse(
+    base: &dyn Read,
+    at: Timestamp,
+    command: &Command,
+    address: Option<IpAddr>,
+) -> Result<Reply, Rejection> {
+    crate::apply_from(
         &mut Overlay { base, changes: &mut Changes::default(), revision: REVISION },
         at,
         REVISION,
         command,
+        address,
     )
 }

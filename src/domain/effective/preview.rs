@@ -12,6 +12,7 @@ mod provisioned;
 mod reach;
 mod written;
 
+use core::net::IpAddr;
 use std::collections::BTreeMap;
 
 use super::Grantor;
@@ -115,7 +116,7 @@ const REVISION: u64 = u64::MAX;
 /// The rule that rejects an action.
 pub fn of_actions(
     base: &dyn Read,
-    (account, caller): (AccountId, &Caller),
+    (account, caller, address): (AccountId, &Caller, Option<IpAddr>),
     now: Timestamp,
     actions: &[Action],
     has_time: &dyn Fn() -> bool,
@@ -125,7 +126,7 @@ pub fn of_actions(
     let level = level::of(base)?;
     let origin = &Origin::default();
     let mut context =
-        Context { rows: &mut rows, level, account, at: now, revision: REVISION, caller, origin };
+        Context { rows: &mut rows, level, account, at: now, revision: REVISION, caller, origin, address };
 
     // The guards can reject the change, or remove further memberships.
     let by = Grantor::of_caller(&context);

@@ -158,6 +158,7 @@ mod tests {
             revision: 1,
             caller,
             origin,
+            address: None,
         };
         let name = Label::parse(name).unwrap();
         if group::existing(context, id(number)).is_ok() {

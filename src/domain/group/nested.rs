@@ -296,6 +296,7 @@ mod tests {
             revision: 1,
             caller,
             origin,
+            address: None,
         };
         let (outermost, second, innermost) = (id(0), id(1), id(MAX_NESTINGS));
         for id in [outermost, second, innermost] {

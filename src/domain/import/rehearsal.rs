@@ -30,7 +30,8 @@ impl Rehearsal {
         let mut earlier = Overlay { base, changes: &mut self.0, revision };
         let mut rows = Overlay { base: &earlier, changes: &mut changes, revision };
         let (caller, origin) = (&Caller::System, &Origin::default());
-        let mut context = Context { rows: &mut rows, level, account, at, revision, caller, origin };
+        let mut context =
+            Context { rows: &mut rows, level, account, at, revision, caller, origin, address: None };
         let outcome = step::run(&mut context, &import, records)?;
         // An update may free a login for a later user.
         if keeps_changes || (import.plan.mode.updates && outcome.tally.updated > 0) {

@@ -543,6 +543,7 @@ mod tests {
                 revision: 1,
                 caller: &caller,
                 origin: &origin,
+                address: None,
             };
             let are_invited = by.is_some();
             assert!(must_be_few(&context, 1, are_invited).is_err());

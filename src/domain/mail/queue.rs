@@ -318,6 +318,7 @@ mod tests {
                 revision,
                 caller: &caller,
                 origin: &origin,
+                address: None,
             };
             let to = Recipient { user: None, email: &email, language: None };
             let content = if at.0 == 3 { Content::Test } else { Content::Notice(Notice::CodesLocked) };

@@ -456,6 +456,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: &ClientId) -> Result<Reply, 
     resource::release(context, id, &client.resources)?;
     options::save(context, id, &Options::default())?;
     provisioning::forget_client(context, id, "the client was deleted")?;
+    crate::access_policy::references::forget_client(context, &client)?;
     configuration::forget(context, &Object::Client(id.clone()))?;
     tables::OPENID_CLIENT.delete(context.rows, context.account, id.as_str().as_bytes());
     // Without the row that disabled it, a self-registered client is enabled again.

@@ -319,6 +319,10 @@ impl Rule for OpenIdCommand {
     }
 
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
+        if let Self::DeleteClient { client } = self {
+            crate::access_policy::references::may_delete_client(me, client)?;
+        }
+
         match self {
             Self::SetBase { .. }
             | Self::AddKeys { .. }
@@ -380,6 +384,7 @@ impl Rule for OpenIdCommand {
             Self::UpdateClient { client, settings } => step_up::is_needed(context, client, settings)?,
             Self::DeleteClient { client } => {
                 provisioning::is_provisioned(context.rows, context.account, client)
+                    || crate::access_policy::index::lists_client(context.rows, context.account, client)?
             }
             Self::SetBase { .. }
             | Self::AddKeys { .. }

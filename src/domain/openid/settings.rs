@@ -172,8 +172,16 @@ mod tests {
     fn set_logo(rows: &mut MemoryRows, logo: Logo) {
         let origin = &Origin::default();
         let caller = &Caller::System;
-        let mut context =
-            Context { rows, level: level::LEVEL, account: ACCOUNT, at: AT, revision: 1, caller, origin };
+        let mut context = Context {
+            rows,
+            level: level::LEVEL,
+            account: ACCOUNT,
+            at: AT,
+            revision: 1,
+            caller,
+            origin,
+            address: None,
+        };
         change(&mut context, &branded(logo)).unwrap();
     }
 

@@ -6,6 +6,8 @@
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::access_policy::PolicyRow;
+use crate::access_policy::references::DeletedClient;
 use crate::account::{Account, AccountState};
 use crate::audit::{AuditHead, AuditRecord, Chain, Released, Trail};
 use crate::binding::Validity;
@@ -239,6 +241,8 @@ has_times! {
     Granted { at } but { by };
     Validity { created_at, expires_at } but {};
     Registered { created_at, updated_at } but { parents };
+    PolicyRow { deleted_clients } but { policy };
+    DeletedClient { created_at } but { id };
     Group { created_at, updated_at } but { id, name, description };
     Key { created_at, signs_from } but { id, algorithm, public, private };
     SamlKey { created_at } but { id, owner, certificate, private, is_active, expires_at, warned_days };
@@ -253,6 +257,7 @@ has_times! {
     FederatedCredential { created_at } but { id, trust };
     SigningKey { created_at, state } but { id, algorithm, public, private };
     Webhook { old_secrets, created_at, updated_at } but { id, url, types, secret, by };
+    AuditRecord { at } but { sequence, revision, by, origin, action, target, success, detail, count, previous, hash };
     OldSecret { until } but { secret };
     WebhookState { last_success, last_error, failing_since, renewed_at } but {
         status, position, replays, is_told, ordered
@@ -453,6 +458,7 @@ mod tests {
             revision: 1,
             caller: &caller,
             origin: &origin,
+            address: None,
         };
         audit::observe(&mut context, &[seen]).unwrap();
     }

@@ -88,6 +88,7 @@ pub fn preview(
         revision: u64::MAX,
         caller: &caller,
         origin: &origin,
+        address: None,
     };
     merge_at_once(&mut context, &backup, options, None)?;
 

@@ -67,8 +67,16 @@ pub fn rewind(
     loop {
         let mut blocked = Vec::new();
         for &account in &waiting {
-            let mut context =
-                Context { rows, level, account, at, revision, caller: &caller, origin: &origin };
+            let mut context = Context {
+                rows,
+                level,
+                account,
+                at,
+                revision,
+                caller: &caller,
+                origin: &origin,
+                address: None,
+            };
             let outcome = match rewind_account(&mut context, to) {
                 Ok(outcome) => outcome,
                 Err(Rejection::Damaged) => return Err(Rejection::Damaged),

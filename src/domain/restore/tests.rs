@@ -121,6 +121,7 @@ fn a_restore_that_does_not_come_whole_is_forgotten_after_an_hour() {
             revision: 1,
             caller: &caller,
             origin: &origin,
+            address: None,
         };
         let reply = begin(&mut context, id);
         let begun = tables::RESTORE.scan(&rows, &[]).unwrap();
@@ -160,6 +161,7 @@ fn an_account_is_restored_with_a_million_rows_at_most() {
             revision: 1,
             caller: &caller,
             origin: &origin,
+            address: None,
         };
         let added = add_part(&mut context, &NewPart { id, number: 7, rows: vec![row.clone(); more] });
         assert_eq!(added.is_ok(), is_good, "{added:?}");

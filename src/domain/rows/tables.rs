@@ -4,7 +4,10 @@ mod checks;
 
 use super::void::Void;
 use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, RestoreRule, Table, from_bytes};
+use crate::access_policy::{Network, PolicyRow};
 use crate::account::Account;
+use crate::alert::AlertSettings;
+use crate::alert::state::AlertRow;
 use crate::audit::{AuditHead, AuditRecord, Released};
 use crate::binding::Validity;
 use crate::cluster::{ClusterSecrets, SetupOffer};
@@ -38,10 +41,13 @@ use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
 use crate::lease::Roster;
 use crate::lease::exemptions::{self, Exemption};
+use crate::level::ACCESS_POLICIES;
+use crate::level::ALERTS;
 use crate::level::KEYCLOAK_MAPPERS;
 use crate::level::PARALLEL_REFRESHES;
 use crate::level::PROVISIONING;
 use crate::level::REALM_ISSUERS;
+use crate::level::SIEM_EVENTS;
 use crate::level::{
     ADDRESSES, ATTRIBUTES, AUDIT_CHANGES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE,
     CREDENTIAL_REVIEWS, DELEGATION, DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY,
@@ -125,7 +131,7 @@ use crate::user::attributes::Attributes;
 use crate::user::deleted_logins::{DeletedLogin, Keeping};
 use crate::user::deletion::Deletion;
 use crate::user::{Password, User};
-use crate::webhook::{DeadLetter, Header, Webhook, WebhookState};
+use crate::webhook::{DeadLetter, Header, OptionsRow, Webhook, WebhookState};
 use crate::{
     AccountId, ApiKeyId, Email, FactorId, GroupId, Label, Principal, SecretHash, ServiceId, SessionId,
     StatusListId, SubjectId, Timestamp, UserId,
@@ -181,6 +187,12 @@ tables! {
     SIGN_IN: SignInPolicy = 0x04, since FACTORS, restore FromBackup, times shift;
     SELF_SERVICE: SelfService = 0x05, since ADDRESSES, restore FromBackup, times none;
     PASSKEYS_ENABLE_MFA: bool = 0x06, since GUARDS, restore FromBackup, times none;
+    /// By name.
+    NETWORK: Network = 0x07, since ACCESS_POLICIES, restore KeepCurrent, times none;
+    /// By name.
+    ACCESS_POLICY: PolicyRow = 0x08, since ACCESS_POLICIES, restore KeepCurrent, times shift;
+    /// Derived from these two: see [`crate::access_policy::index`].
+    ACCESS_POLICY_INDEX: Vec<u8> = 0x09, since ACCESS_POLICIES, restore KeepCurrent, times none;
     /// By user id.
     USER: User = 0x10, since FIRST, restore FromBackup, times shift, check is_user;
     /// By folded name.
@@ -473,6 +485,9 @@ tables! {
     WAS_DISABLED: () = 0xa6, since SIGN_IN_DETAILS, restore KeepCurrent, times none;
     /// By user id.
     FAILED_SIGN_INS: FailedSignIns = 0xa7, since SIGN_IN_DETAILS, restore OnlyCurrent, times dropped, exempt always;
+    ALERT_SETTINGS: AlertSettings = 0xfc, since ALERTS, restore FromBackup, times none;
+    /// By the keys in `alert/state.rs`.
+    ALERT_STATE: AlertRow = 0xfd, since ALERTS, restore OnlyCurrent, times dropped, exempt always;
     /// By the path of the range. A restore merges it after the tables that it hides.
     VOID: Void = 0xfa, since PURGES, restore FromBackup, times none, check is_void;
     /// By the path of a row in a hidden range: the generation in which the row is visible.
@@ -488,6 +503,10 @@ tables! {
     USER_WAY_BACK: WayBack = 0xaa, since HOSTED_FLOWS, restore FromBackup, times none;
     /// By webhook id.
     WEBHOOK_HEADER: Header = 0xb8, since WEBHOOK_HEADERS, restore KeepCurrent, times none;
+    /// By webhook, unless it has the default options.
+    WEBHOOK_OPTIONS: OptionsRow = 0xf3, since SIEM_EVENTS, restore KeepCurrent, times none, exempt always;
+    /// The log of denials, by sequence number.
+    DENIAL: AuditRecord = 0xf2, since SIEM_EVENTS, restore KeepCurrent, times shift, exempt always;
     /// By user id, then client id: only beside an `APPLICATION_USE`.
     REMOTE_ACCOUNTS: RemoteAccounts = 0xbd, since LASTING_USES, restore KeepCurrent, times shift, exempt always;
     /// By user id: when the last access token expires whose session a restore has deleted.

@@ -3,6 +3,7 @@
 //! Whatever can be seen in the rows that a command writes is not declared here, because a declaration can be wrong: see
 //! `guard`.
 
+use crate::access_policy::{NetworkName, PolicyName};
 use crate::binding::BindingKey;
 use crate::directory::UserState;
 use crate::federation::ProviderId;
@@ -67,6 +68,7 @@ pub enum Audited<'a> {
     OpenIdSettings,
     StatusLists,
     StrictDelegation,
+    AccessPolicy(&'a PolicyName),
     Account,
     Attributes(UserId),
     Base,
@@ -81,6 +83,7 @@ pub enum Audited<'a> {
     MemberEndDate(GroupId, &'a Principal),
     /// Only the name of an object that the command creates or deletes.
     Name(NamedObject<'a>),
+    Network(&'a NetworkName),
     /// The attributes in the invitations that the command creates.
     NewInvitations,
     Operator(UserId),

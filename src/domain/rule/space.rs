@@ -5,6 +5,7 @@
 //! command, so an answer can change without a new level.
 
 use crate::Action;
+use crate::access_policy::AccessPolicyCommand;
 use crate::audit::TrailCommand;
 use crate::binding::BindingCommand;
 use crate::configuration::ConfigurationCommand;
@@ -80,6 +81,7 @@ impl Action {
             | Self::AddMember { .. }
             | Self::AddSubjectKey { .. }
             | Self::RefuseSignIn(_)
+            | Self::Alert(_)
             | Self::Unlock { .. }
             | Self::SetClient { .. }
             | Self::Observe(_)
@@ -135,6 +137,7 @@ impl Action {
             Self::EndDate(command) => command.frees_space(),
             Self::Resource(command) => command.frees_space(),
             Self::Lease(command) => command.frees_space(),
+            Self::AccessPolicy(command) => command.frees_space(),
         }
     }
 }
@@ -317,6 +320,16 @@ impl Change {
             Self::MissingUser(_) | Self::RemoveMembers { .. } => true,
             Self::Group { .. } | Self::RetireGroup(_) | Self::AddMembers { .. } => false,
             Self::User { entry, .. } => entry.is_disabled,
+        }
+    }
+}
+
+impl AccessPolicyCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            // Administrators who are locked out can delete nothing.
+            Self::DeleteNetwork(_) | Self::DeletePolicy(_) | Self::Suspend => true,
+            Self::SetNetwork(_) | Self::SetPolicy(_) => false,
         }
     }
 }
@@ -572,6 +585,8 @@ impl WebhookCommand {
             | Self::Replay { .. }
             | Self::Test { .. }
             | Self::Settle(_)
+            | Self::SetOptions { .. }
+            | Self::SettleDenials(_)
             | Self::SetHeader { .. } => false,
         }
     }

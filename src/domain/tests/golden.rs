@@ -7,6 +7,8 @@
 //! lines, but no changed ones.
 
 mod access;
+mod access_policies;
+mod alerts;
 mod commands;
 mod configuration;
 mod console;
@@ -179,6 +181,8 @@ pub(super) fn all_actions() -> Vec<Action> {
         offboarding::commands().into_iter().map(Action::Offboarding).collect(),
         resources::commands().into_iter().map(Action::Resource).collect(),
         samples::lease_commands().into_iter().map(Action::Lease).collect(),
+        access_policies::commands().into_iter().map(Action::AccessPolicy).collect(),
+        vec![Action::Alert(alerts::DISMISS)],
     ];
     actions.concat()
 }

@@ -348,8 +348,10 @@ fn a_preview_counts_the_linked_users_whom_a_rule_would_deactivate() {
     let actions = [Action::OpenId(OpenIdCommand::UpdateClient { client: crm(), settings })];
 
     let found =
-        preview::of_actions(&stage.rows, (stage.account, &Caller::System), stage.at, &actions, &|| true)
-            .unwrap();
+        preview::of_actions(&stage.rows, (stage.account, &Caller::System, None), stage.at, &actions, &|| {
+            true
+        })
+        .unwrap();
     let accounts = Privilege::ProvisionedAccount { name: Label::parse("CRM").unwrap(), id: crm() };
     assert_eq!(found.differences[&accounts].lost.first, [Principal::User(stage.employee)]);
 }

@@ -45,6 +45,7 @@ fn open_session(rows: &mut MemoryRows, number: u128) {
         revision: 1,
         caller: &caller,
         origin: &origin,
+        address: None,
     };
     let opening = Opening {
         id: SessionId::new(Uuid::from_u128(number)),

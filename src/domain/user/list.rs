@@ -199,6 +199,7 @@ mod tests {
                 revision: 1,
                 caller: &caller,
                 origin: &origin,
+                address: None,
             };
             claim(&mut context, &user, None).unwrap();
         }

@@ -62,6 +62,7 @@ fn an_empty_name_takes_the_name_away_and_none_leaves_it() {
         revision: 1,
         caller: &caller,
         origin: &origin,
+        address: None,
     };
     let changes = UserChanges { first_name: label(""), ..UserChanges::default() };
     assert_eq!(update(&mut context, id, &changes), Ok(Reply::Changed(true)));

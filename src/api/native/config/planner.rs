@@ -1,6 +1,7 @@
 //! Turns a configuration into one command, and says what that command changes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use conclave_cluster::state::View;
 use serde_json::{Value, json};
@@ -29,6 +30,7 @@ use crate::replica::{MAX_COMMAND_BYTES, encode_command};
 pub(super) struct Planned {
     pub(super) view: PlanView,
     pub(super) command: Command,
+    address: Option<IpAddr>,
     /// The warnings about permissions that the caller lacks.
     pub(super) denials: Vec<String>,
 }
@@ -44,6 +46,7 @@ struct Planner<'p> {
     /// The account as it is.
     live: Scope<'p>,
     caller: authority::Caller,
+    address: Option<IpAddr>,
     deadline: Instant,
     draft: Draft,
     /// Like `restrictions`, by the path of their object.
@@ -75,6 +78,7 @@ pub(super) fn plan(
     let mut planner = Planner {
         live,
         caller: authority::caller(current, account, &caller.actor(), app.now(current))?,
+        address: request.address,
         deadline: request.deadline,
         draft: Draft::default(),
         revocations: Vec::new(),
@@ -94,7 +98,8 @@ pub(super) fn plan(
     let comparison = planner.compare(&parts)?;
     let Planner { mut draft, mut warnings, denials, caller: by, .. } = planner;
     warnings.extend(comparison.warnings());
-    let revoked = run_optional(|| draft.run_guards(rows, (account, &by), now)).transpose()?;
+    let revoked =
+        run_optional(|| draft.run_guards(rows, (account, &by, request.address), now)).transpose()?;
     warnings.extend(revoked.iter().flatten().map(access_warnings::describe_revocation));
     warnings.extend(warn_of_access(live, caller, current, &draft, request.deadline)?);
     let Comparison { changes, listed, .. } = comparison;
@@ -110,7 +115,7 @@ pub(super) fn plan(
         return Err(too_large(&format!("{} KiB of changes", MAX_COMMAND_BYTES / 1024)));
     }
     let view = PlanView { changes, warnings, digest: format!("{digest:032x}") };
-    Ok(Planned { view, command, denials })
+    Ok(Planned { view, command, address: request.address, denials })
 }
 
 /// Who gains and loses what. It leaves half of the remaining time for applying the plan.
@@ -135,7 +140,8 @@ impl Planned {
     /// Runs the whole command on a copy of the rows, and warns if it is rejected.
     pub(super) fn rehearsed(mut self, app: &App, rows: &View) -> Self {
         let possible = passkeys::must_be_possible(rows, &self.command);
-        let outcome = possible.and_then(|()| configuration::rehearse(rows, app.now(rows), &self.command));
+        let outcome =
+            possible.and_then(|()| configuration::rehearse(rows, app.now(rows), &self.command, self.address));
         // In a lockout, the denials only follow from it.
         if !matches!(outcome, Err(Rejection::WouldLockOut(_))) {
             self.view.warnings.append(&mut self.denials);
@@ -212,7 +218,10 @@ impl Planner<'_> {
                     let mut steps =
                         if item.is_as_exported() { Steps::default() } else { pass(part.kind, scope, item)? };
                     let actions = std::mem::take(&mut steps.actions);
-                    Ok((Draft::of(&rows, (scope.account, &self.caller), scope.now, actions)?, steps))
+                    Ok((
+                        Draft::of(&rows, (scope.account, &self.caller, self.address), scope.now, actions)?,
+                        steps,
+                    ))
                 };
                 suspect.examine(&attempt, &mut self.mistakes)?
             };
@@ -278,7 +287,7 @@ impl Planner<'_> {
 
     fn run(&mut self, path: &str, actions: Vec<Action>) -> Result<(), Problem> {
         let Scope { rows, account, now, .. } = self.live;
-        let drafted = Draft::of(&self.draft.rows(rows), (account, &self.caller), now, actions)?;
+        let drafted = Draft::of(&self.draft.rows(rows), (account, &self.caller, self.address), now, actions)?;
         self.keep(path, drafted)
     }
 

@@ -1,6 +1,7 @@
 //! The facts of objects with few fields.
 
 use super::{Facts, Value};
+use crate::access_policy::{AccessPolicy, Applications, Network, Requirement};
 use crate::binding::Validity;
 use crate::delegation::Manages;
 use crate::directory::Directory;
@@ -55,6 +56,34 @@ impl Facts {
     pub(in crate::audit) fn of_group(group: &Group) -> Self {
         let Group { id: _, created_at: _, updated_at: _, name, description } = group;
         Self::default().with("name", name).with_optional("description", description.as_ref())
+    }
+
+    pub(in crate::audit) fn of_network(network: &Network) -> Self {
+        let Network { name: _, ranges } = network;
+        Self::default().with_list("ranges", ranges)
+    }
+
+    pub(in crate::audit) fn of_access_policy(policy: &AccessPolicy) -> Self {
+        let AccessPolicy {
+            name: _,
+            applications,
+            administration,
+            except_groups,
+            outside,
+            require,
+            max_age,
+            state,
+        } = policy;
+        let all = (*applications == Applications::All).then(|| "all".to_owned());
+
+        Self::default()
+            .with_list("applications", applications.listed().map(|id| format!("client/{id}")).chain(all))
+            .with_flag("administration", *administration)
+            .with_list("except_groups", except_groups.iter().map(|id| format!("group/{id}")))
+            .with_list("outside", outside.iter().flatten())
+            .with_optional("require", require.map(Requirement::name))
+            .with_optional("max_age_s", max_age.map(Lifetime::seconds))
+            .with("state", state.name())
     }
 
     pub(in crate::audit) fn of_binding(validity: Validity) -> Self {

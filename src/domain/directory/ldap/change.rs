@@ -177,7 +177,16 @@ impl Rehearsal {
         let rows = &mut Overlay { base, changes: &mut self.0, revision: REVISION };
         let (caller, origin) = (&Caller::System, &Origin::default());
         change.apply(
-            &mut Context { rows, level, account, at: read_at, revision: REVISION, caller, origin },
+            &mut Context {
+                rows,
+                level,
+                account,
+                at: read_at,
+                revision: REVISION,
+                caller,
+                origin,
+                address: None,
+            },
             &source,
         )
     }

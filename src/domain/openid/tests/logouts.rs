@@ -168,6 +168,7 @@ fn many_targets_are_queued_in_bounded_steps_and_later_sign_ins_stay() {
         revision: 1,
         caller: &caller,
         origin: &origin,
+        address: None,
     };
     for browser in 100..2_599 {
         logout::track(&mut context, &target(browser), Lifetime(0), false, None).unwrap();

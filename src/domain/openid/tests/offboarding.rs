@@ -531,6 +531,7 @@ fn only_the_newest_self_registered_clients_are_remembered() {
             revision: 1,
             caller: &caller,
             origin: &origin,
+            address: None,
         };
         let client = ClientId::of_document(&number.to_string()).unwrap();
         uses::note_sign_in(&mut context, &Principal::User(user(2)), &client, uses::Way::OwnSession).unwrap();

@@ -56,7 +56,7 @@ fn name_of(action: &Action) -> String {
         Some(
             "Directory" | "LdapSource" | "Federation" | "Node" | "Lease" | "Group" | "OpenId" | "Trail"
             | "Factor" | "Mail" | "Link" | "Restore" | "Setup" | "Provisioning" | "EndDate" | "Offboarding"
-            | "Resource",
+            | "Resource" | "AccessPolicy",
         ) => 2,
         _ => 1,
     };

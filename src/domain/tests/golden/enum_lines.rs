@@ -92,6 +92,8 @@ pub(super) fn lines() -> String {
     variants_of("IssuerKeys", &workloads::keys(), &mut text);
     variants_of("ResourceCommand", &resources::commands(), &mut text);
     variants_of("LeaseCommand", &sample::lease_commands(), &mut text);
+    super::access_policies::lines(&mut text);
+    super::alerts::enum_lines(&mut text);
     text
 }
 

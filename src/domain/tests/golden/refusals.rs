@@ -51,6 +51,8 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::ResourceCycle,
         Rejection::ResourceHasChildren,
         Rejection::TooManyAncestors,
+        Rejection::DeniedByPolicy(super::access_policies::policy().name),
+        Rejection::NetworkInUse(super::access_policies::policy().name),
     ]
 }
 
@@ -82,6 +84,9 @@ pub(super) fn nouns() -> Vec<Noun> {
         Noun::ProvisionedUser,
         Noun::Resource,
         Noun::TenantToken,
+        Noun::Network,
+        Noun::AccessPolicy,
+        Noun::Alert,
     ]
 }
 

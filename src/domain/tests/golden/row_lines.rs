@@ -260,12 +260,17 @@ pub(super) fn lines(text: &mut String) {
         OPEN_OFFBOARDING(b"id") = ();
         USER_LOGOUT_DUE(b"path") = ();
         FAILED_SIGN_INS(b"id") = mails::failed_sign_ins();
+        ALERT_SETTINGS(&[]) = super::alerts::SETTINGS;
+        ALERT_STATE(b"key") = super::alerts::row();
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
         FEDERATED_CREDENTIAL(b"path") = workloads::stored();
         REGISTERED(b"record/42") = resources::registered();
         REGISTERED_ATTRIBUTES(b"record/42") = access::attributes();
         RESOURCE_CHILD(b"folder/7\0record/42") = ();
         RESOURCE_NESTING(b"folder\0record") = 300;
+        NETWORK(b"name") = super::access_policies::network();
+        ACCESS_POLICY(b"name") = super::access_policies::row();
+        ACCESS_POLICY_INDEX(b"h") = super::access_policies::index_rows().remove(0);
     }
     cluster_rows(rows, text);
     let chain = Chain { account, trail: Trail::Acts };

@@ -259,6 +259,8 @@ fn later_actions() -> Vec<Action> {
         Action::Offboarding(super::offboarding::commands().remove(0)),
         Action::Resource(super::resources::commands().remove(0)),
         Action::Lease(lease_commands().remove(0)),
+        Action::AccessPolicy(super::access_policies::commands().remove(0)),
+        Action::Alert(super::alerts::DISMISS),
     ]
 }
 
@@ -467,6 +469,8 @@ pub(super) fn resources() -> Vec<Resource> {
         Resource::Provider(super::federation::reference().id),
         Resource::Provisioning(super::openid::client_id()),
         Resource::Registered(super::resources::record()),
+        Resource::Network(super::access_policies::network().name),
+        Resource::AccessPolicy(super::access_policies::policy().name),
     ]
 }
 

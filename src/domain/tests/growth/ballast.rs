@@ -187,6 +187,7 @@ pub(super) fn write<T>(stage: &Stage, changes: &mut Changes, write: impl FnOnce(
         revision: REVISION,
         caller: &Caller::System,
         origin: &Origin::default(),
+        address: None,
     })
 }
 

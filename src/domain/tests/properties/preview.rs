@@ -96,7 +96,7 @@ fn any_action() -> BoxedStrategy<Action> {
 }
 
 fn preview_of(world: &World, actions: &[Action]) -> Result<Preview, crate::Rejection> {
-    preview::of_actions(&world.rows, (account(0), &Caller::System), world.at, actions, &|| true)
+    preview::of_actions(&world.rows, (account(0), &Caller::System, None), world.at, actions, &|| true)
 }
 
 /// Everything that a user has, except permissions on resources, from the functions that decide.
@@ -252,8 +252,13 @@ fn a_preview_that_runs_out_of_time_is_never_complete() {
     for steps in 0..20_u32 {
         let left = Cell::new(steps);
         let has_time = || left.replace(left.get().saturating_sub(1)) > 0;
-        let preview =
-            preview::of_actions(&world.rows, (account(0), &Caller::System), world.at, &actions, &has_time);
+        let preview = preview::of_actions(
+            &world.rows,
+            (account(0), &Caller::System, None),
+            world.at,
+            &actions,
+            &has_time,
+        );
 
         let preview = preview.unwrap();
         assert!(preview == whole || (!preview.is_complete && preview.changes_access()));
@@ -269,6 +274,7 @@ fn a_preview_without_time_runs_no_further_action() {
     let twice = [delete.clone(), delete];
     assert!(preview_of(&world, &twice).is_err());
 
-    let cut = preview::of_actions(&world.rows, (account(0), &Caller::System), world.at, &twice, &|| false);
+    let cut =
+        preview::of_actions(&world.rows, (account(0), &Caller::System, None), world.at, &twice, &|| false);
     assert!(cut.is_ok_and(|cut| !cut.is_complete && cut.differences.is_empty()));
 }

@@ -193,7 +193,7 @@ impl Side {
         let Step::Run(_, action) = step else { return None };
         purge::lower_limits(self.limit);
 
-        let by = (account(0), &crate::authority::Caller::System);
+        let by = (account(0), &crate::authority::Caller::System, None);
         Some(preview::of_actions(
             &self.world.rows,
             by,

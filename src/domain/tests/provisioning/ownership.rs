@@ -40,6 +40,7 @@ impl Stage {
             revision,
             caller: &caller,
             origin: &origin,
+            address: None,
         };
         let grantor = Grantor::of_caller(&context);
         guard::run(&mut context, &grantor, write)

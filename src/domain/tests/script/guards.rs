@@ -32,7 +32,16 @@ impl Runner {
 
         let (account, at, revision) = (self.account, self.at, self.rows.revision);
         let origin = &Origin::default();
-        function(&mut Context { rows: &mut self.rows, level, account, at, revision, caller: &caller, origin })
+        function(&mut Context {
+            rows: &mut self.rows,
+            level,
+            account,
+            at,
+            revision,
+            caller: &caller,
+            origin,
+            address: None,
+        })
     }
 
     fn start_default() -> Self {

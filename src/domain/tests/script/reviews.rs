@@ -81,8 +81,13 @@ fn a_preview_counts_everybody_who_will_lose_credentials() {
     let mut runner = start(10);
     let actions = [promotion(&mut runner)];
 
-    let found =
-        preview::of_actions(&runner.rows, (runner.account, &Caller::System), runner.at, &actions, &|| true);
+    let found = preview::of_actions(
+        &runner.rows,
+        (runner.account, &Caller::System, None),
+        runner.at,
+        &actions,
+        &|| true,
+    );
     assert_eq!(found.unwrap().differences[&Privilege::Credentials].lost.users, 10);
 }
 

@@ -494,6 +494,8 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::ResourceCycle
         | Rejection::ResourceHasChildren
         | Rejection::TooManyAncestors
+        | Rejection::DeniedByPolicy(_)
+        | Rejection::NetworkInUse(_)
         | Rejection::SlugTaken
         | Rejection::UrlAlreadySet(_)
         | Rejection::ClusterInUse

@@ -124,7 +124,7 @@ fn changed_keys(
     item: Item<'_>,
     actions: Vec<Action>,
 ) -> Result<Fields, Problem> {
-    let (mut draft, _) = Draft::of(scope.rows, (scope.account, &Caller::System), scope.now, actions)?;
+    let (mut draft, _) = Draft::of(scope.rows, (scope.account, &Caller::System, None), scope.now, actions)?;
     let after = kind.read(Scope { rows: &draft.rows(scope.rows), ..scope })?;
     let (old, new) = item.stored.zip(after.first()).ok_or(Rejection::Damaged)?;
     Ok(patch(&old.fields, &new.fields))

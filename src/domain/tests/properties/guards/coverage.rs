@@ -13,7 +13,9 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 8] = [
+const REASONS: [(&str, &[&str]); 10] = [
+    ("These histories have no addresses. `access_policy::tests` tests it.", &["AccessPolicy"]),
+    ("It hides an alert, which no guard reads.", &["Alert"]),
     (
         "It chooses the `iss` or other claims of tokens, which no guard reads.",
         &["OpenId SetRealm", "OpenId NoteRealmSignIn", "OpenId NoteClaims"],

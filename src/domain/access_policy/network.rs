@@ -1,0 +1,127 @@
+//! Networks: named sets of IP address ranges, such as an office or a VPN.
+
+use core::net::IpAddr;
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::{AccessPolicy, NetworkName, index, limit_reached};
+use crate::rows::tables;
+use crate::{AccountId, Context, IpRange, Noun, Read, Rejection, Reply, Stored};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Network {
+    pub name: NetworkName,
+    pub ranges: BTreeSet<IpRange>,
+}
+
+/// The most networks of an account.
+pub const MAX_NETWORKS: usize = 100;
+/// The most ranges of all its networks together.
+pub const MAX_RANGES: usize = 2_000;
+
+impl Network {
+    pub fn parse(name: &str, ranges: &[impl AsRef<str>]) -> Result<Self, Rejection> {
+        let name = NetworkName::parse(name)?;
+        let ranges = ranges.iter().map(|text| parse_range(text.as_ref())).collect::<Result<_, _>>()?;
+
+        let network = Self { name, ranges };
+        network.check()?;
+        Ok(network)
+    }
+
+    pub fn contains(&self, address: IpAddr) -> bool {
+        self.ranges.iter().any(|range| range.contains(address))
+    }
+
+    pub fn has_ipv6(&self) -> bool {
+        self.ranges.iter().any(|range| range.first().is_ipv6())
+    }
+
+    fn check(&self) -> Result<(), Rejection> {
+        if self.ranges.is_empty() {
+            return Err(Rejection::invalid("ranges", "a network must have at least one range"));
+        }
+        check_range_count(self.ranges.len())?;
+
+        for range in &self.ranges {
+            if range.prefix() == 0 {
+                return Err(Rejection::invalid("ranges", &format!("`{range}` is the whole internet")));
+            }
+            // It would contain nobody, because such addresses count as IPv4.
+            if range.first() != range.first().to_canonical() {
+                return Err(Rejection::invalid("ranges", &format!("write `{range}` as an IPv4 range")));
+            }
+        }
+        Ok(())
+    }
+}
+
+pub fn find(
+    rows: &dyn Read,
+    account: AccountId,
+    name: &NetworkName,
+) -> Result<Option<Stored<Network>>, Rejection> {
+    tables::NETWORK.get(rows, account, name.as_str().as_bytes())
+}
+
+/// All networks, ordered by name.
+pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<Stored<Network>>, Rejection> {
+    let page = tables::NETWORK.scan(rows, account, &[], None, usize::MAX)?;
+    Ok(page.into_iter().map(|(_, row)| row).collect())
+}
+
+/// The policies that name the network.
+pub fn list_policies(
+    rows: &dyn Read,
+    account: AccountId,
+    name: &NetworkName,
+) -> Result<Vec<AccessPolicy>, Rejection> {
+    let policies = super::list(rows, account)?.into_iter().map(|row| row.value);
+    Ok(policies.filter(|policy| policy.names_network(name)).collect())
+}
+
+pub(super) fn set(context: &mut Context<'_>, network: &Network) -> Result<Reply, Rejection> {
+    network.check()?;
+    let before = find(context.rows, context.account, &network.name)?;
+    if before.as_ref().is_some_and(|row| row.value == *network) {
+        return Ok(Reply::Changed(false));
+    }
+
+    let mut others = list(context.rows, context.account)?;
+    others.retain(|row| row.value.name != network.name);
+    if others.len() >= MAX_NETWORKS {
+        return Err(limit_reached("networks", MAX_NETWORKS));
+    }
+    let other_ranges: usize = others.iter().map(|row| row.value.ranges.len()).sum();
+    check_range_count(other_ranges + network.ranges.len())?;
+
+    tables::NETWORK.put(context.rows, context.account, network.name.as_str().as_bytes(), network)?;
+    if before.is_none() {
+        return Ok(Reply::Done);
+    }
+    index::rebuild(context)?;
+    Ok(Reply::Changed(true))
+}
+
+pub(super) fn delete(context: &mut Context<'_>, name: &NetworkName) -> Result<Reply, Rejection> {
+    find(context.rows, context.account, name)?.ok_or(Rejection::NotFound(Noun::Network))?;
+    if let Some(policy) = list_policies(context.rows, context.account, name)?.into_iter().next() {
+        return Err(Rejection::NetworkInUse(policy.name));
+    }
+
+    tables::NETWORK.delete(context.rows, context.account, name.as_str().as_bytes());
+    Ok(Reply::Done)
+}
+
+fn parse_range(text: &str) -> Result<IpRange, Rejection> {
+    text.parse().map_err(|_| {
+        let shown: String = text.chars().filter(|c| !c.is_control()).take(50).collect();
+        let rule = format!("`{shown}` is not an IP address like 203.0.113.7, or a range without host bits like 203.0.113.0/24");
+        Rejection::invalid("ranges", &rule)
+    })
+}
+
+fn check_range_count(count: usize) -> Result<(), Rejection> {
+    if count > MAX_RANGES { Err(limit_reached("ranges in all networks", MAX_RANGES)) } else { Ok(()) }
+}

@@ -1,0 +1,86 @@
+//! Tests the policies of a restored account.
+
+use super::*;
+use crate::RestoreId;
+use crate::restore::{NewPart, RestoredRow, WholeRestore};
+use crate::rows::prefix_of;
+
+impl World {
+    fn back_up(&self) -> Vec<RestoredRow> {
+        let prefix = prefix_of(acme());
+        let own = self.rows.rows.iter().filter(|(key, _)| key.starts_with(&prefix));
+        own.map(|(key, row)| RestoredRow { key: key[prefix.len()..].to_vec(), value: row.value.clone() })
+            .collect()
+    }
+
+    fn restore(&mut self, rows: Vec<RestoredRow>) {
+        let id = RestoreId::new(Uuid::nil());
+        let whole = WholeRestore { id, parts: 1, rows: rows.len() as u64, backup: 1 };
+
+        self.run(Action::BeginRestore { id });
+        self.run(Action::RestoreRows(NewPart { id, number: 0, rows }));
+        self.run(Action::FinishRestore(whole));
+    }
+}
+
+#[test]
+fn only_another_cluster_gets_the_policies_of_the_backup() {
+    let mut world = World::new();
+    world.change(SetPolicy(office_only())).unwrap();
+    let backup = world.back_up();
+
+    world.change(DeletePolicy(office_only().name)).unwrap();
+    world.restore(backup.clone());
+    assert!(!has_any(&world.rows, acme()));
+
+    let mut other = World::without_account();
+    other.restore(backup);
+    assert!(other.admits("payroll", OFFICE) && !other.admits("payroll", HOME));
+}
+
+#[test]
+fn a_client_comes_back_with_its_policies_and_a_group_without_its_exemption() {
+    let mut world = World::new();
+    world.join(ANN, 1);
+    let backup = world.back_up();
+    world.change(SetPolicy(office_only())).unwrap();
+    world.run(delete_client("payroll"));
+    world.run(Action::Group(GroupCommand::Delete { group: team(1) }));
+
+    world.create_client("payroll");
+    world.restore(world.back_up());
+    assert!(world.admits("payroll", HOME), "the successor is another client");
+
+    world.restore(backup);
+    assert!(!world.admits("payroll", HOME));
+}
+
+#[test]
+fn a_removed_client_stays_listed_and_a_removed_group_does_not() {
+    let mut world = World::new();
+    let backup = world.back_up();
+    world.create_client("new");
+    world.create_group(3);
+    let applications = Applications::Listed([app("new")].into());
+    world
+        .change(SetPolicy(AccessPolicy { applications, except_groups: [team(3)].into(), ..office_only() }))
+        .unwrap();
+
+    world.restore(backup);
+    let restored = world.stored_policy();
+    assert!(restored.except_groups.is_empty() && !world.admits("new", HOME));
+    world.change(SetPolicy(AccessPolicy { outside: None, ..restored })).unwrap();
+}
+
+#[test]
+fn the_largest_index_fits_into_the_parts_of_a_restore() {
+    let ranges: Vec<_> = (0..network::MAX_RANGES).map(|number| format!("2001:db8:{number}::1")).collect();
+    // A restore can bring back as many clients as a policy lists.
+    let clients = (0..2 * MAX_LISTED).map(|number| app(&format!("app-{number}"))).collect();
+    let except_groups = (0..u8::MAX).take(MAX_LISTED).map(team).collect();
+    let policy = AccessPolicy { applications: Applications::Listed(clients), except_groups, ..office_only() };
+    let policies: Vec<_> = std::iter::repeat_n(policy, MAX_POLICIES).collect();
+
+    let rows = index::build(&policies, &[Network::parse("office", &ranges).unwrap()]).unwrap();
+    assert!(rows.iter().all(|row| row.len() < 127 * 1024));
+}
