@@ -64,6 +64,7 @@ const TOPICS: &[(&str, &str)] = &[
     ("/password-source", "docs/administer/lazy-migration.md"),
     ("/audit", "docs/administer/audit-log.md"),
     ("/statistics", "docs/administer/audit-log.md"),
+    ("/alerts", "docs/administer/alerts.md"),
     ("/events", "docs/administer/events.md"),
     ("/webhooks", "docs/administer/webhooks.md"),
     ("/new-webhook", "docs/administer/webhooks.md"),

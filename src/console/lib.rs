@@ -9,6 +9,7 @@
 //!
 //! [`Caller`]: crate::app::Caller
 
+mod alerts;
 mod applications;
 mod assets;
 mod attribute_rows;
@@ -115,6 +116,7 @@ pub fn routes() -> Vec<Route> {
         directories::routes(),
         imports::routes(),
         audit::routes(),
+        alerts::routes(),
         webhooks::routes(),
         mail::routes(),
         sms::routes(),

@@ -197,6 +197,6 @@ fn is_change(record: &AuditRecord) -> bool {
 }
 
 /// `1 user is`, `2 users are`
-fn counted(count: usize, one: &str, many: &str) -> String {
+pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
     if count == 1 { format!("1 {one}") } else { format!("{} {many}", grouped(count as u64)) }
 }

@@ -297,6 +297,8 @@ pub(super) fn signed_in(context: &mut Context<'_>, user: UserId) -> Result<(), R
 
 /// Records the time and source of a sign-in. The user gets a mail about each new source except the first.
 fn note(context: &mut Context<'_>, user: UserId, attempts: &mut Attempts) -> Result<(), Rejection> {
+    crate::alert::attempt::note_success(context, user)?;
+
     // An LDAP bind does not tell where its user is, so it never becomes a known source.
     if crate::ldap::bind::is_bind(context.origin) {
         attempts.last_success = Some(context.at);

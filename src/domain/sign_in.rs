@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::alert::{self, AlertSettings};
 use crate::authority::{Me, permission};
 use crate::effective::RoleScope;
 use crate::rows::{Table, tables};
@@ -112,6 +113,7 @@ pub enum SignInSetting {
     ReviewManualGrants(bool),
     /// An offboarding stays open for applications that the user was allowed but never opened.
     StrictOffboarding(bool),
+    Alerts(AlertSettings),
 }
 
 impl SignInSetting {
@@ -132,6 +134,7 @@ impl SignInSetting {
             Self::MfaForResourceRoles(_) => level::RESOURCE_GUARDS,
             Self::ReviewManualGrants(_) => level::CREDENTIAL_REVIEWS,
             Self::StrictOffboarding(_) => level::EVIDENCE,
+            Self::Alerts(_) => level::ALERTS,
             Self::SessionLifetime(_) | Self::KeepSignedInDays(_) => level::SIGN_IN_DETAILS,
         }
     }
@@ -319,6 +322,7 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
             SignInSetting::ReviewManualGrants(to) => {
                 is_switched |= switch(context, &tables::REVIEW_MANUAL_GRANTS, to)?;
             }
+            SignInSetting::Alerts(new) => is_switched |= alert::configure(context, new)?,
             SignInSetting::StrictOffboarding(to) => {
                 is_switched |= switch(context, &tables::STRICT_OFFBOARDING, to)?;
             }

@@ -459,6 +459,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rej
         credential::revoke(context, id, Cause::AccountClosed)?;
     }
     lockout::forget(context, id);
+    crate::alert::state::forget_user(context, id)?;
     crate::sign_in::failures::forget(context, id)?;
 
     user.status = UserStatus::Deleted;

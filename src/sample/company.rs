@@ -49,7 +49,7 @@ pub(super) enum Change {
     Disable(Employee),
     /// The employee opens an application whose access rule denies that.
     Deny(Employee, &'static str),
-    /// Someone tries passwords for these employees, until they are locked out.
+    /// Someone tries passwords for these employees, until they are locked out. Ten or more raise an alert.
     GuessPasswords(std::ops::Range<usize>),
 }
 
@@ -151,7 +151,7 @@ pub(super) const CHANGES: [(u64, Change); 15] = [
     (23 * DAY_MINUTES, Change::AssignRole(Employee(2), "billing-viewer")),
     (16 * DAY_MINUTES, Change::AddToGroup(KENJI, IT_ADMINS.0)),
     (12 * DAY_MINUTES, Change::AddToGroup(Employee(7), "Platform")),
-    (9 * DAY_MINUTES, Change::GuessPasswords(20..34)),
+    (5 * DAY_MINUTES, Change::GuessPasswords(20..34)),
     (3 * DAY_MINUTES, Change::RemoveFromGroup(CARLA, "Platform")),
     (2 * DAY_MINUTES, Change::AssignRole(Employee(7), "deployer")),
     (190, Change::AddToGroup(CARLA, "Managers")),

@@ -1,5 +1,6 @@
 //! A node answers as its API document says; its browser is there; a scrape shows its figures.
 
+mod alerts;
 mod app_passwords;
 mod applications;
 mod configuration;
@@ -160,6 +161,7 @@ async fn a_node_answers_as_the_document_says() {
     resources::ask_all(&mut asker).await;
     app_passwords::ask_all(&mut asker).await;
     offboarding::ask_all(&mut asker).await;
+    alerts::ask_all(&mut asker).await;
     providers::ask_all(&mut asker).await;
     directories::ask_all(&mut asker).await;
     imports::ask_all(&mut asker).await;
@@ -238,6 +240,7 @@ async fn people(asker: &mut Asker<'_>) {
         ("GET ../users/{user}/attributes", 200),
         ("GET ../audit", 200),
         ("GET ../audit/head", 200),
+        ("GET ../audit/ocsf", 200),
         ("GET ../statistics", 200),
         ("GET ../settings", 200),
         ("PATCH ../settings", 200),
@@ -346,6 +349,7 @@ async fn operators(asker: &mut Asker<'_>) {
         "GET /v1/cluster/accounts?limit=1",
         "GET /v1/cluster/audit?raw=true",
         "GET /v1/cluster/audit/head",
+        "GET /v1/cluster/audit/ocsf",
     ] {
         asker.ask(route, &[], None, 200).await;
     }

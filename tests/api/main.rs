@@ -9,6 +9,7 @@
 )]
 
 mod access_preview;
+mod alerts;
 mod audit_changes;
 mod authzen;
 mod bad_input;

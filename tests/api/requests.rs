@@ -63,6 +63,8 @@ pub(crate) struct Things {
     pub(crate) app_password: Option<String>,
     /// The id of a disabled user who has used `mail`, for the route that needs one.
     leaver: String,
+    /// The id of an open alert, for the route that needs one.
+    alert: String,
     /// The id of a directory, and of its key.
     pub(crate) directory: (String, String),
     /// The id of an identity provider, and of an identity of the user there.
@@ -112,6 +114,7 @@ impl Things {
             factor,
             app_password: None,
             leaver: "nobody".to_owned(),
+            alert: "1".to_owned(),
             directory,
             provider,
             webhook,
@@ -187,6 +190,9 @@ impl Things {
         }
         if route.pattern.contains("/app-passwords") {
             self.app_password = Some(new_app_password(client, &account, &self.user).await);
+        }
+        if route.pattern.contains("{alert}") {
+            self.alert = crate::alerts::open_alert(client, &account).await;
         }
         if route.pattern.contains("/offboarding/") {
             // Later routes need an active user.
@@ -279,6 +285,7 @@ impl Things {
             .replace("{device}", "00000000-0000-4000-8000-000000000000")
             .replace("{list}", "00000000000000000000000000000000")
             .replace("{mail}", "1-0")
+            .replace("{alert}", &self.alert)
             .replace("{import}", "00000000-0000-4000-8000-000000000000")
             .replace("{kind}/{language}", "invitation/en")
             .replace("{service}", &self.service.id)

@@ -52,6 +52,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "client" => ("The client's ID (`client_id` in OpenID Connect).", "orders"),
         "webhook" => ("The webhook's ID.", ID),
         "import" => ("The import's ID.", ID),
+        "alert" => ("The alert's ID.", "1042"),
         "list" => {
             ("The status list's ID, from the claim `status` of a token.", "7d1f0c52a9e84b36c0de5a17b3f29e48")
         }
@@ -82,7 +83,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "id" => json!({"type": "string", "pattern": REGISTERED_ID}),
         "list" => json!({"type": "string", "pattern": "^[0-9a-f]{32}$"}),
         "binding" => json!({"type": "string", "pattern": "^[A-Za-z0-9_-]{1,540}$"}),
-        "node" => json!({"type": "string", "pattern": "^[1-9][0-9]{0,18}$"}),
+        "node" | "alert" => json!({"type": "string", "pattern": "^[1-9][0-9]{0,18}$"}),
         "invitation" | "mail" => json!({"type": "string", "pattern": "^[0-9]{1,20}-[0-9]{1,5}$"}),
         "kind" => json!({"type": "string", "enum": TextKind::ALL.map(TextKind::name)}),
         "language" => json!({"type": "string", "enum": languages().collect::<Vec<_>>()}),

@@ -85,6 +85,9 @@ const EVENTS: &[Event] = &[
     Event::new("session.deny", "Sign-in or refresh denied", "signin")
         .target("client/ID user/ID")
         .failed("A token refresh of {user} at {client} failed | The sign-in of {user} through {provider} was denied | The sign-in of {user} was denied"),
+    Event::new("session.rate-limit", "Sign-in rate-limited", "signin")
+        .target("user/ID")
+        .failed("A sign-in of {user} exceeded the rate limit | A sign-in exceeded the rate limit"),
     Event::new("token.introspect", "Token introspected", "key")
         .target("user/ID")
         .done("{actor} introspected a token of {user} | {actor} introspected a token")

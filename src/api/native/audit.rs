@@ -3,28 +3,29 @@
 use std::net::IpAddr;
 
 use conclave_cluster::state::View;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{Api, Call, Operation, not_named, route};
 use crate::access::Operator;
 use crate::app::permit::ReadAudit;
-use crate::app::record::{ChangeView, HeadView, RecordView, TrailName};
+use crate::app::record::{HeadView, LogName, RecordView, TrailName};
 use crate::app::{App, Caller};
 use crate::clock::{DATE_LENGTH, parse_rfc3339};
-use crate::domain::audit::search::{Order, Pattern, Wanted, page};
-use crate::domain::audit::{self, AuditRecord, Chain, Observation};
+use crate::domain::audit::search::{Found, Order, Pattern, Wanted, page};
+use crate::domain::audit::{self, Chain, Observation};
 use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::user::deleted_logins;
 use crate::domain::{AccountId, Actor, Noun, Principal, Rejection, Timestamp, UserId, account};
+use crate::event_format::describe;
 use crate::fields::{PageSizeText, Rfc3339};
 use crate::handler::{Listed, Query, Shown};
 use crate::http::problem::Problem;
+use crate::ocsf::OcsfEvent;
 use crate::reply::{self, Page, PageQuery};
 use crate::sentence::names::Names;
-use crate::sentence::{Sentence, changes};
 use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -42,6 +43,16 @@ pub(super) fn operations() -> Vec<Operation> {
             ),
         route!(GET "/v1/accounts/{account}/audit/head" => show_head)
             .read("getAuditHead", "Shows the first and the last record of an audit log"),
+        route!(GET "/v1/accounts/{account}/audit/ocsf" => list_ocsf)
+            .read("listOcsfEvents", "Reads an audit log as OCSF events")
+            .about(
+                "For a SIEM. The events have the names that you may read. To continue later, send the last \
+                 `metadata.sequence` as `after`. `raw` and `describe` have no effect.",
+            ),
+        route!(GET "/v1/cluster/audit/ocsf" => list_ocsf_for_operator)
+            .read("listClusterOcsfEvents", "Reads an audit log as OCSF events, as an operator")
+            .about("The events of an account have IDs in place of names. `raw` has no effect.")
+            .refuses(&[404]),
         route!(GET "/v1/cluster/audit" => list_for_operator)
             .read("listClusterAudit", "Reads an audit log, as an operator")
             .about("The log of an account, or the cluster's own log, for events that belong to no account.")
@@ -58,9 +69,9 @@ pub(super) fn operations() -> Vec<Operation> {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct AuditQuery {
-    /// `acts` (the default): changes and sign-ins. `checks`: access decisions.
+    /// `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied sign-ins among those.
     #[param(inline)]
-    trail: Option<TrailName>,
+    trail: Option<LogName>,
     /// An event type, such as `user.create`; a trailing `*` is a wildcard.
     action: Option<String>,
     /// The target, such as `user/<id>`; a trailing `*` is a wildcard.
@@ -83,11 +94,11 @@ struct AuditQuery {
     order: Option<OrderName>,
     /// An ID that appears anywhere in `target`, such as that of a user, a session or a key.
     about: Option<String>,
-    /// The IP address that the request came from.
+    /// The IP address that the request came from, or the IPv6 /64 of an alert.
     address: Option<String>,
     /// Adds `hashed` to each record: the bytes that its hash covers.
     raw: Option<bool>,
-    /// Adds `description` and `changes` to each record. The hash does not cover them.
+    /// Adds `description`, `changes`, `actor` and `targets` to each record. The hash does not cover them.
     describe: Option<bool>,
     /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<PageSizeText>)]
@@ -113,9 +124,9 @@ enum OrderName {
 struct OperatorAuditQuery {
     /// The account ID. Default: the cluster's own audit log.
     account: Option<String>,
-    /// `acts` (the default): changes and sign-ins. `checks`: access decisions.
+    /// `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied sign-ins among those.
     #[param(inline)]
-    trail: Option<TrailName>,
+    trail: Option<LogName>,
     /// An event type, such as `account.create`; a trailing `*` is a wildcard.
     action: Option<String>,
     /// The target; a trailing `*` is a wildcard.
@@ -212,6 +223,25 @@ async fn list(
     call: &Call,
     query: Query<'_, AuditQuery>,
 ) -> Result<Listed<RecordView>, Problem> {
+    read_as_caller(by, api, call, query, AuditQuery::write_records).await
+}
+
+async fn list_ocsf(
+    by: Reader<ReadAudit>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, AuditQuery>,
+) -> Result<Listed<OcsfEvent>, Problem> {
+    read_as_caller(by, api, call, query, AuditQuery::write_ocsf).await
+}
+
+async fn read_as_caller<T: Serialize>(
+    by: Reader<ReadAudit>,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, AuditQuery>,
+    write: WritePage<T>,
+) -> Result<Listed<T>, Problem> {
     let Reader { signed, permit } = &by;
     let query = query.parse()?;
     let parsed = query.validate()?;
@@ -225,7 +255,7 @@ async fn list(
     let found = query.find(api, &context, &parsed).await?;
 
     api.saw(call, signed.caller.asks(), "audit.read", query.trail().text().to_owned(), true);
-    Ok(Listed::new(signed.rows.revision(), &found))
+    Ok(Listed::new(signed.rows.revision(), &write(&query, &context, found)?))
 }
 
 async fn show_head(by: Reader<ReadAudit>, query: Query<'_, HeadQuery>) -> Result<Shown<HeadView>, Problem> {
@@ -241,6 +271,24 @@ async fn list_for_operator(
     call: &Call,
     query: Query<'_, OperatorAuditQuery>,
 ) -> Result<Listed<RecordView>, Problem> {
+    read_as_operator(api, call, query, AuditQuery::write_records).await
+}
+
+async fn list_ocsf_for_operator(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    query: Query<'_, OperatorAuditQuery>,
+) -> Result<Listed<OcsfEvent>, Problem> {
+    read_as_operator(api, call, query, AuditQuery::write_ocsf).await
+}
+
+async fn read_as_operator<T: Serialize>(
+    api: &Api,
+    call: &Call,
+    query: Query<'_, OperatorAuditQuery>,
+    write: WritePage<T>,
+) -> Result<Listed<T>, Problem> {
     let (account, query) = query.parse()?.split();
     let parsed = query.validate()?;
 
@@ -251,7 +299,7 @@ async fn list_for_operator(
 
     let seen = call.seen(Actor::System, "audit.read", query.trail().text().to_owned(), true);
     api.app.observe(account, Observation { detail: "by an operator".to_owned(), ..seen });
-    Ok(Listed::new(rows.revision(), &found))
+    Ok(Listed::new(rows.revision(), &write(&query, &context, found)?))
 }
 
 async fn show_head_for_operator(
@@ -297,8 +345,11 @@ struct QueryContext<'r> {
     deadline: Instant,
 }
 
+/// Writes the records that a query has found, in one format.
+type WritePage<T> = fn(&AuditQuery, &QueryContext<'_>, Found) -> Result<Page<T>, Rejection>;
+
 impl AuditQuery {
-    fn trail(&self) -> TrailName {
+    fn trail(&self) -> LogName {
         self.trail.unwrap_or_default()
     }
 
@@ -308,6 +359,12 @@ impl AuditQuery {
         let cursor = paging.after()?;
         if cursor.is_some() && self.after.is_some() {
             return Err(Problem::bad_request("invalid_value", "Send cursor or after, not both."));
+        }
+        if self.raw == Some(true) && self.trail() == LogName::Denials {
+            return Err(Problem::bad_request(
+                "invalid_value",
+                "Denials are copies. For raw=true, use trail=checks.",
+            ));
         }
         Ok(ParsedQuery {
             since: moment("since", self.since.as_deref())?,
@@ -326,7 +383,7 @@ impl AuditQuery {
         api: &Api,
         context: &QueryContext<'_>,
         parsed: &ParsedQuery,
-    ) -> Result<Page<RecordView>, Problem> {
+    ) -> Result<Found, Problem> {
         let QueryContext { rows, account, caller, deadline } = *context;
         let filters = Filters {
             action: self.action.as_deref(),
@@ -345,37 +402,40 @@ impl AuditQuery {
         let wanted =
             Wanted { involves, ..filters.wanted(&api.app, rows, account, caller.map(Caller::principal))? };
 
-        let chain = Chain { account, trail: self.trail().into() };
-        let head = audit::head(rows, account, chain.trail)?;
+        let head = self.trail().head(rows, account)?;
         let (at, limit) = ((parsed.order, parsed.after), parsed.limit);
-        let read = api.app.read_trail(rows, account, chain.trail, deadline, move |records| {
+        let read = api.app.read_log(rows, account, self.trail(), deadline, move |records| {
             page(records, &head, &wanted, at, limit)
         });
-        let found = read.await?;
-
-        let viewer = caller.filter(|_| self.describe == Some(true));
-        let names = viewer.map(|viewer| Names::new(rows, account, viewer)).transpose()?;
-        let items = found.records.into_iter().map(|record| self.view(chain, record, names.as_ref()));
-        Ok(Page { items: items.collect::<Result<_, _>>()?, next: found.next.map(reply::cursor) })
+        Ok(read.await?)
     }
 
-    fn view(
-        &self,
-        chain: Chain,
-        record: AuditRecord,
-        names: Option<&Names<'_>>,
-    ) -> Result<RecordView, Rejection> {
-        let sentence = names.map(|names| Sentence::new(names, &record)).transpose()?;
-        let description = sentence.as_ref().map(Sentence::text);
-        let changes = sentence.map(|sentence| {
-            let texts = sentence.changes.changes.iter().map(changes::to_text);
-            let stored = changes::read(&record).changes.into_iter();
-            stored.zip(texts).map(|(change, text)| ChangeView::new(change, text)).collect()
-        });
+    fn write_records(&self, context: &QueryContext<'_>, found: Found) -> Result<Page<RecordView>, Rejection> {
+        let QueryContext { rows, account, caller, .. } = *context;
+        let viewer = caller.filter(|_| self.describe == Some(true));
+        let names = viewer.map(|viewer| Names::new(rows, account, viewer)).transpose()?;
+        let chain =
+            self.trail().trail().filter(|_| self.raw == Some(true)).map(|trail| Chain { account, trail });
 
-        let view =
-            if self.raw == Some(true) { RecordView::whole(chain, record) } else { RecordView::new(record) };
-        Ok(RecordView { description, changes, ..view })
+        let mut items = Vec::new();
+        for record in found.records {
+            let hashed = chain.and_then(|chain| RecordView::whole(chain, record.clone()).hashed);
+            let view = match &names {
+                Some(names) => describe(names, record)?,
+                None => RecordView::new(record),
+            };
+            items.push(RecordView { hashed, ..view });
+        }
+        Ok(Page { items, next: found.next.map(reply::cursor) })
+    }
+
+    fn write_ocsf(&self, context: &QueryContext<'_>, found: Found) -> Result<Page<OcsfEvent>, Rejection> {
+        let QueryContext { rows, account, caller, .. } = *context;
+        let names = Names::of_reader(rows, account, caller)?;
+
+        let items =
+            found.records.into_iter().map(|record| OcsfEvent::new(&names, account, self.trail(), &record));
+        Ok(Page { items: items.collect::<Result<_, _>>()?, next: found.next.map(reply::cursor) })
     }
 }
 

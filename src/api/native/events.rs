@@ -3,6 +3,7 @@
 use std::io;
 
 use bytes::Bytes;
+use conclave_cluster::state::View;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::mpsc;
@@ -13,17 +14,20 @@ use warp::http::header::{HeaderName, HeaderValue};
 use super::audit::Filters;
 use super::{Answer, Api, Call, Operation, route};
 use crate::access::Operator;
-use crate::app::feed::{End, Event, Listener, NotOpened, Position, Subscription};
+use crate::app::feed::{End, Event, Formatter, Listener, NotOpened, Position, Subscription};
 use crate::app::permit::ReadAudit;
-use crate::app::record::RecordView;
+use crate::app::record::{LogName, RecordView};
 use crate::call::REVISION;
-use crate::domain::audit::Observation;
-use crate::domain::{AccountId, Actor, Timestamp};
+use crate::domain::audit::{AuditRecord, Observation};
+use crate::domain::{AccountId, Actor, Rejection, Timestamp};
+use crate::event_format::{EventFormat, describe};
 use crate::handler::{Query, RawResponse};
 use crate::http::problem::Problem;
 use crate::http::stream;
 use crate::http::websocket::{Batch, Handshake};
+use crate::ocsf::OcsfEvent;
 use crate::replica::Consistency;
+use crate::sentence::names::Names;
 use crate::signed::Reader;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -75,13 +79,22 @@ struct EventsQuery {
     success: Option<bool>,
     /// An ID that appears anywhere in `target`, such as that of a user, a session or a key.
     about: Option<String>,
-    /// The IP address that the request came from.
+    /// The IP address that the request came from, or the IPv6 /64 of an alert.
     address: Option<String>,
     /// The `id` of the last event that you have, or the `sequence` of the last record: 0 begins with the oldest. By default,
     /// the feed begins with the next record.
     after: Option<String>,
     /// Ends the feed with the record of this `sequence`.
     until: Option<u64>,
+    /// `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied sign-ins among those.
+    /// Each log has its own IDs.
+    #[param(inline)]
+    trail: Option<LogName>,
+    /// With `ocsf`, each record arrives as an event named `ocsf`, with an OCSF event in `data`.
+    #[param(inline)]
+    format: Option<EventFormat>,
+    /// Adds `description`, `changes`, `actor` and `targets` to each record, with the names that you may read.
+    describe: Option<bool>,
 }
 
 async fn follow(
@@ -180,11 +193,56 @@ async fn subscribe<T: Send + 'static>(
         ..Filters::default()
     };
     let wanted = filters.wanted(&api.app, &rows, account, caller)?;
-    let subscription = Subscription { account, listener, wanted, after, until: query.until };
+    let log = query.trail.unwrap_or_default();
+    let formatter: Option<Formatter> = match query.format.unwrap_or_default() {
+        EventFormat::Ocsf => Some(write_ocsf),
+        EventFormat::Conclave if query.describe == Some(true) => Some(write_described),
+        EventFormat::Conclave => None,
+    };
+
+    let subscription = Subscription { account, listener, log, formatter, wanted, after, until: query.until };
     let feed = api.app.follow(&rows, subscription, write, call.context.deadline).await.map_err(not_opened)?;
-    let seen = call.seen(by, "audit.read", "acts".to_owned(), true);
+    let seen = call.seen(by, "audit.read", log.text().to_owned(), true);
     api.app.observe(account, Observation { detail: detail.to_owned(), ..seen });
     Ok((feed, rows.revision()))
+}
+
+fn write_ocsf(rows: &View, feed: &Subscription, records: Vec<AuditRecord>) -> Result<Vec<Event>, Rejection> {
+    let names = names_of(rows, feed)?;
+
+    let mut events = Vec::new();
+    for record in records {
+        let json = json!(OcsfEvent::new(&names, feed.account, feed.log, &record)?).to_string();
+        events.push(Event::Formatted { name: "ocsf", id: Position::of(&record), json });
+    }
+    Ok(events)
+}
+
+fn write_described(
+    rows: &View,
+    feed: &Subscription,
+    records: Vec<AuditRecord>,
+) -> Result<Vec<Event>, Rejection> {
+    let names = names_of(rows, feed)?;
+
+    let mut events = Vec::new();
+    for record in records {
+        let id = Position::of(&record);
+        events.push(Event::Formatted {
+            name: MESSAGE,
+            id,
+            json: json!(describe(&names, record)?).to_string(),
+        });
+    }
+    Ok(events)
+}
+
+fn names_of<'r>(rows: &'r View, feed: &Subscription) -> Result<Names<'r>, Rejection> {
+    let caller = match &feed.listener {
+        Listener::SignedIn { caller, .. } => Some(caller),
+        Listener::Operator => None,
+    };
+    Names::of_reader(rows, feed.account, caller)
 }
 
 fn not_an_id() -> Problem {
@@ -201,6 +259,7 @@ fn fields(event: Event) -> (&'static str, Option<Position>, Option<String>) {
             // Encoding a record cannot fail.
             (MESSAGE, Some(id), serde_json::to_string(&RecordView::new(*record)).ok())
         }
+        Event::Formatted { name, id, json } => (name, Some(id), Some(json)),
         Event::Reached(id) => ("heartbeat", Some(id), None),
         Event::Reset(id) => ("reset", Some(id), Some(json!({"newest": id.to_string()}).to_string())),
         Event::Gap { after, oldest } => {

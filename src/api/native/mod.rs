@@ -6,6 +6,7 @@
 mod access_preview;
 mod accounts;
 mod admins;
+mod alerts;
 pub mod app_passwords;
 pub mod audit;
 mod backup_target;
@@ -255,8 +256,9 @@ fn access_sections() -> Vec<Section> {
         ),
         section(
             "Audit",
-            "The tamper-evident audit log, event feeds and statistics.",
-            [audit::operations(), events::operations(), statistics::operations()].concat(),
+            "The tamper-evident audit log, event feeds, statistics and alerts.",
+            [audit::operations(), events::operations(), statistics::operations(), alerts::operations()]
+                .concat(),
         ),
         section(
             "Export",

@@ -5,9 +5,11 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
+use super::alerts::AlertsRule;
 use super::passwords::PasswordsRule;
 use super::{Operation, route};
 use crate::app::permit::ReadSettings;
+use crate::domain::alert::{self, AlertSettings};
 use crate::domain::delegation::{self, DelegationCommand};
 use crate::domain::lockout::Lockout;
 use crate::domain::self_service::{self};
@@ -58,6 +60,8 @@ pub(super) struct SettingsView {
     passwords: PasswordsRule,
     /// The lockout policy: how many wrong passwords lock a user out, and for how long.
     lockout: LockoutRule,
+    /// When failed sign-ins raise an alert.
+    alerts: AlertsRule,
     /// Only for accounts of a client key: whether users need an API key of their own to be assigned a role.
     strict_users: bool,
     /// Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages.
@@ -122,6 +126,10 @@ pub(super) struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<LockoutRule>)]
     lockout: Patch<LockoutRule>,
+    /// When failed sign-ins raise an alert.
+    #[serde(default)]
+    #[schema(value_type = Option<AlertsRule>)]
+    alerts: Patch<AlertsRule>,
     /// Only for accounts of a client key: whether users need an API key of their own to be assigned a role.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
@@ -314,6 +322,7 @@ impl SettingsView {
                 failures: settings.lockout.failures,
                 lock_for_s: settings.lockout.lock_for.seconds(),
             },
+            alerts: alert::settings(rows, account)?.into(),
             strict_users: settings.strict_users,
             registration,
             registration_domains: policy.domains.iter().map(ToString::to_string).collect(),
@@ -375,6 +384,7 @@ impl SettingsPatch {
                 SignInSetting::MfaForResourceRoles(false),
                 SignInSetting::ReviewManualGrants(false),
                 SignInSetting::StrictOffboarding(false),
+                SignInSetting::Alerts(AlertSettings::default()),
             ];
             sign_in.retain(|setting| !defaults.contains(setting));
         }
@@ -422,6 +432,7 @@ impl SettingsPatch {
             self.mfa_for_resource_roles.or(false).map(SignInSetting::MfaForResourceRoles),
             self.review_manual_grants.or(false).map(SignInSetting::ReviewManualGrants),
             self.strict_offboarding.or(false).map(SignInSetting::StrictOffboarding),
+            self.alerts.or(AlertSettings::default().into()).map(|rule| SignInSetting::Alerts(rule.into())),
             self.session_lifetime_s
                 .or(SessionLimits::MAX_LIFETIME.seconds())
                 .map(|seconds| SignInSetting::SessionLifetime(Lifetime::from_secs(seconds))),
@@ -590,6 +601,8 @@ mod tests {
             (json!({"mfa_for_resource_roles": true}), true),
             (json!({"review_manual_grants": true}), true),
             (json!({"strict_offboarding": true}), true),
+            (json!({"alerts": null}), false),
+            (json!({"alerts": {"spraying_users": 10, "user_failures": 15, "email": true}}), true),
             (json!({"session_lifetime_s": 43_200, "keep_signed_in_days": null}), false),
             (json!({"session_lifetime_s": 3_600}), true),
             (json!({"keep_signed_in_days": 0}), true),

@@ -3,6 +3,7 @@
 //! A step that needs no authentication calls this module first, before it computes a hash, in one line:
 //! `self.admit(Gate::SignIn, Some(login), request).await?`.
 
+pub(super) mod limited;
 pub mod reads;
 
 use std::num::NonZeroU32;

@@ -1,4 +1,4 @@
-//! Metrics of tried credentials, issued tokens and rate-limited requests.
+//! Metrics of tried credentials, issued tokens, alerts and rate-limited requests.
 //!
 //! All label values are constants: the data of a caller never names a series.
 
@@ -9,7 +9,8 @@ use prometheus_client::registry::Registry;
 
 use super::Failure;
 use super::tokens::Tokens;
-use crate::domain::{Principal, Rejection, session};
+use crate::domain::alert::{self, AlertKind};
+use crate::domain::{Command, Principal, Read, Rejection, session};
 
 /// The counts of one node since its start. Clones share them.
 #[derive(Clone, Debug, Default)]
@@ -18,6 +19,7 @@ pub struct Counts {
     tokens: Family<Generated, Counter>,
     limited: Family<Limited, Counter>,
     optimistic: Family<Attempt, Counter>,
+    alerts: Family<RaisedAlert, Counter>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -33,6 +35,11 @@ struct Generated {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Limited {
     limit: &'static str,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct RaisedAlert {
+    kind: &'static str,
 }
 
 const SUCCESS: &str = "success";
@@ -63,6 +70,9 @@ impl Counts {
         for result in [SUCCESS, REFUSED] {
             drop(counts.optimistic.get_or_create(&Attempt { result }));
         }
+        for kind in AlertKind::ALL {
+            drop(counts.alerts.get_or_create(&RaisedAlert { kind: kind.name() }));
+        }
         counts
     }
 
@@ -78,10 +88,22 @@ impl Counts {
         let limited = self.limited.clone();
         registry.register("conclave_rate_limited", "Requests rejected by a rate limit", limited);
         registry.register(
+            "conclave_alerts",
+            "Alerts about password spraying and repeated failed sign-ins",
+            self.alerts.clone(),
+        );
+        registry.register(
             "conclave_optimistic_grants",
             "Client credentials proposed without a linearizable read; refused ones start over with one",
             self.optimistic.clone(),
         );
+    }
+
+    /// Counts the alerts that a command of this node has raised, so that the sum over all nodes has each once.
+    pub(super) fn count_alerts(&self, rows: &dyn Read, command: &Command, revision: u64) {
+        for kind in alert::list_raised_by(rows, command, revision).unwrap_or_default() {
+            self.alerts.get_or_create(&RaisedAlert { kind: kind.name() }).inc();
+        }
     }
 
     /// Counts whether `apply` has confirmed an optimistic grant.

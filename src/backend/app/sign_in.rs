@@ -124,7 +124,7 @@ impl App {
         terms: &Terms,
         request: &Request,
     ) -> Result<Tokens, Failure> {
-        self.admit(terms.gate(), Some(who.tried()), request).await?;
+        self.admit_sign_in(terms.gate(), who, request).await?;
         let tokens = self.try_password(who, password, terms, Purpose::Stay, request).await;
         self.counts.tried(&tokens);
         tokens
@@ -139,7 +139,7 @@ impl App {
         terms: &Terms,
         request: &Request,
     ) -> Result<Tokens, Failure> {
-        self.admit(terms.gate(), Some(who.tried()), request).await?;
+        self.admit_sign_in(terms.gate(), who, request).await?;
         let tokens = self.try_password(who, password, terms, Purpose::StayAfterRead, request).await;
         self.counts.tried(&tokens);
         tokens
@@ -154,7 +154,7 @@ impl App {
         gate: Gate,
         request: &Request,
     ) -> Result<Tokens, Failure> {
-        self.admit(gate, Some(who.tried()), request).await?;
+        self.admit_sign_in(gate, who, request).await?;
         let terms = Terms { access: Lifetime::from_secs(60), ..self.native_key_terms() };
         let tokens = self.try_password(who, password, &terms, Purpose::Change, request).await;
         self.counts.guessed(&tokens);

@@ -5,6 +5,7 @@
 
 mod access;
 mod account;
+mod alerts;
 mod api;
 mod apps;
 mod audit;
@@ -79,6 +80,9 @@ pub(super) enum ManageCommand {
     /// Show who has set the credentials of a user or a service account, and confirm them.
     #[command(after_help = credentials::EXAMPLES)]
     Credentials(Connected<credentials::CredentialsCommand>),
+    /// List and dismiss alerts about failed sign-ins, and set their thresholds.
+    #[command(alias = "alerts", after_help = alerts::EXAMPLES)]
+    Alert(Connected<alerts::AlertCommand>),
     /// Send a request to the API, and print the response.
     #[command(after_help = api::EXAMPLES)]
     Api(api::ApiArgs),
@@ -120,6 +124,9 @@ impl ManageCommand {
             }
             Self::Credentials(args) => {
                 Box::pin(credentials::run(&mut Connection::open(&args.connection).await?, args.command)).await
+            }
+            Self::Alert(args) => {
+                Box::pin(alerts::run(&mut Connection::open(&args.connection).await?, args.command)).await
             }
             Self::Api(args) => api::run(&args).await,
         }

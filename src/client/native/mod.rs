@@ -6,6 +6,7 @@
 
 mod access_preview;
 mod accounts;
+mod alerts;
 mod app_passwords;
 mod application_options;
 mod applications;
@@ -70,6 +71,7 @@ pub use access_preview::{
     AccessChange, AccessDifference, AccessPreview, AccessTally, AffectedPrincipal, KeptAccess,
 };
 pub use accounts::{AccountState, AccountView, Jwk, Jwks, NewAccount, OpenedAccount};
+pub use alerts::{Alert, AlertSettings, AlertsRule};
 pub use app_passwords::{AppPassword, AppPasswords, CreatedAppPassword};
 pub use application_options::{
     AccessDecision, AccessRule, ApiAccess, ApplicationOptions, ClaimMapping, ForwardAuth, KeycloakFormat,
@@ -82,7 +84,8 @@ pub use applications::{
     TokenPreview,
 };
 pub use audit::{
-    Audit, AuditChange, AuditHead, AuditQuery, AuditRecord, DeletedLoginSettings, DescribedRecord, Trail,
+    Audit, AuditChange, AuditHead, AuditName, AuditQuery, AuditRecord, DeletedLoginSettings, DescribedRecord,
+    Trail,
 };
 pub use backup_target::{BackupGap, BackupPoint, BackupStatus, BackupTarget, FullBackup};
 pub use bindings::{Binding, BindingFilter, Bindings, Grantee, NewBinding};
@@ -106,7 +109,7 @@ pub use effective_access::{
     EffectiveAccess, UserAccess, UserWithAccess,
 };
 pub use end_dates::Expiring;
-pub use events::{Event, EventQuery, Events};
+pub use events::{Event, EventQuery, Events, NamedEvent, NamedEvents};
 pub use export::{Export, ExportOptions};
 pub use factors::{
     Factor, FactorKind, Factors, NewAuthenticatorApp, OfferedFactor, PasskeyOptions, RecoveryCodes,
@@ -181,7 +184,7 @@ pub use users::{
 };
 pub use webhooks::{
     CreatedWebhook, DeadLetter, NewWebhook, TestedWebhook, Webhook, WebhookChanges, WebhookHeader,
-    WebhookHeaderName, WebhookSecret, WebhookState, Webhooks,
+    WebhookHeaderName, WebhookOptions, WebhookSecret, WebhookState, Webhooks,
 };
 
 use std::sync::Arc;

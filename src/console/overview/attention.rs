@@ -3,6 +3,7 @@
 use conclave_cluster::state::View;
 
 use super::{counted, lifecycle};
+use crate::alerts::AlertEntry;
 use crate::app::user_list::State;
 use crate::applications::needs_secret;
 use crate::calendar::Date;
@@ -51,6 +52,8 @@ const USERS: usize = 5_000;
 const OTHERS: usize = 200;
 /// The most applications that get a line of their own.
 const SECRETS: usize = 3;
+/// The same for alerts.
+const ALERTS: usize = 3;
 const TWO_DAYS: Lifetime = Lifetime::from_secs(2 * 86_400);
 const WEEK: Lifetime = Lifetime::from_secs(7 * 86_400);
 const TWO_WEEKS: Lifetime = Lifetime::from_secs(14 * 86_400);
@@ -59,10 +62,13 @@ const TWO_WEEKS: Lifetime = Lifetime::from_secs(14 * 86_400);
 pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String>), Problem> {
     let (view, account, now) = (page.view, page.account, page.now());
     let (mut issues, mut checked) = (Vec::new(), None);
+    if page.holds(permission::READ_AUDIT)? {
+        issues.extend(alerts(page)?);
+    }
     if page.holds(permission::READ_USERS)? {
         let rows = view.clone();
         let people = page.app.scans.run(account, move || People::count(&rows, account, now)).await??;
-        issues = people.issues();
+        issues.extend(people.issues());
         checked = people.is_part.then(|| counted(USERS, "user", "users"));
         issues.extend(invitations(view, account, now)?);
         issues.extend(emails(view, account, now)?);
@@ -140,6 +146,18 @@ impl People {
             .map(|title| Issue::new(tone, "shield", title, hint, "users?factor=none&state=active"));
         [locked, waiting, without_mfa].into_iter().flatten().collect()
     }
+}
+
+fn alerts(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
+    let open = AlertEntry::list(page)?;
+    let others = open.len().saturating_sub(ALERTS);
+    let rest = (others > 0).then(|| {
+        let title = counted(others, "more alert", "more alerts");
+        Issue::new("bad", "alert", title, "Somebody may be guessing passwords", "alerts")
+    });
+
+    let issue = |entry: AlertEntry| Issue::new("bad", "alert", entry.title, &entry.hint, "alerts");
+    Ok(open.into_iter().take(ALERTS).map(issue).chain(rest).collect())
 }
 
 fn invitations(view: &View, account: AccountId, now: Timestamp) -> Result<Option<Issue>, Rejection> {

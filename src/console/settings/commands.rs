@@ -10,6 +10,7 @@ use crate::api::names::domain;
 use crate::api::native::{openid_changes, openid_json};
 use crate::auth::passkey::RelyingParty;
 use crate::controls::{Input, ON, Rejected, Values, words};
+use crate::domain::alert::AlertSettings;
 use crate::domain::delegation::DelegationCommand;
 use crate::domain::lockout::Lockout;
 use crate::domain::openid::settings::OpenIdSetting;
@@ -106,6 +107,11 @@ impl Form<'_> {
                 let lockout = Some(Lockout { failures, lock_for });
                 Action::ChangeSettings(SettingsChanges { lockout, ..unchanged })
             }
+            Part::Alerts => Action::ChangeSignIn(vec![SignInSetting::Alerts(AlertSettings {
+                spraying_users: self.small("spraying_users"),
+                user_failures: self.small("user_failures"),
+                sends_email: self.is_on("alert_email"),
+            })]),
             Part::Registration => Action::Transaction(vec![
                 Action::ChangeSettings(SettingsChanges {
                     registration: Some(self.registration(page)?),

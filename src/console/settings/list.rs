@@ -132,6 +132,30 @@ pub(super) static LOCKOUT: [Setting; 2] = [
     ),
 ];
 
+pub(super) static ALERTS: [Setting; 3] = [
+    setting(
+        "spraying_users",
+        "Password spraying",
+        Number(0, 50, "users"),
+        "Alerts when sign-ins from one IP address fail for this many users within an hour. 0 disables it.",
+        |known| known.alerts.spraying_users.to_string(),
+    ),
+    setting(
+        "user_failures",
+        "Repeated failures",
+        Number(0, 100, "failed sign-ins"),
+        "Alerts after this many wrong passwords or codes for one user within an hour. 0 disables it.",
+        |known| known.alerts.user_failures.to_string(),
+    ),
+    setting(
+        "alert_email",
+        "Email administrators",
+        FLAG,
+        "Those who may change settings get at most 5 such emails a day.",
+        |known| switch(known.alerts.sends_email),
+    ),
+];
+
 pub(super) static PASSWORDS: [Setting; 13] = [
     setting(
         "rule",

@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::list::{self, Setting};
 use crate::api::native::openid_json;
 use crate::controls::{Field, Input, Values};
+use crate::domain::alert::{self, AlertSettings};
 use crate::domain::openid::settings::OpenIdSettings;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::self_service::{self, SelfService};
@@ -23,6 +24,7 @@ pub(crate) struct Known {
     pub(super) policy: SignInPolicy,
     pub(super) own: SelfService,
     pub(super) limits: SessionLimits,
+    pub(super) alerts: AlertSettings,
     pub(super) is_strict: bool,
     pub(super) has_status_lists: bool,
     pub(super) keeps_deleted_logins: bool,
@@ -40,6 +42,7 @@ pub(crate) enum Part {
     SignIn,
     Sessions,
     Lockout,
+    Alerts,
     Passwords,
     Registration,
     Profile,
@@ -81,6 +84,7 @@ impl Known {
             policy: sign_in::of(rows, account)?,
             own: self_service::of(rows, account)?,
             limits: limits::of(rows, account)?,
+            alerts: alert::settings(rows, account)?,
             is_strict: delegation::is_strict(rows, account)?,
             keeps_deleted_logins: deleted_logins::are_kept(rows, account)?,
             has_status_lists: status_list::is_enabled(rows, account)?,
@@ -99,11 +103,12 @@ impl Known {
 }
 
 impl Part {
-    pub(super) const ALL: [Self; 16] = [
+    pub(super) const ALL: [Self; 17] = [
         Self::Mfa,
         Self::SignIn,
         Self::Sessions,
         Self::Lockout,
+        Self::Alerts,
         Self::Passwords,
         Self::Registration,
         Self::Profile,
@@ -126,6 +131,7 @@ impl Part {
             Self::SignIn => ("sign-in", "sign-in", "Sign-in options", Account(&list::SIGN_IN)),
             Self::Sessions => ("sessions", "sign-in", "SSO session", Account(&list::SESSIONS)),
             Self::Lockout => ("lockout", "sign-in", "Lockout", Account(&list::LOCKOUT)),
+            Self::Alerts => ("alerts", "sign-in", "Alerts", Account(&list::ALERTS)),
             Self::Passwords => ("passwords", "passwords", "Password policy", Account(&list::PASSWORDS)),
             Self::Registration => {
                 ("registration", "users", "Self-registration", Account(&list::REGISTRATION))

@@ -15,7 +15,8 @@ mod tests;
 
 use super::block::{RECORDS, number_of};
 use super::{AuditHead, AuditRecord, Trail, get, list};
-use crate::{AccountId, Actor, Principal, Read, Rejection, Timestamp};
+use crate::alert::attempt::{address_of, network_of};
+use crate::{AccountId, Actor, Origin, Principal, Read, Rejection, Timestamp};
 
 /// The records of one trail, in rows or files.
 pub trait Records {
@@ -96,7 +97,7 @@ pub struct Wanted {
     pub until: Option<Timestamp>,
     /// An id anywhere in the target, for instance that of a user whose session was ended.
     pub about: Option<String>,
-    /// The IP address of the client.
+    /// The IP address of the client, or the network of an alert.
     pub address: Option<String>,
     /// A principal that is the actor, or is named in the target. Sign-ins name the user only in the target.
     pub involves: Option<Principal>,
@@ -256,7 +257,7 @@ impl Wanted {
             && self.by.as_ref().is_none_or(|by| by.is(&record.by))
             && self.success.is_none_or(|success| success == record.success)
             && self.about.as_ref().is_none_or(|id| names(&record.target, id))
-            && self.address.as_ref().is_none_or(|address| record.origin.address.as_ref() == Some(address))
+            && self.address.as_ref().is_none_or(|address| is_from(&record.origin, address))
             && self.involves.is_none_or(|one| {
                 matches!(record.by, Actor::SignedIn { principal, .. } if principal == one)
                     || names(&record.target, &one.id())
@@ -310,5 +311,12 @@ impl By {
             }
             (Self::Anonymous | Self::System | Self::KeyHolder | Self::Principals(_), _) => false,
         }
+    }
+}
+
+fn is_from(origin: &Origin, wanted: &str) -> bool {
+    match &origin.address {
+        Some(address) if !wanted.ends_with("/64") => address == wanted,
+        Some(_) | None => address_of(origin).is_some_and(|address| network_of(address) == wanted),
     }
 }

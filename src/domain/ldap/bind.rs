@@ -65,6 +65,11 @@ pub fn origin(peer: &str) -> Origin {
     Origin { address: None, agent: Some(format!("{AGENT} from {peer}")) }
 }
 
+/// The IP address of the application, if this is the origin of a bind.
+pub(crate) fn peer_of(origin: &Origin) -> Option<&str> {
+    origin.agent.as_deref().filter(|_| is_bind(origin))?.rsplit(' ').next()
+}
+
 /// An HTTP client cannot pass for a bind by its `User-Agent`, because it has an IP address.
 pub(crate) fn is_bind(origin: &Origin) -> bool {
     origin.address.is_none() && origin.agent.as_deref().is_some_and(|agent| agent.starts_with(AGENT))

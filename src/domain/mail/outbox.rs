@@ -144,6 +144,8 @@ pub enum Notice {
     RequiredFactorsReset,
     /// To administrators: this application has not confirmed a deactivation for an hour.
     DeactivationOverdue(crate::openid::client::ClientId),
+    /// To administrators: failed sign-ins have raised an alert. The last one came from this IP address.
+    SignInAlert(Label),
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -256,6 +258,7 @@ impl Content {
             Self::Notice(Notice::AppPasswordCreated(_)) => TextKind::AppPasswordCreated,
             Self::Notice(Notice::CredentialsRemoved) => TextKind::CredentialsRemoved,
             Self::Notice(Notice::DeactivationOverdue(_)) => TextKind::DeactivationOverdue,
+            Self::Notice(Notice::SignInAlert(_)) => TextKind::SignInAlert,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
     }
@@ -286,6 +289,8 @@ impl Content {
             Kind::Registration
         } else if matches!(self, Self::Notice(Notice::NewSignIn { .. })) {
             Kind::NewSignIn
+        } else if matches!(self, Self::Notice(Notice::SignInAlert(_))) {
+            Kind::Alert
         } else if matches!(self, Self::Notice(Notice::UnconfirmedAddressChanged)) {
             Kind::UnconfirmedAddress
         } else if matches!(self, Self::Test | Self::Sample { .. }) {

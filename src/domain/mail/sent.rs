@@ -32,6 +32,8 @@ pub(super) enum Kind {
     Registration,
     /// Notices about a sign-in from a new address.
     NewSignIn,
+    /// Notices about alerts.
+    Alert,
     /// Test mails. An attacker could otherwise use them to block the notices.
     Test,
     /// Notices to an address that the user left without confirming it. They must not use up the other notices either.
@@ -46,6 +48,7 @@ const IN_A_DAY: usize = 10;
 /// The most notices per recipient in a day.
 pub(super) const NOTICES_A_DAY: usize = 30;
 const NEW_SIGN_INS_A_DAY: usize = 3;
+const ALERTS_A_DAY: usize = 5;
 const QUARTER: Lifetime = Lifetime::from_secs(900);
 pub(super) const DAY: Lifetime = Lifetime::from_secs(86_400);
 
@@ -55,6 +58,7 @@ impl Kind {
         match self {
             Self::Link(purpose) => purpose.tag(),
             Self::UnconfirmedAddress => 0xf0,
+            Self::Alert => 0xf1,
             Self::Test => 0xfc,
             Self::Registration => 0xfd,
             Self::NewSignIn => 0xfe,
@@ -101,6 +105,7 @@ pub(super) fn is_too_much(context: &Context<'_>, recipient: UserId, kind: Kind) 
             within(QUARTER) >= IN_A_QUARTER || within(DAY) >= IN_A_DAY
         }
         Kind::NewSignIn => within(DAY) >= NEW_SIGN_INS_A_DAY,
+        Kind::Alert => within(QUARTER) > 0 || within(DAY) >= ALERTS_A_DAY,
         Kind::Notice | Kind::Test => within(DAY) >= NOTICES_A_DAY,
     })
 }

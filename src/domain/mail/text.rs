@@ -59,6 +59,8 @@ pub enum TextKind {
     CredentialsRemoved,
     /// A provisioned application has not confirmed a deactivation.
     DeactivationOverdue,
+    /// Failed sign-ins have raised an alert.
+    SignInAlert,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -87,7 +89,7 @@ const EXTENSIONS: [&str; 26] = [
 
 impl TextKind {
     /// All kinds that can have a template, in the order of the enum.
-    pub const ALL: [Self; 31] = [
+    pub const ALL: [Self; 32] = [
         Self::NewPassword,
         Self::AddressRestored,
         Self::ConfirmAddress,
@@ -119,6 +121,7 @@ impl TextKind {
         Self::AppPasswordCreated,
         Self::CredentialsRemoved,
         Self::DeactivationOverdue,
+        Self::SignInAlert,
     ];
 
     /// The name, the placeholder that exists only in these mails, and the placeholders that the text must contain.
@@ -155,6 +158,7 @@ impl TextKind {
             Self::AppPasswordCreated => ("app_password_created", Some("factor"), &[]),
             Self::CredentialsRemoved => ("credentials_removed", None, &[]),
             Self::DeactivationOverdue => ("deactivation_overdue", None, &[LINK]),
+            Self::SignInAlert => ("sign_in_alert", Some("place"), &[LINK]),
             Self::ConfirmSupport => ("confirm_support", None, &[LINK]),
         }
     }
@@ -177,6 +181,8 @@ impl TextKind {
             level::GUARDS
         } else if matches!(self, Self::DeactivationOverdue) {
             level::PROVISIONING
+        } else if matches!(self, Self::SignInAlert) {
+            level::ALERTS
         } else {
             level::INVITATIONS
         }

@@ -1,5 +1,6 @@
 //! Tests the rules of the OpenID Provider with commands in log order.
 
+mod alerts;
 mod clients;
 mod factors;
 mod failures;

@@ -133,6 +133,6 @@ fn user_of(record: &AuditRecord) -> Option<UserId> {
     if let Actor::SignedIn { principal: Principal::User(user), .. } = record.by { Some(user) } else { None }
 }
 
-fn named_in<'t>(target: &'t str, kind: &str) -> Option<&'t str> {
+pub(crate) fn named_in<'t>(target: &'t str, kind: &str) -> Option<&'t str> {
     target.split(' ').find_map(|word| word.strip_prefix(kind)?.strip_prefix('/'))
 }

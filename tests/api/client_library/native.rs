@@ -60,6 +60,7 @@ async fn every_operation_has_a_method_that_works() {
     super::bindings::through_groups(&root.account()).await;
     super::app_passwords::manage(&root.account()).await;
     super::offboarding::call_all(&root.account()).await;
+    super::alerts::call_all(&root.account()).await;
     super::providers::manage(&root.account()).await;
     super::directories::manage(&root.account()).await;
     super::configuration::plan_and_apply(&root.account()).await;

@@ -6,6 +6,7 @@ use support::harness::{PASSWORD, World};
 fn defaults() -> Value {
     json!({
         "lockout": {"failures": 5, "lock_for_s": 900},
+        "alerts": {"spraying_users": 10, "user_failures": 15, "email": false},
         "passwords": {},
         "strict_users": false,
         "registration": {"open": false, "roles": []},
@@ -74,6 +75,7 @@ async fn settings_begin_with_defaults_and_change_one_by_one() {
     assert_eq!((&first.json, first.tag()), (&expected, "\"0\"".to_owned()));
     for (node, member, value) in [
         (0, "lockout", json!({"failures": 0, "lock_for_s": 60})),
+        (2, "alerts", json!({"spraying_users": 50, "user_failures": 0, "email": true})),
         (1, "strict_users", json!(true)),
         (2, "registration", json!({"open": true, "roles": ["member"]})),
         (1, "keep_deleted_logins", json!(true)),
@@ -144,6 +146,7 @@ async fn bad_settings_are_refused_and_only_who_may_sees_or_changes_them() {
     let before = world.digest(&account.id).await;
     for bad in [
         json!({"lockout": {"failures": 101, "lock_for_s": 900}}),
+        json!({"alerts": {"spraying_users": 51, "user_failures": 15, "email": false}}),
         json!({"lockout": {"failures": 5, "lock_for_s": 59}}),
         json!({"lockout": {"failures": 5, "lock_for_s": 86_401}}),
         json!({"lockout": {"failures": 5}}),

@@ -309,6 +309,8 @@ fn write(texts: &Texts, line: &str, values: &[(&str, &str)]) -> String {
 fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> String {
     if mail.content == Content::Notice(Notice::WebhookFails) {
         format!("{}/webhooks", issuer.endpoints.replacen("/oidc/", "/console/", 1))
+    } else if let Content::Notice(Notice::SignInAlert(_)) = &mail.content {
+        format!("{}/alerts", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if let Content::Notice(Notice::DeactivationOverdue(client)) = &mail.content {
         format!(
             "{}/applications/{client}?tab=provisioning",
@@ -342,6 +344,7 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
             | Notice::AppPasswordCreated(name),
         ) => ("factor", quoted(texts, name).unwrap_or_else(|| texts.get("some_factor").to_owned())),
         Content::Notice(Notice::RecoveryCodeUsed { left }) => ("left", left.to_string()),
+        Content::Notice(Notice::SignInAlert(address)) => ("place", address.to_string()),
         Content::Notice(Notice::NewSignIn { agent, address }) => {
             let device = agent.as_ref().map(|agent| device::name(agent.as_str()));
             let parts = device.into_iter().chain(address.as_ref().map(Label::to_string));

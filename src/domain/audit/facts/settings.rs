@@ -3,6 +3,7 @@
 use std::fmt::Display;
 
 use super::{Facts, Value};
+use crate::alert::{self, AlertSettings};
 use crate::lockout::Lockout;
 use crate::openid::brand::Brand;
 use crate::openid::settings::OpenIdSettings;
@@ -60,6 +61,7 @@ impl Facts {
         let SelfService { changes_names, changes_email } = self_service::of(rows, account)?;
         let SessionLimits { ended_until: _, kept_ended_until: _, lifetime, kept_days } =
             limits::of(rows, account)?;
+        let AlertSettings { spraying_users, user_failures, sends_email } = alert::settings(rows, account)?;
         let kinds = kinds.iter().map(|kind| match kind {
             Kind::Totp => "totp",
             Kind::Passkey => "passkey",
@@ -85,6 +87,9 @@ impl Facts {
             .with("mfa_for_resource_roles", sign_in::has_mfa_for_resource_roles(rows, account)?)
             .with("review_manual_grants", sign_in::reviews_manual_grants(rows, account)?)
             .with("strict_offboarding", sign_in::has_strict_offboarding(rows, account)?)
+            .with("alerts.spraying_users", spraying_users)
+            .with("alerts.user_failures", user_failures)
+            .with("alerts.email", sends_email)
             .with("session_lifetime_s", lifetime.seconds())
             .with("keep_signed_in_days", kept_days)
             .with("users_change_names", changes_names)

@@ -33,6 +33,7 @@ pub(super) fn sign_in_settings() -> Vec<SignInSetting> {
         SignInSetting::MfaForResourceRoles(true),
         SignInSetting::ReviewManualGrants(true),
         SignInSetting::StrictOffboarding(true),
+        SignInSetting::Alerts(super::alerts::SETTINGS),
     ]
 }
 
@@ -163,6 +164,7 @@ pub(super) fn notices() -> Vec<Notice> {
         Notice::FactorRemovedByAdministrator(label()),
         Notice::RequiredFactorsReset,
         Notice::DeactivationOverdue(super::openid::client_id()),
+        Notice::SignInAlert(label()),
     ]
 }
 
