@@ -31,6 +31,13 @@ pub(super) static LOGO_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new(text, "text/javascript; charset=utf-8", "logo.js")
 });
 
+/// The style sheet of pages outside the console. A proxy may block `/console`.
+pub(super) static PUBLIC_STYLE: LazyLock<Asset> = LazyLock::new(|| Asset {
+    text: STYLE.text(),
+    content_type: STYLE.content_type,
+    path: STYLE.path.replacen("/console/", "/me/", 1),
+});
+
 impl Asset {
     fn new(text: impl Into<Bytes>, content_type: &'static str, extension: &str) -> Self {
         let text = text.into();
@@ -48,12 +55,21 @@ impl Asset {
     }
 }
 
+/// The URL of the style sheet for an error page at this path.
+pub(super) fn style_for(path: &str) -> &'static str {
+    if path.starts_with("/console") { STYLE.path() } else { PUBLIC_STYLE.path() }
+}
+
 pub(super) fn routes() -> Vec<Route> {
-    vec![route!(GET "/console/assets/{file}", open => asset, file)]
+    vec![
+        route!(GET "/console/assets/{file}", open => asset, file),
+        route!(GET "/me/assets/{file}", open => asset, file),
+    ]
 }
 
 async fn asset(_: &Api, call: &Call, file: &str) -> Answer {
     let asset = match file.split_once('.') {
+        Some((_, "css")) if call.path().starts_with("/me/") => &PUBLIC_STYLE,
         Some((_, "css")) => &STYLE,
         Some((_, "js")) => &SCRIPT,
         Some((_, "logo.js")) => &LOGO_SCRIPT,

@@ -185,8 +185,10 @@ pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
     } else {
         problem.detail()
     };
-    let (style, about) =
-        (assets::STYLE.path(), (is_unknown || is_stale || is_large_logo).then(|| page_about(asked.path)));
+    let (style, about) = (
+        assets::style_for(asked.path),
+        (is_unknown || is_stale || is_large_logo).then(|| page_about(asked.path)),
+    );
     let page = Message { style, title, text, request: asked.request_id, sign_in, retry, about };
     let mut response = html(problem.status(), &page).unwrap_or_default();
     if let Some(seconds) = problem.seconds_to_wait() {

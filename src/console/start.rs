@@ -29,7 +29,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         route!(GET "/", open => start),
         route!(GET "/console", open => to_start),
-        route!(GET "/me", open => to_start),
+        route!(GET "/me", open => to_my_account),
         route!(POST "/", open => sign_in_as_root),
         page!(GET "/console/{account}/signed-in", signed_in => signed_in),
     ]
@@ -91,15 +91,35 @@ async fn start(api: &Api, call: &Call) -> Answer {
     if let Some(caller) = all_here(api, call, &view, is_secure)?.first() {
         return redirect(&home(&view, caller)?);
     }
-    // If this browser had a session before, the sign-in is for the same account.
-    let before = cookies(call, is_secure).into_iter().map(|(account, _)| account);
-    let exists =
-        |id: &AccountId| matches!(account::open_account(&view, *id), Ok(_) | Err(Rejection::Restoring));
-    let known = before.chain(slug::main_account(&view)?).chain(base.root).find(exists);
-    match known {
+    match guess_account(call, &view, &base)? {
         Some(id) => redirect(&sign_in_page(address, id)),
         None => ask(StatusCode::OK, &Start::default()),
     }
+}
+
+/// Unlike `/`, it does not lead an administrator to the console, which a proxy may block.
+async fn to_my_account(api: &Api, call: &Call) -> Answer {
+    let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
+    let Some(base) = api.app.openid_base(&view)? else { return redirect("/") };
+    let address = base.address.as_str();
+
+    if let Some(caller) = all_here(api, call, &view, address.starts_with("https://"))?.first() {
+        let own = Some(home(&view, caller)?).filter(|path| path.starts_with("/me/"));
+        return redirect(&own.unwrap_or_else(|| format!("/me/{}", caller.account())));
+    }
+    match guess_account(call, &view, &base)? {
+        Some(id) => redirect(&with_query(&format!("{address}/oidc/{id}/sign-in"), &[("page", "me")])),
+        None => redirect("/"),
+    }
+}
+
+/// The account in which this browser had a session before, or else the main one.
+fn guess_account(call: &Call, view: &View, base: &Base) -> Result<Option<AccountId>, Rejection> {
+    let is_secure = base.address.as_str().starts_with("https://");
+    let before = cookies(call, is_secure).into_iter().map(|(account, _)| account);
+    let exists =
+        |id: &AccountId| matches!(account::open_account(view, *id), Ok(_) | Err(Rejection::Restoring));
+    Ok(before.chain(slug::main_account(view)?).chain(base.root).find(exists))
 }
 
 /// For a URL without an account.
@@ -108,7 +128,7 @@ async fn to_start(_: &Api, _: &Call) -> Answer {
 }
 
 fn ask(status: StatusCode, page: &Start<'_>) -> Answer {
-    html(status, &Start { style: assets::STYLE.path(), ..*page })
+    html(status, &Start { style: assets::PUBLIC_STYLE.path(), ..*page })
 }
 
 /// The sign-in redirects to `/`, which redirects to the user's home page.

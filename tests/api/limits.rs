@@ -266,7 +266,7 @@ async fn pages_of_the_console_are_limited_by_session_and_their_files_are_not() {
     assert!((1..=3600).contains(&number(&limited, "retry-after")));
     let page = String::from_utf8_lossy(&limited.body);
     assert!(page.contains("<h1>Nothing was done</h1>") && page.contains("Too many requests"), "{page}");
-    let style = page.split('"').find(|text| text.starts_with("/console/assets/")).unwrap();
+    let style = page.split('"').find(|text| text.starts_with("/me/assets/")).unwrap();
     cluster.get(0, style).await.is(200);
     // What was typed is sent again by a button.
     let typed = [("first_name", "Ada Augusta")];

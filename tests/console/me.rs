@@ -147,3 +147,39 @@ async fn people_read_what_they_did_and_nothing_of_others() {
     }
     assert_eq!(visitor.get("").await.status, 403);
 }
+
+#[tokio::test]
+async fn my_account_and_the_hosted_pages_need_nothing_of_the_console() {
+    let world = World::new();
+    let account = world.account().await;
+    account.user(&world, "bob", &[]).await;
+    let mut bob = Visitor::sign_in(&world, &account, "bob").await;
+    let me = format!("/me/{}", account.id);
+
+    let tabs = [
+        "",
+        "/edit",
+        "/security",
+        "/sessions",
+        "/applications",
+        "/activity",
+        "/data",
+        "/signed-in",
+        "/unknown",
+    ];
+    let own = tabs.map(|tab| format!("{me}{tab}"));
+    let hosted =
+        ["sign-in", "factors", "password", "logout"].map(|page| format!("/oidc/{}/{page}", account.id));
+    let start = ["/", "/?another=true", "/?another=wrong"].map(str::to_owned);
+    for path in own.iter().chain(&hosted).chain(&start) {
+        let page = bob.send("GET", path, &[]).await;
+        assert!(!page.path.contains("/console") && !page.text.contains("/console"), "{path}: {}", page.text);
+    }
+
+    let page = bob.get("/me").await;
+    let sheet = page.text.split('"').find(|text| text.starts_with("/me/assets/")).unwrap();
+    assert!(world.get(1, sheet).await.is(200).header("cache-control").unwrap().ends_with("immutable"));
+
+    let mut administrator = Visitor::sign_in(&world, &account, &account.email).await;
+    assert_eq!(administrator.send("GET", "/me", &[]).await.path, me);
+}

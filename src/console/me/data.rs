@@ -84,7 +84,7 @@ pub(super) async fn confirm_deletion(me: &Me<'_>) -> Answer {
 pub(super) async fn delete(me: &Me<'_>) -> Answer {
     let (t, done) = (me.t, me.page.execute(schedule(me)).await?);
     let title = deletion_due(me, &done.view)?.unwrap_or_else(|| t.signed_out.to_owned());
-    let parameters = [("page", "console"), ("ui_locales", t.tag)];
+    let parameters = [("page", "me"), ("ui_locales", t.tag)];
     let sign_in = with_query(&format!("{}/sign-in", me.page.issuer.endpoints), &parameters);
     html(
         StatusCode::OK,

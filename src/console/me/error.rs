@@ -90,7 +90,7 @@ pub(crate) fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
         account.filter(|_| problem.code() != "openid_not_configured").map(|account| format!("/me/{account}"));
     let page = Card {
         t,
-        styles: vec![assets::STYLE.path().to_owned()],
+        styles: vec![assets::PUBLIC_STYLE.path().to_owned()],
         icon: "info",
         title,
         text,

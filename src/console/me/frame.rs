@@ -143,5 +143,5 @@ pub(super) fn styles(me: &Me<'_>) -> Result<Vec<String>, Problem> {
     let account = me.page.account;
     let brand = settings::brand(me.page.view, account)?.filter(|(brand, _)| brand.color.is_some());
     let colors = brand.map(|(_, revision)| format!("/oidc/{account}/colors.css?{RELEASE}/{revision}"));
-    Ok([assets::STYLE.path().to_owned()].into_iter().chain(colors).collect())
+    Ok([assets::PUBLIC_STYLE.path().to_owned()].into_iter().chain(colors).collect())
 }

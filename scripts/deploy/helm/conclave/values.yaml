@@ -100,6 +100,7 @@ ingress:
   tlsSecret: ""
   # Paths with their pathType; `null` removes one. An Ingress cannot deny a path, so these are all but /metrics, /ready, /readyz
   # and /forward-auth. Proxies call that at the Service, because an Ingress rewrites the X-Forwarded-* headers that it reads.
+  # Sign-in and My account work without /access, /api, /console, /iam, /scim, /setup and /v1.
   paths:
     /: Exact
     /.well-known: Prefix
