@@ -162,6 +162,7 @@ impl Node {
         let settings = app_settings(config, &cluster, breached.map(Arc::new));
         let app = Arc::new(App::new(cluster.clone(), leader, hasher, keyring, settings, clock)?);
         app.isolate_traces();
+        app.format_webhooks_with(crate::api::event_format::write_webhook_body);
 
         forwards.serve(Arc::new(NodeRequestHandler(Arc::downgrade(&app))));
         cluster.set_enrol_handler(Arc::new(EnrolmentHandler(Arc::downgrade(&app))));

@@ -16,7 +16,7 @@ pub fn must_exist(types: &[Label], stored: &[Label]) -> Result<(), Problem> {
     let problem = |detail: String| Problem::bad_request("invalid_value", detail).with("field", "types");
     if events::decisions().any(|event| matches(unknown, event.name)) {
         return Err(problem(format!(
-            "`{unknown}` is in the log of permission checks, which webhooks do not receive."
+            "`{unknown}` is in the log of permission checks, which webhooks do not receive. For denied sign-ins, enable `denials`."
         )));
     }
     let is_group = unknown.ends_with('*') || !unknown.contains('.');

@@ -106,7 +106,7 @@ pub fn label(action: &str) -> &str {
     find(action).map_or(action, |event| event.label)
 }
 
-/// The events of the log `checks`, which webhooks and event streams do not receive.
+/// The events of the log `checks`, which the types of a webhook cannot select.
 pub fn decisions() -> impl Iterator<Item = &'static Event> {
     decisions::SECTION.events.iter()
 }

@@ -42,9 +42,12 @@ pub(super) struct ExportArgs {
     /// Account ID [default: the cluster's own audit log, for events that belong to no account].
     #[arg(long, value_name = "ID")]
     account: Option<String>,
-    /// Which records to export: changes and sign-ins (acts), or access decisions (checks).
-    #[arg(long, value_parser = ["acts", "checks"], default_value = "acts")]
+    /// Which records to export: changes and sign-ins (acts), access decisions (checks), or denied sign-ins (denials, only as OCSF).
+    #[arg(long, value_parser = ["acts", "checks", "denials"], default_value = "acts")]
     trail: String,
+    /// Export OCSF events, which cannot be verified. Those of an account have names only with an access token.
+    #[arg(long)]
+    ocsf: bool,
     /// File to create [default: standard output].
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,

@@ -65,6 +65,7 @@ struct Audit {
     live: Option<String>,
     csv: String,
     json: String,
+    ocsf: String,
     verify: String,
     api_query: String,
 }
@@ -141,6 +142,7 @@ async fn list(page: &Page<'_>) -> Answer {
         live: can_follow.then(|| exact.stream(page.account, &Position::end(&head).to_string())),
         csv: query.link(&format!("{path}/export"), "format", "csv"),
         json: query.link(&format!("{path}/export"), "format", "jsonl"),
+        ocsf: query.link(&format!("{path}/export"), "format", "ocsf"),
         verify: format!("{path}/verify?trail={}", query.trail().text()),
         api_query: exact.for_api()?,
         query,

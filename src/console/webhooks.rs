@@ -19,7 +19,7 @@ use crate::app::webhooks::Behind;
 use crate::domain::authority::permission;
 use crate::domain::console::ConsoleCommand;
 use crate::domain::webhook::{
-    self, DeadLetter, Webhook, WebhookCommand, WebhookState, WebhookStatus, dead_letters,
+    self, DeadLetter, Options, Webhook, WebhookCommand, WebhookState, WebhookStatus, dead_letters,
 };
 use crate::domain::{AccountId, Action, Reply, Stored, Timestamp, WebhookId};
 use crate::http::problem::Problem;
@@ -72,6 +72,7 @@ struct WebhookPage {
     events: Vec<String>,
     /// The name of the custom header.
     header: Option<String>,
+    options: Options,
     health: Health,
     /// The problem and the next step, in one sentence.
     explanation: String,
@@ -207,12 +208,21 @@ async fn show(page: &Page<'_>, failed_test: Option<String>) -> Answer {
     let numbers = (letters.first().map(|(first, _)| *first), letters.last().map(|(last, _)| *last));
     let (letters, more) = LetterRow::newest(letters, now);
     let may_write = page.holds(permission::WRITE_WEBHOOKS)?;
+    let options = webhook::options(rows, account, webhook.id)?;
+    let mut may_send = may_write && page.holds(permission::READ_AUDIT)?;
+    if options.has_names() {
+        for name in webhook::NAME_PERMISSIONS {
+            may_send &= page.holds(name)?;
+        }
+    }
+
     let template = WebhookPage {
         frame: Frame::new(page, Section::Webhooks, webhook.url.host())?,
         here: page_of(account, webhook.id),
         id: webhook.id,
         url: webhook.url.to_string(),
         events: type_labels(&webhook.types),
+        options,
         header: webhook::header(rows, account, webhook.id)?.map(|header| header.name.to_string()),
         health: Health::new(&state),
         explanation: explanation(&state, now),
@@ -226,7 +236,7 @@ async fn show(page: &Page<'_>, failed_test: Option<String>) -> Answer {
         replays: state.replays.len(),
         range: (numbers.0.unwrap_or(state.position), numbers.1.unwrap_or(state.position)),
         may_write,
-        may_send: may_write && page.holds(permission::READ_AUDIT)?,
+        may_send,
     };
     page.show(&template)
 }

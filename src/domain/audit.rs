@@ -17,6 +17,7 @@
 pub mod block;
 mod chain;
 pub mod changes;
+pub mod denials;
 mod detail;
 mod facts;
 mod filter;
@@ -350,6 +351,9 @@ fn write(context: &mut Context<'_>, mut entry: Observation) -> Result<(), Reject
     }
     tables::AUDIT.put(context.rows, context.account, &trail.path(record.sequence), &record)?;
     crate::sign_in::failures::note(context, &record)?;
+    if trail == Trail::Checks {
+        denials::note(context, &record)?;
+    }
     forget(context, trail, &mut head)?;
     tables::AUDIT_HEAD.put(context.rows, context.account, &trail.key(), &head)
 }

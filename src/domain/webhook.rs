@@ -8,6 +8,7 @@
 //! Sending changes the position all the time. In the same row, each change would conflict with a user who edits the webhook.
 
 mod header;
+mod options;
 mod sent;
 mod url;
 
@@ -23,6 +24,8 @@ use crate::{
     Stored, Timestamp, WebhookId, audit, level,
 };
 pub use header::{Header, HeaderName, header};
+pub(crate) use options::skip_denials;
+pub use options::{NAME_PERMISSIONS, OptionChanges, Options, OptionsRow, denial_position, options};
 pub(crate) use sent::renew;
 pub use sent::{
     DeadLetter, MAX_DEAD_LETTERS, Progress, Replay, SendingError, WebhookState, WebhookStatus, dead_letters,
@@ -111,6 +114,12 @@ pub enum WebhookCommand {
         webhook: WebhookId,
         header: Option<Header>,
     },
+    SetOptions {
+        webhook: WebhookId,
+        changes: OptionChanges,
+    },
+    /// Stores the last denial that each receiver has accepted.
+    SettleDenials(Vec<(WebhookId, u64)>),
 }
 
 /// The maximum number of webhooks in an account.
@@ -153,8 +162,12 @@ impl Rule for WebhookCommand {
             | Self::Replay { .. }
             | Self::Test { .. } => Spec::new(level::CONSOLE, Callers::SignedIn),
             Self::SetHeader { .. } => Spec::new(level::WEBHOOK_HEADERS, Callers::SignedIn),
+            Self::SetOptions { .. } => Spec::new(level::SIEM_EVENTS, Callers::SignedIn),
             // An audit record of delivered events would be the next event.
             Self::Settle(_) => Spec::new(level::CONSOLE, Callers::System).standalone(UNAUDITED).unaudited(),
+            Self::SettleDenials(_) => {
+                Spec::new(level::SIEM_EVENTS, Callers::System).standalone(UNAUDITED).unaudited()
+            }
         }
     }
 
@@ -162,16 +175,17 @@ impl Rule for WebhookCommand {
     /// service, the credential decides whose data the events become.
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
-            Self::Create(_) | Self::Update { .. } | Self::Replay { .. } | Self::SetHeader { .. } => {
-                me.need(permission::WRITE_WEBHOOKS)?;
-                me.need(permission::READ_AUDIT)
-            }
+            Self::Create(NewWebhook { id: webhook, .. })
+            | Self::Update { webhook, .. }
+            | Self::Replay { webhook, .. }
+            | Self::SetHeader { webhook, .. } => options::authorize(me, *webhook, OptionChanges::default()),
+            Self::SetOptions { webhook, changes } => options::authorize(me, *webhook, *changes),
             Self::Delete { .. }
             | Self::Pause { .. }
             | Self::Resume { .. }
             | Self::ReplaceSecret { .. }
             | Self::Test { .. } => me.need(permission::WRITE_WEBHOOKS),
-            Self::Settle(_) => Err(system_only()),
+            Self::Settle(_) | Self::SettleDenials(_) => Err(system_only()),
         }
     }
 
@@ -186,7 +200,9 @@ impl Rule for WebhookCommand {
             | Self::Resume { .. }
             | Self::Replay { .. }
             | Self::Test { .. }
-            | Self::Settle(_) => false,
+            | Self::SetOptions { .. }
+            | Self::Settle(_)
+            | Self::SettleDenials(_) => false,
         })
     }
 
@@ -194,7 +210,9 @@ impl Rule for WebhookCommand {
         match self {
             Self::Create(new) => vec![Effect::creates_or_deletes(NamedObject::Webhook(new.id))],
             Self::Delete { webhook } => vec![Effect::creates_or_deletes(NamedObject::Webhook(*webhook))],
-            Self::Update { webhook, .. } | Self::SetHeader { webhook, .. } => {
+            Self::Update { webhook, .. }
+            | Self::SetHeader { webhook, .. }
+            | Self::SetOptions { webhook, .. } => {
                 vec![Effect::Changes(Audited::Webhook(*webhook))]
             }
             Self::Pause { .. }
@@ -202,7 +220,8 @@ impl Rule for WebhookCommand {
             | Self::ReplaceSecret { .. }
             | Self::Replay { .. }
             | Self::Test { .. }
-            | Self::Settle(_) => vec![],
+            | Self::Settle(_)
+            | Self::SettleDenials(_) => vec![],
         }
     }
 
@@ -218,6 +237,8 @@ impl Rule for WebhookCommand {
             Self::Test { webhook } => existing(context, *webhook).map(|_| Reply::Done),
             Self::Settle(progress) => sent::settle(context, progress),
             Self::SetHeader { webhook, header } => header::set(context, *webhook, header.as_ref()),
+            Self::SetOptions { webhook, changes } => options::set(context, *webhook, *changes),
+            Self::SettleDenials(positions) => options::settle(context, positions),
         }
     }
 
@@ -229,7 +250,9 @@ impl Rule for WebhookCommand {
             Self::Update { webhook, changes: WebhookChanges { url: Some(url), .. } } => {
                 ("webhook.update", format!("{} at {}", of(webhook), url.host()))
             }
-            Self::Update { webhook, .. } => ("webhook.update", of(webhook)),
+            Self::Update { webhook, .. } | Self::SetOptions { webhook, .. } => {
+                ("webhook.update", of(webhook))
+            }
             Self::SetHeader { webhook, header: Some(header) } => {
                 ("webhook.update", format!("{} with header {}", of(webhook), header.name))
             }
@@ -247,7 +270,7 @@ impl Rule for WebhookCommand {
                 ("webhook.replay", format!("{} records {from} to {to}", of(webhook)))
             }
             Self::Test { webhook } => (TEST, of(webhook)),
-            Self::Settle(_) => ("settle", String::new()),
+            Self::Settle(_) | Self::SettleDenials(_) => ("settle", String::new()),
         }
     }
 }
@@ -283,7 +306,7 @@ fn create(context: &mut Context<'_>, new: &NewWebhook) -> Result<Reply, Rejectio
     if tables::WEBHOOK.count(context.rows, context.account, &[], MAX_WEBHOOKS) >= MAX_WEBHOOKS {
         return Err(Rejection::LimitReached { what: "webhooks".to_owned(), limit: MAX_WEBHOOKS as u64 });
     }
-    check_types(&new.types)?;
+    check_types(&new.types, context.level)?;
     let by = match context.caller.actor() {
         Actor::SignedIn { principal, .. } => Some(principal),
         Actor::Anonymous | Actor::System | Actor::KeyHolder(_) => None,
@@ -313,7 +336,7 @@ fn update(context: &mut Context<'_>, id: WebhookId, changes: &WebhookChanges) ->
         webhook.url = url.clone();
     }
     if let Some(types) = &changes.types {
-        check_types(types)?;
+        check_types(types, context.level)?;
         webhook.types.clone_from(types);
     }
     if webhook == before {
@@ -332,6 +355,7 @@ fn delete(context: &mut Context<'_>, id: WebhookId) -> Result<Reply, Rejection> 
     existing(context, id)?;
     sent::forget(context, id)?;
     header::forget(context, id);
+    options::forget(context, id);
     configuration::forget(context, &Object::Webhook(id))?;
     tables::WEBHOOK.delete(context.rows, context.account, id.uuid().as_bytes());
     let is_there = tables::WEBHOOK.count(context.rows, context.account, &[], 1) > 0;
@@ -352,14 +376,14 @@ fn replace_secret(context: &mut Context<'_>, id: WebhookId, secret: &Sealed) -> 
 }
 
 /// Checks names of actions, such as `user.create` or `user.*`.
-fn check_types(types: &[Label]) -> Result<(), Rejection> {
+fn check_types(types: &[Label], level: u32) -> Result<(), Rejection> {
     if types.len() > MAX_TYPES {
         let what = "types of a webhook".to_owned();
         return Err(Rejection::LimitReached { what, limit: MAX_TYPES as u64 });
     }
-    let is_name = |text: &str| {
-        !text.is_empty() && text.bytes().all(|b| b.is_ascii_lowercase() || matches!(b, b'.' | b'-'))
-    };
+    let signs: &[u8] = if level < level::SIEM_EVENTS { b".-" } else { b".-_" };
+    let is_name =
+        |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_lowercase() || signs.contains(&b));
     let is_good = |wanted: &Label| {
         let text = wanted.as_str();
         text == "*" || is_name(text.strip_suffix('*').unwrap_or(text))

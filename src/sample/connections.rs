@@ -1,4 +1,4 @@
-//! Users who come from other systems: contractors from a SCIM directory, and the dry run of an import.
+//! Connections to other systems: contractors from a SCIM directory, the dry run of an import, and a SIEM.
 
 use std::time::Duration;
 
@@ -29,6 +29,15 @@ const INTERNS: &str = "\
     Lotte;Jansen;Lotte.Jansen@example.com;Interns\n";
 
 impl Administrator {
+    /// The webhook sends nothing: until it is paused, it has a type that does not occur.
+    pub(super) async fn connect_siem(&self) -> Result<(), Failure> {
+        let new = json!({"url": "https://siem.example.com/conclave", "types": ["webhook.disable"]});
+        let id = text(&self.send("POST", "webhooks", new).await?, "id");
+
+        let changes = json!({"types": [], "format": "ocsf", "denials": true, "state": "paused"});
+        self.send("PATCH", &format!("webhooks/{id}"), changes).await.map(drop)
+    }
+
     pub(super) async fn provision_contractors(&self) -> Result<(), Failure> {
         let directory = json!({"name": "Entra", "trusted_domains": ["example.com"]});
         let key = Secret::new(text(&self.send("POST", "directories", directory).await?, "api_key"));

@@ -67,6 +67,7 @@ async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) ->
     administrator.limit_administrator().await?;
     administrator.provision_aws().await?;
     administrator.confirm_offboardings().await?;
+    administrator.connect_siem().await?;
     administrator.rehearse_import().await?;
     administrator.leave_open_tasks().await
 }

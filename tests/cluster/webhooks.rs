@@ -1,5 +1,6 @@
 //! Events reach a receiver on this machine: all of them, in order, signed; also while the leader dies.
 
+mod options;
 mod provisioning;
 pub(crate) mod receiver;
 

@@ -10,9 +10,11 @@ use crate::app::webhooks::{NewHeader, as_action};
 use crate::call::bad_id;
 use crate::domain::console::ConsoleCommand;
 use crate::domain::webhook::{
-    self, DeadLetter, Webhook, WebhookChanges, WebhookCommand, WebhookStatus, WebhookUrl, dead_letters,
+    self, DeadLetter, OptionChanges, Options, Webhook, WebhookChanges, WebhookCommand, WebhookStatus,
+    WebhookUrl, dead_letters,
 };
 use crate::domain::{AccountId, Action, Label, Read, Rejection, Resource, WebhookId, level};
+use crate::event_format::EventFormat;
 use crate::event_types;
 use crate::fields::{HeaderValueText, HttpUrlText, Rfc3339, UuidText};
 use crate::handler::{Accepted, Created, Issued, Json, Listed, NoContent, Query, Shown, Tagged};
@@ -105,12 +107,19 @@ struct WebhookView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     header_name: Option<String>,
+    /// The format of its events.
+    format: EventFormat,
+    /// Whether records in the format `conclave` have a sentence and names.
+    describe: bool,
+    /// Whether it also receives denied sign-ins.
+    denials: bool,
 }
 
 impl WebhookView {
     fn new(rows: &dyn Read, account: AccountId, webhook: &Webhook) -> Result<Self, Rejection> {
         let state = webhook::state(rows, account, webhook.id)?;
         let (last_error, sent) = (state.as_ref().and_then(|state| state.last_error.as_ref()), state.as_ref());
+        let options = webhook::options(rows, account, webhook.id)?;
         Ok(Self {
             id: UuidText::new(webhook.id),
             url: webhook.url.to_string(),
@@ -123,6 +132,9 @@ impl WebhookView {
             last_error: last_error.map(|error| error.what.to_string()),
             failing_since: sent.and_then(|state| state.failing_since).map(Rfc3339::from),
             header_name: webhook::header(rows, account, webhook.id)?.map(|header| header.name.to_string()),
+            format: EventFormat::of(options),
+            describe: options.is_described,
+            denials: options.has_denials,
         })
     }
 }
@@ -135,10 +147,16 @@ struct WebhookRequest {
     url: HttpUrlText,
     /// The event types that it receives, such as `user.create` or `user.*`: at most 50. Empty: all.
     #[serde(default, deserialize_with = "or_default")]
-    #[schema(pattern = r"^([a-z.-]{1,100}\*?|\*)$", min_items = 0, max_items = 50)]
+    #[schema(pattern = r"^([a-z._-]{1,100}\*?|\*)$", min_items = 0, max_items = 50)]
     types: Vec<String>,
     /// A custom header for every delivery, for receivers that cannot verify signatures.
     header: Option<HeaderRequest>,
+    /// `conclave` (the default) or `ocsf`. OCSF events have names, so the caller must be allowed to read them.
+    format: Option<EventFormat>,
+    /// Whether records in the format `conclave` have a sentence and names. The caller must be allowed to read them.
+    describe: Option<bool>,
+    /// Whether it also receives all denied sign-ins, whatever `types` says.
+    denials: Option<bool>,
 }
 
 /// A custom header that authenticates deliveries. While a webhook has one, the bodies of its receiver's responses are discarded.
@@ -180,7 +198,7 @@ struct WebhookPatch {
     #[serde(default)]
     #[schema(
         value_type = Option<Vec<String>>,
-        pattern = r"^([a-z.-]{1,100}\*?|\*)$",
+        pattern = r"^([a-z._-]{1,100}\*?|\*)$",
         min_items = 0,
         max_items = 50
     )]
@@ -191,6 +209,12 @@ struct WebhookPatch {
     #[serde(default)]
     #[schema(value_type = Option<HeaderRequest>)]
     header: Patch<HeaderRequest>,
+    /// `conclave` or `ocsf`. OCSF events have names, so the caller must be allowed to read them.
+    format: Option<EventFormat>,
+    /// Whether records in the format `conclave` have a sentence and names. The caller must be allowed to read them.
+    describe: Option<bool>,
+    /// Whether it also receives all denied sign-ins, whatever `types` says.
+    denials: Option<bool>,
 }
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
@@ -272,8 +296,10 @@ async fn create(
     let types = labels(&body.types)?;
     event_types::must_exist(&types, &[])?;
     let header = body.header.map(HeaderRequest::parse).transpose()?;
+    let options = Options::default().with(option_changes(body.format, body.describe, body.denials));
 
-    let (id, secret, done) = by.app.create_webhook(&by.caller, url, types, header, &by.request).await?;
+    let (id, secret, done) =
+        by.app.create_webhook(&by.caller, url, types, header, options, &by.request).await?;
 
     let stored = webhook::find(&done.view, by.account(), id)?.ok_or_else(bad_id)?;
     let webhook = WebhookView::new(&done.view, by.account(), &stored.value)?;
@@ -316,6 +342,13 @@ async fn change(
     }
     if let Some(header) = header {
         commands.push(by.app.set_webhook_header(by.account(), webhook, header)?);
+    }
+    let options = option_changes(body.format, body.describe, body.denials);
+    // During a rolling upgrade, every webhook has the default options.
+    let is_in_effect =
+        Options::default().with(options) == Options::default() && by.app.level()? < level::SIEM_EVENTS;
+    if options != OptionChanges::default() && !is_in_effect {
+        commands.push(WebhookCommand::SetOptions { webhook, changes: options });
     }
     commands.extend(body.state.map(|state| match state {
         WantedState::Active => WebhookCommand::Resume { webhook },
@@ -398,6 +431,14 @@ async fn replay(
     let stored = webhook::find(&done.view, by.account(), webhook)?.ok_or_else(bad_id)?;
     let body = WebhookView::new(&done.view, by.account(), &stored.value)?;
     Ok(Accepted::new(done.revision, &body))
+}
+
+pub(super) fn option_changes(
+    format: Option<EventFormat>,
+    describe: Option<bool>,
+    denials: Option<bool>,
+) -> OptionChanges {
+    OptionChanges { is_ocsf: format.map(EventFormat::is_ocsf), is_described: describe, has_denials: denials }
 }
 
 pub(super) fn action(command: WebhookCommand) -> Action {

@@ -103,6 +103,21 @@ impl<'r> Names<'r> {
         Self { rows, account: AccountId::DEFAULT, viewer: None, readable: vec![Kind::User] }
     }
 
+    /// For a caller, or else for the operator token, which reads no names in an account.
+    pub fn of_reader(rows: &'r View, account: AccountId, caller: Option<&Caller>) -> Result<Self, Rejection> {
+        match caller {
+            Some(caller) => Self::new(rows, account, caller),
+            None if account == AccountId::CLUSTER => Ok(Self::of_operators(rows)),
+            None => Ok(Self { rows, account, viewer: None, readable: Vec::new() }),
+        }
+    }
+
+    /// For a webhook with names: those that its author had to be allowed to read.
+    pub(crate) fn of_webhooks(rows: &'r View, account: AccountId) -> Self {
+        let granted = PERMISSIONS.into_iter().filter(|(_, name)| webhook::NAME_PERMISSIONS.contains(name));
+        Self { rows, account, viewer: None, readable: granted.map(|(kind, _)| kind).collect() }
+    }
+
     pub fn may_read(&self, kind: Kind) -> bool {
         self.readable.contains(&kind)
     }

@@ -21,12 +21,13 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::read_budget::spawn_stream;
 use crate::app::permit::ReadAudit;
+use crate::app::record::LogName;
 use crate::app::slots::{Budget, Slot, Slots};
 use crate::app::{App, Caller, Failure};
 use crate::domain::audit::search::{Order, Wanted, page};
-use crate::domain::audit::{self, AuditHead, AuditRecord, Trail};
+use crate::domain::audit::{AuditHead, AuditRecord};
 use crate::domain::rows::check_available;
-use crate::domain::{AccountId, Principal, Timestamp};
+use crate::domain::{AccountId, Principal, Rejection, Timestamp};
 use crate::replica::{Consistency, MAX_STALENESS};
 
 /// The feeds of this node.
@@ -43,12 +44,18 @@ pub struct Feeds {
 pub struct Subscription {
     pub account: AccountId,
     pub listener: Listener,
+    pub log: LogName,
+    /// Without it, the feed sends [`Event::Record`].
+    pub formatter: Option<Formatter>,
     pub wanted: Wanted,
     /// The feed continues after this record. Without it, the feed starts with new events.
     pub after: Option<Position>,
     /// The feed ends with the record of this number.
     pub until: Option<u64>,
 }
+
+/// Turns records into events with names. It gets the newest rows, so that a listener loses names with the permission.
+pub type Formatter = fn(&View, &Subscription, Vec<AuditRecord>) -> Result<Vec<Event>, Rejection>;
 
 /// The client that receives the events, as long as it may.
 #[derive(Debug)]
@@ -78,6 +85,12 @@ pub struct NoPosition;
 #[derive(Debug)]
 pub enum Event {
     Record(Box<AuditRecord>),
+    /// A record, as a [`Formatter`] has written it.
+    Formatted {
+        name: &'static str,
+        id: Position,
+        json: String,
+    },
     /// The feed has read up to this record, and found no other matching ones.
     Reached(Position),
     /// The log does not have the record after which the feed should continue: the cluster was restored. The feed continues after
@@ -156,12 +169,13 @@ impl App {
         let applied = self.feeds.applied.get().cloned().ok_or(Failure::NotReady)?;
         let by = subscription.listener.principal();
         let slot = self.feeds.add(subscription.account, by, self.settings.max_feeds)?;
-        let head = audit::head(rows, subscription.account, Trail::Acts).map_err(Failure::from)?;
+        let head = subscription.log.head(rows, subscription.account).map_err(Failure::from)?;
         let end = Position::end(&head);
         let (at, first) = match subscription.after {
             None => (end, Event::Reached(end)),
             Some(after) => {
-                let is_known = self.has_had(rows, subscription.account, after, deadline).await?;
+                let is_known =
+                    self.has_had(rows, subscription.account, subscription.log, after, deadline).await?;
                 if is_known { (after, Event::Reached(after)) } else { (end, Event::Reset(end)) }
             }
         };
@@ -176,10 +190,11 @@ impl App {
         &self,
         rows: &View,
         account: AccountId,
+        log: LogName,
         position: Position,
         deadline: Instant,
     ) -> Result<bool, Failure> {
-        let head = audit::head(rows, account, Trail::Acts)?;
+        let head = log.head(rows, account)?;
         let sequence = position.sequence;
         if position.hash.is_none() {
             return Ok(sequence <= head.sequence);
@@ -192,7 +207,7 @@ impl App {
         if next < head.first {
             return Ok(true);
         }
-        let reading = self.read_trail(rows, account, Trail::Acts, deadline, move |records| records.at(next));
+        let reading = self.read_log(rows, account, log, deadline, move |records| records.at(next));
         match reading.await {
             Ok(next) => Ok(Position::new(sequence, &next.previous) == position),
             // The feed reports the gap.
@@ -289,7 +304,8 @@ impl<T: Send> Feed<T> {
         }
         // A new view each time: an old one would keep old rows in the memory.
         let rows = self.app.cluster.view();
-        let head = audit::head(&rows, account, Trail::Acts)?;
+        let log = self.subscription.log;
+        let head = log.head(&rows, account)?;
         let end = Position::end(&head);
         if end.sequence <= after {
             return Ok((Vec::new(), if end.sequence == after { end } else { self.at }));
@@ -304,13 +320,16 @@ impl<T: Send> Feed<T> {
             return Ok((vec![gap], Position::new(head.first - 1, &head.anchor)));
         }
         let (wanted, deadline) = (self.subscription.wanted.clone(), Instant::now() + READ_TIMEOUT);
-        let reading = self.app.read_trail(&rows, account, Trail::Acts, deadline, move |records| {
+        let reading = self.app.read_log(&rows, account, log, deadline, move |records| {
             page(records, &head, &wanted, (Order::OldestFirst, Some(after)), AT_ONCE)
         });
         match reading.await {
             Ok(found) => {
                 let records = found.records.into_iter().filter(|record| record.sequence <= until);
-                let events = records.map(|record| Event::Record(Box::new(record))).collect();
+                let events = match self.subscription.formatter {
+                    Some(format) => format(&rows, &self.subscription, records.collect())?,
+                    None => records.map(|record| Event::Record(Box::new(record))).collect(),
+                };
                 let at = found.next.map_or(end, |sequence| Position { sequence, hash: None });
                 Ok((events, at))
             }

@@ -10,8 +10,8 @@ use utoipa::ToSchema;
 
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::audit::changes::{Change, Difference};
-use crate::domain::audit::{AuditHead, AuditRecord, Chain, Trail};
-use crate::domain::{AccountId, Actor};
+use crate::domain::audit::{self, AuditHead, AuditRecord, Chain, Trail, denials};
+use crate::domain::{AccountId, Actor, Read, Rejection};
 
 /// A record of an audit log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -67,6 +67,32 @@ pub struct RecordView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub changes: Option<Vec<ChangeView>>,
+    /// Who did it, also for a sign-in; only with `describe=true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub actor: Option<NameView>,
+    /// The objects in `target`; only with `describe=true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub targets: Option<Vec<NameView>>,
+}
+
+/// The actor or a target of a record.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = AuditName)]
+pub struct NameView {
+    /// Such as `user`, `service_account`, `application`, `group`, `role`, `system` or `anonymous`.
+    pub r#type: String,
+    /// Its ID.
+    pub id: String,
+    /// Its current name, if it has one that you may read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub name: Option<String>,
+    /// The username or email address of a user, if you may read it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub login: Option<String>,
 }
 
 /// The change of one field. It has no values if they are secret or personal data, or if only the order of a list has changed.
@@ -162,6 +188,19 @@ pub enum TrailName {
     Checks,
 }
 
+/// Which log.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum LogName {
+    /// Changes and sign-ins.
+    #[default]
+    Acts,
+    /// Permission checks, and who read tokens and audit logs.
+    Checks,
+    /// The denied sign-ins among the checks.
+    Denials,
+}
+
 impl RecordView {
     /// As the API shows it.
     pub fn new(record: AuditRecord) -> Self {
@@ -189,6 +228,8 @@ impl RecordView {
             hashed: None,
             description: None,
             changes: None,
+            actor: None,
+            targets: None,
         }
     }
 
@@ -232,6 +273,42 @@ impl TrailName {
         match self {
             Self::Acts => "acts",
             Self::Checks => "checks",
+        }
+    }
+}
+
+impl LogName {
+    /// The name in queries and events.
+    pub const fn text(self) -> &'static str {
+        match self {
+            Self::Acts => "acts",
+            Self::Checks => "checks",
+            Self::Denials => "denials",
+        }
+    }
+
+    /// `None` for denials, which are copies without a hash chain.
+    pub const fn trail(self) -> Option<Trail> {
+        match self {
+            Self::Acts => Some(Trail::Acts),
+            Self::Checks => Some(Trail::Checks),
+            Self::Denials => None,
+        }
+    }
+
+    pub fn head(self, rows: &dyn Read, account: AccountId) -> Result<AuditHead, Rejection> {
+        match self.trail() {
+            Some(trail) => audit::head(rows, account, trail),
+            None => denials::head(rows, account),
+        }
+    }
+}
+
+impl From<TrailName> for LogName {
+    fn from(name: TrailName) -> Self {
+        match name {
+            TrailName::Acts => Self::Acts,
+            TrailName::Checks => Self::Checks,
         }
     }
 }

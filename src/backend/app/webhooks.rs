@@ -1,5 +1,6 @@
 //! Creates and tests webhooks for the API and the console. The module `sending` sends the events.
 
+mod denials;
 mod endpoint;
 mod event;
 pub(in crate::app) mod header;
@@ -9,7 +10,8 @@ mod sending;
 use conclave_cluster::state::View;
 use tokio::time::{Duration, Instant};
 
-use crate::app::outbound::Line;
+use crate::app::outbound::{Line, Message};
+use crate::app::record::LogName;
 use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::seal::AssociatedData;
@@ -17,11 +19,11 @@ use crate::auth::token;
 use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, Trail};
 use crate::domain::console::ConsoleCommand;
-use crate::domain::webhook::{self, NewWebhook, Webhook, WebhookCommand, WebhookUrl};
+use crate::domain::webhook::{self, NewWebhook, Options, Webhook, WebhookCommand, WebhookUrl};
 use crate::domain::{AccountId, Action, Label, Noun, Rejection, Sealed, WebhookId};
 use crate::secret::Secret;
 use endpoint::Answer;
-use event::Event;
+pub use event::{Content, Event, Formatter};
 pub use header::NewHeader;
 pub(in crate::app) use lead::Sending;
 
@@ -56,6 +58,7 @@ impl App {
         url: WebhookUrl,
         types: Vec<Label>,
         header: Option<NewHeader>,
+        options: Options,
         request: &Request,
     ) -> Result<(WebhookId, Secret<String>, Done), Failure> {
         let mut mint = self.mint(request)?;
@@ -64,6 +67,9 @@ impl App {
         let mut commands = vec![WebhookCommand::Create(NewWebhook { id, url, types, secret })];
         if header.is_some() {
             commands.push(self.set_webhook_header(caller.account(), id, header)?);
+        }
+        if options != Options::default() {
+            commands.push(WebhookCommand::SetOptions { webhook: id, changes: options.into() });
         }
         let done = self.execute(&caller.command(request, Vec::new(), as_action(commands)), request).await?;
         Ok((id, shown, done))
@@ -95,11 +101,12 @@ impl App {
         let record = audit::get(rows, account, Trail::Acts, last)?;
         let record = record.filter(|record| record.revision == done.revision);
         let record = record.ok_or(Failure::Internal("a command wrote no audit record"))?;
-        let event = Event::of_record(account, record);
+        let event = Event::of_record(account, LogName::Acts, record);
         let message = self.webhook_message(rows, account, &found.value, &event)?;
         let within = request.deadline.saturating_duration_since(Instant::now() + REST).min(ANSWER_TIMEOUT);
-        let answer = self.outbound.post_json(&mut Line::default(), message, within).await;
-        let (is_taken, answer) = match Answer::of(answer)? {
+        let options = webhook::options(rows, account, webhook)?;
+        let answer = self.post_event(&mut Line::default(), message, options, within).await?;
+        let (is_taken, answer) = match answer {
             Answer::Taken(answer) => (true, answer),
             Answer::Gone(answer) | Answer::Away { answer, .. } | Answer::Refused { answer, .. } => {
                 (false, answer)
@@ -122,12 +129,17 @@ impl App {
         let Some(state) = webhook::state(rows, account, webhook.id)? else {
             return Ok(Behind { events: 0, may_be_more: false });
         };
+        let last_denial = LogName::Denials.head(rows, account)?.sequence;
+        let denials = webhook::denial_position(rows, account, webhook.id)?
+            .map_or(0, |position| last_denial.saturating_sub(position));
+        let denials = usize::try_from(denials).unwrap_or_default();
+
         let (head, webhook) = (audit::head(rows, account, Trail::Acts)?, webhook.clone());
         let behind = (Order::OldestFirst, Some(state.position));
         let counting = self.read_trail(rows, account, Trail::Acts, deadline, move |records| {
             let found = page(records, &head, &Wanted::default(), behind, MAX_COUNTED)?;
             let events = found.records.iter().filter(|record| webhook.takes(&record.action)).count();
-            Ok(Behind { events, may_be_more: found.next.is_some() })
+            Ok(Behind { events: events + denials, may_be_more: found.next.is_some() })
         });
         match counting.await {
             Err(Failure::RecordsLost { .. }) => Ok(Behind { events: 0, may_be_more: true }),
@@ -138,6 +150,23 @@ impl App {
     /// How many events receivers have accepted from this node since its start, and how many attempts failed.
     pub fn webhook_counts(&self) -> (u64, u64) {
         self.webhooks.counts()
+    }
+
+    async fn post_event(
+        &self,
+        line: &mut Line,
+        message: Message,
+        options: Options,
+        within: Duration,
+    ) -> Result<Answer, Rejection> {
+        let mut response = self.outbound.post_json(line, message, within).await;
+        // It could quote the event, and readers of the webhook's errors need not have the right to its names.
+        if options.has_names()
+            && let Ok(fetched) = &mut response
+        {
+            fetched.body.clear();
+        }
+        Answer::of(response)
     }
 
     async fn order_webhook(

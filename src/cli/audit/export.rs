@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 use zeroize::Zeroizing;
 
-use super::{ExportArgs, FORMAT, FirstLine, Lost, LostLine};
+use super::{ExportArgs, FORMAT, FirstLine, Lost, LostLine, NotWhole};
 use crate::app::record::{HeadView, RecordView};
 use crate::ask::{Answer, ask_with_token};
 use crate::config::{Config, text};
@@ -39,16 +40,20 @@ enum Part {
 
 /// Exports the audit log that the arguments name.
 pub(super) async fn export(args: &ExportArgs, config: &Config) -> Result<(), Failure> {
+    if args.trail == "denials" && !args.ocsf {
+        return Err("denials are copies without a hash chain: add --ocsf, or export --trail checks".into());
+    }
+
     let source = Source::new(args, config)?;
     let Some(path) = &args.out else {
-        return source.write(&mut io::stdout().lock()).await;
+        return source.write_as(args, &mut io::stdout().lock()).await;
     };
     let mut file = create(path)?;
-    let written = match source.write(&mut file).await {
+    let written = match source.write_as(args, &mut file).await {
         Ok(()) => file.sync_all().map_err(Failure::from),
         Err(failure) => Err(failure),
     };
-    if written.is_err() {
+    if written.as_ref().is_err_and(|failure| !failure.is::<NotWhole>()) {
         // An incomplete export must not be taken for a complete one.
         let _ = fs::remove_file(path);
     }
@@ -98,6 +103,43 @@ impl<'c> Source<'c> {
             }
         };
         Ok(Self { config, token, path, query })
+    }
+
+    async fn write_as(&self, args: &ExportArgs, out: &mut impl Write) -> Result<(), Failure> {
+        if args.ocsf { self.write_ocsf(out).await } else { self.write(out).await }
+    }
+
+    /// Writes OCSF events until it reaches the end of the log. Fails with [`NotWhole`] if the cluster has lost some.
+    async fn write_ocsf(&self, out: &mut impl Write) -> Result<(), Failure> {
+        let mut after = 0;
+        let mut is_whole = true;
+
+        loop {
+            let answer = self.answer(&format!("/ocsf{}&limit=200&after={after}", self.query)).await?;
+            if let Some(lost) = lost(&answer).filter(|lost| lost.last > after) {
+                eprintln!("the cluster has lost records {} to {}", lost.first, lost.last);
+                after = lost.last;
+                is_whole = false;
+                continue;
+            }
+
+            let page: OcsfPage = self.read(&answer)?;
+            for event in &page.items {
+                let sequence = event
+                    .pointer("/metadata/sequence")
+                    .and_then(Value::as_u64)
+                    .ok_or("an event has no sequence number")?;
+                if after > 0 && sequence != after + 1 {
+                    return Err("old records expired during the export: export the audit log again".into());
+                }
+                line(out, event)?;
+                after = sequence;
+            }
+            if page.next.is_none() {
+                out.flush()?;
+                return if is_whole { Ok(()) } else { Err(NotWhole.into()) };
+            }
+        }
     }
 
     /// Writes the audit log up to its present end.
@@ -206,6 +248,12 @@ fn lost(answer: &Answer) -> Option<Lost> {
 #[derive(Deserialize)]
 struct Page {
     items: Vec<RecordView>,
+}
+
+#[derive(Deserialize)]
+struct OcsfPage {
+    items: Vec<Value>,
+    next: Option<String>,
 }
 
 fn line(out: &mut impl Write, value: &impl serde::Serialize) -> Result<(), Failure> {

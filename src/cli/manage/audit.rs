@@ -7,18 +7,22 @@ use clap::builder::NonEmptyStringValueParser;
 use serde_json::Value;
 
 use super::connection::{Connection, ConnectionArgs, Limit, get};
-use super::print::{Columns, text};
+use super::print::{self, Columns, text};
 use crate::Failure;
 use crate::clock::DATE_LENGTH;
 
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct AuditListArgs {
     #[command(flatten)]
     filters: Filters,
     /// Add a column with every changed field, from and to.
     #[arg(long)]
     changes: bool,
+    /// Print OCSF events for a SIEM, one JSON object per line.
+    #[arg(long, conflicts_with = "changes")]
+    ocsf: bool,
     /// List the oldest records first.
     #[arg(long)]
     oldest_first: bool,
@@ -35,8 +39,8 @@ pub(crate) struct AuditListArgs {
 // The API ignores an empty filter, and a script with an unset variable must not get all records.
 #[derive(Debug, Args)]
 struct Filters {
-    /// Which log: changes and sign-ins (acts), or access decisions (checks).
-    #[arg(long, value_parser = ["acts", "checks"], default_value = "acts")]
+    /// Which log: changes and sign-ins (acts), access decisions (checks), or the denied sign-ins among those (denials).
+    #[arg(long, value_parser = ["acts", "checks", "denials"], default_value = "acts")]
     trail: String,
     /// Event type. A final `*` matches any ending.
     #[arg(long, value_name = "EVENT", value_parser = NonEmptyStringValueParser::new())]
@@ -84,7 +88,8 @@ const COLUMNS: Columns = &[
 impl AuditListArgs {
     pub(crate) async fn run(self) -> Result<(), Failure> {
         let Filters { trail, action, user, by, about, target, address, success, since, until } = self.filters;
-        let request = get(&["audit"])
+        let path: &[&str] = if self.ocsf { &["audit", "ocsf"] } else { &["audit"] };
+        let request = get(path)
             .query("describe", Some(true))
             .query("order", Some(if self.oldest_first { "asc" } else { "desc" }))
             .query("trail", Some(trail))
@@ -103,7 +108,13 @@ impl AuditListArgs {
             all => all,
         };
 
-        Connection::open(&self.connection).await?.list(request, limit, columns).await
+        let mut connection = Connection::open(&self.connection).await?;
+        if self.ocsf {
+            return connection
+                .each_page(request, limit, &mut |events| events.iter().try_for_each(print::json_line))
+                .await;
+        }
+        connection.list(request, limit, columns).await
     }
 }
 

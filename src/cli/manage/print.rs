@@ -90,6 +90,10 @@ pub(super) fn json(value: &Value) -> Result<(), Failure> {
     bytes((pretty(value) + "\n").as_bytes())
 }
 
+pub(super) fn json_line(value: &Value) -> Result<(), Failure> {
+    bytes((escape_controls(&value.to_string()) + "\n").as_bytes())
+}
+
 pub(super) fn line(text: &str) -> Result<(), Failure> {
     bytes((printable(text) + "\n").as_bytes())
 }
@@ -129,10 +133,14 @@ fn flatten(name: &str, value: &Value, fields: &mut Vec<(String, String)>) {
     }
 }
 
-/// JSON escapes only the ASCII controls by itself, and a terminal obeys others too.
 fn pretty(value: &Value) -> String {
+    escape_controls(&format!("{value:#}"))
+}
+
+/// JSON escapes only the ASCII controls by itself, and a terminal obeys others too.
+fn escape_controls(json: &str) -> String {
     let mut safe = String::new();
-    for letter in format!("{value:#}").chars() {
+    for letter in json.chars() {
         if letter != '\n' && is_unsafe(letter) {
             let _ = write!(safe, "\\u{:04x}", u32::from(letter));
         } else {

@@ -59,6 +59,27 @@ pub struct DescribedRecord {
     pub description: String,
     #[serde(default)]
     pub changes: Vec<AuditChange>,
+    /// Who did it, also for a sign-in.
+    #[serde(default)]
+    pub actor: AuditName,
+    /// The objects in the target.
+    #[serde(default)]
+    pub targets: Vec<AuditName>,
+}
+
+/// The actor or a target of a record.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct AuditName {
+    /// Such as `user` or `application`.
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub id: String,
+    /// The current name, if the caller may read it.
+    pub name: Option<String>,
+    /// The username or email address of a user.
+    pub login: Option<String>,
 }
 
 /// The change of one field. It has no values if they are secret or personal data.
@@ -149,9 +170,13 @@ impl Trail {
 
 impl AuditQuery {
     pub(super) fn ask(&self, target: Target) -> Target {
+        self.ask_log(target, self.trail.name())
+    }
+
+    fn ask_log(&self, target: Target, log: &str) -> Target {
         let order = self.newest_first.then_some("desc");
         target
-            .query("trail", Some(self.trail.name()))
+            .query("trail", Some(log))
             .query("action", self.action.as_ref())
             .query("target", self.target.as_ref())
             .query("by", self.by.as_ref())
@@ -181,6 +206,21 @@ impl Audit {
         user: Option<&str>,
     ) -> Call<Answer<Page<DescribedRecord>>, Read> {
         self.0.get(query.ask(self.0.below("audit")).query("user", user).query("describe", Some(true)))
+    }
+
+    /// Returns the matching records as OCSF events.
+    pub fn ocsf(&self, query: &AuditQuery) -> Call<Answer<Page<serde_json::Value>>, Read> {
+        self.0.get(query.ask(self.0.below("audit").word("ocsf")))
+    }
+
+    /// Returns denied sign-ins, whatever the `trail` of the query is.
+    pub fn denials(&self, query: &AuditQuery) -> Call<Answer<Page<DescribedRecord>>, Read> {
+        self.0.get(query.ask_log(self.0.below("audit"), "denials").query("describe", Some(true)))
+    }
+
+    /// The same as OCSF events.
+    pub fn ocsf_denials(&self, query: &AuditQuery) -> Call<Answer<Page<serde_json::Value>>, Read> {
+        self.0.get(query.ask_log(self.0.below("audit").word("ocsf"), "denials"))
     }
 
     /// Returns the ends of an audit log.

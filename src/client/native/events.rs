@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{sleep, timeout};
 
-use super::{Audit, AuditRecord};
+use super::{Audit, AuditRecord, DescribedRecord};
 use crate::call::stream;
 use crate::path::Target;
 use crate::proof::Proof;
@@ -60,6 +60,23 @@ pub enum Event {
     },
 }
 
+/// An event of a [`NamedEvents`] feed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum NamedEvent {
+    /// A record of [`Events::described`].
+    Described(Box<DescribedRecord>),
+    /// A record of [`Events::ocsf`].
+    Ocsf(serde_json::Value),
+    /// A reset, a gap or the end.
+    Other(Event),
+}
+
+/// An event feed whose records have names.
+#[derive(Debug)]
+#[must_use = "a feed connects when its next event is asked for"]
+pub struct NamedEvents(Events);
+
 /// An event feed. If its node fails, the feed continues at another one without losing events.
 #[must_use = "a feed connects when its next event is asked for"]
 pub struct Events {
@@ -82,6 +99,12 @@ impl Audit {
     /// Follows the audit log of actions.
     pub fn follow(&self, query: &EventQuery) -> Events {
         Events::new(&self.0.client, self.0.proof.clone(), self.0.below("events"), query)
+    }
+
+    /// Follows the denied sign-ins. They have their own ids.
+    pub fn follow_denials(&self, query: &EventQuery) -> Events {
+        let target = self.0.below("events").query("trail", Some("denials"));
+        Events::new(&self.0.client, self.0.proof.clone(), target, query)
     }
 }
 
@@ -119,6 +142,21 @@ impl Events {
         }
     }
 
+    /// The same feed with a sentence and names in each record.
+    pub fn described(self) -> NamedEvents {
+        self.reopen_with("describe", "true")
+    }
+
+    /// The same feed with OCSF events.
+    pub fn ocsf(self) -> NamedEvents {
+        self.reopen_with("format", "ocsf")
+    }
+
+    fn reopen_with(self, name: &'static str, value: &str) -> NamedEvents {
+        let target = self.target.query(name, Some(value));
+        NamedEvents(Self { target, response: None, text: BytesMut::new(), ..self })
+    }
+
     /// The id of the last event. Store it to continue there after a restart of the program.
     #[must_use]
     pub fn last_id(&self) -> Option<&str> {
@@ -130,6 +168,15 @@ impl Events {
     /// # Errors
     /// When no node can be reached, or the feed is refused. Call it again to continue.
     pub async fn next(&mut self) -> Result<Option<Event>, Error> {
+        Ok(self.next_named().await?.and_then(|event| match event {
+            NamedEvent::Described(described) => Some(Event::Record(Box::new(described.record))),
+            NamedEvent::Other(other) => Some(other),
+            // This feed has not asked for them.
+            NamedEvent::Ocsf(_) => None,
+        }))
+    }
+
+    async fn next_named(&mut self) -> Result<Option<NamedEvent>, Error> {
         loop {
             while let Some(end) = self.text.windows(2).position(|pair| pair == b"\n\n") {
                 let lines = self.text.split_to(end + 2);
@@ -160,7 +207,7 @@ impl Events {
     }
 
     /// Reads the lines of one event. An event without data only changes the last id.
-    fn read(&mut self, lines: &str) -> Result<Option<Event>, Error> {
+    fn read(&mut self, lines: &str) -> Result<Option<NamedEvent>, Error> {
         #[derive(Deserialize)]
         struct Gap {
             after: u64,
@@ -180,20 +227,37 @@ impl Events {
             }
         }
         Ok(match name {
-            "" if !data.is_empty() => Some(Event::Record(Box::new(parsed(data)?))),
-            "reset" => Some(Event::Reset),
+            "" if !data.is_empty() => Some(NamedEvent::Described(Box::new(parsed(data)?))),
+            "ocsf" => Some(NamedEvent::Ocsf(parsed(data)?)),
+            "reset" => Some(NamedEvent::Other(Event::Reset)),
             "gap" => {
                 let Gap { after, oldest } = parsed(data)?;
-                Some(Event::Gap { after, oldest })
+                Some(NamedEvent::Other(Event::Gap { after, oldest }))
             }
             "end" => {
                 self.is_over = true;
                 let End { reason } = parsed(data)?;
-                Some(Event::End { reason })
+                Some(NamedEvent::Other(Event::End { reason }))
             }
             // A keep-alive, or an event of a later version.
             _ => None,
         })
+    }
+}
+
+impl NamedEvents {
+    /// See [`Events::last_id`].
+    #[must_use]
+    pub fn last_id(&self) -> Option<&str> {
+        self.0.last_id()
+    }
+
+    /// Waits for the next event. Returns `None` after [`Event::End`].
+    ///
+    /// # Errors
+    /// As [`Events::next`].
+    pub async fn next(&mut self) -> Result<Option<NamedEvent>, Error> {
+        self.0.next_named().await
     }
 }
 

@@ -128,6 +128,30 @@ struct WithHeader<'b, T> {
     header: Option<&'b WebhookHeader>,
 }
 
+/// What a webhook sends. In a change, `None` keeps the value.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct WebhookOptions {
+    /// `conclave` or `ocsf`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub format: Option<String>,
+    /// Whether records in the format `conclave` have a sentence and names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub describe: Option<bool>,
+    /// Whether it also receives denied sign-ins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub denials: Option<bool>,
+}
+
+#[derive(Serialize)]
+struct WithOptions<'b> {
+    #[serde(flatten)]
+    new: &'b NewWebhook,
+    #[serde(flatten)]
+    options: &'b WebhookOptions,
+}
+
 /// The result of a test.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct TestedWebhook {
@@ -168,6 +192,14 @@ impl WebhookHeader {
     }
 }
 
+impl WebhookOptions {
+    /// OCSF events, with denials.
+    #[must_use]
+    pub fn for_siem() -> Self {
+        Self { format: Some("ocsf".to_owned()), describe: None, denials: Some(true) }
+    }
+}
+
 impl Webhooks {
     /// Makes a webhook.
     pub fn create(&self, new: &NewWebhook) -> Call<Answer<CreatedWebhook>, Write> {
@@ -183,6 +215,31 @@ impl Webhooks {
         self.0
             .write(Method::POST, self.0.below("webhooks"))
             .json(&WithHeader { body: new, header: Some(header) })
+    }
+
+    /// Creates a webhook with options, and perhaps with a custom header.
+    pub fn create_with_options(
+        &self,
+        new: &NewWebhook,
+        options: &WebhookOptions,
+        header: Option<&WebhookHeader>,
+    ) -> Call<Answer<CreatedWebhook>, Write> {
+        let body = WithOptions { new, options };
+        self.0.write(Method::POST, self.0.below("webhooks")).json(&WithHeader { body: &body, header })
+    }
+
+    /// Reads the options of a webhook.
+    pub fn options(&self, webhook: impl Display) -> Call<Answer<WebhookOptions>, Read> {
+        self.0.get(self.one(webhook))
+    }
+
+    /// Changes the options of a webhook.
+    pub fn set_options(
+        &self,
+        webhook: impl Display,
+        options: &WebhookOptions,
+    ) -> Call<Answer<WebhookOptions>, Write> {
+        self.0.write(Method::PATCH, self.one(webhook)).json(options)
     }
 
     /// Reads the name of a webhook's custom header.

@@ -1,6 +1,7 @@
 //! Exports the audit log as a file. Sends it in parts while it is read, so that it can have any length.
 //!
 //! CSV is for people, and has the current names. JSON Lines has the records unchanged, so that they can be verified.
+//! OCSF is for a SIEM, with one event on each line.
 
 use std::io;
 use std::sync::Arc;
@@ -15,18 +16,20 @@ use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 use super::Sentence;
 use super::query::AuditQuery;
 use crate::api::Answer;
+use crate::api::ocsf::OcsfEvent;
 use crate::api::sentence::changes;
 use crate::api::sentence::names::{Name, Names};
 use crate::app::admit::reads::LongRead;
 use crate::app::feed::SLOWEST;
 use crate::app::permit::ReadAudit;
 use crate::app::read_budget::spawn_stream;
-use crate::app::record::{FORMAT, FirstLine, HeadView, Lost, LostLine, RecordView, TrailName};
+use crate::app::record::{FORMAT, FirstLine, HeadView, LogName, Lost, LostLine, RecordView, TrailName};
+use crate::app::webhooks::Event;
 use crate::app::{App, Failure};
 use crate::csv;
 use crate::domain::SessionId;
 use crate::domain::audit::search::{Found, Order, Wanted, page};
-use crate::domain::audit::{self, AuditHead, AuditRecord, Chain};
+use crate::domain::audit::{AuditHead, AuditRecord, Chain};
 use crate::http::problem::Problem;
 use crate::http::stream;
 use crate::page::Page;
@@ -35,6 +38,9 @@ use crate::page::Page;
 struct ExportQuery {
     #[serde(default)]
     format: Format,
+    /// Exports the log of denials in place of the trail.
+    #[serde(default)]
+    denials: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -43,6 +49,7 @@ enum Format {
     #[default]
     Csv,
     Jsonl,
+    Ocsf,
 }
 
 /// An export in progress.
@@ -52,6 +59,7 @@ struct Export {
     session: SessionId,
     chain: Chain,
     trail: TrailName,
+    log: LogName,
     query: AuditQuery,
     filter: Wanted,
     format: Format,
@@ -65,22 +73,24 @@ const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn export(page: &Page<'_>) -> Answer {
     let permit = page.permit::<ReadAudit>()?;
-    let (ExportQuery { format }, query) = (page.call.query()?, page.call.query::<AuditQuery>()?);
+    let (ExportQuery { format, denials }, query) = (page.call.query()?, page.call.query::<AuditQuery>()?);
     let filter = query.filter(page)?;
     let (account, trail) = (permit.account(), query.trail());
+    let log = if denials { LogName::Denials } else { LogName::from(trail) };
     let reading = page.begin_long_read()?;
-    page.audit("audit.read", trail.text().to_owned(), true);
+    page.audit("audit.read", log.text().to_owned(), true);
     let (to, parts) = mpsc::channel(2);
     let chain = Chain { account, trail: trail.into() };
     let (app, session) = (Arc::clone(page.app), page.caller.session());
-    let export = Export { app, session, chain, trail, query, filter, format, to };
+    let export = Export { app, session, chain, trail, log, query, filter, format, to };
     spawn_stream(export.run(reading));
     let (content_type, extension) = match format {
         Format::Csv => ("text/csv; charset=utf-8", "csv"),
         Format::Jsonl => ("application/jsonl", "jsonl"),
+        Format::Ocsf => ("application/jsonl", "ocsf.jsonl"),
     };
     let mut response = stream::reply(content_type, parts);
-    let name = format!("attachment; filename=\"audit-{account}-{}.{extension}\"", trail.text());
+    let name = format!("attachment; filename=\"audit-{account}-{}.{extension}\"", log.text());
     let name = HeaderValue::from_str(&name).map_err(|_| Problem::internal())?;
     response.headers_mut().insert(CONTENT_DISPOSITION, name);
     Ok(response)
@@ -105,11 +115,11 @@ impl Export {
         loop {
             // A new view each time: an old one would keep old rows in the memory.
             let rows = self.app.cluster.view();
-            let Chain { account, trail } = self.chain;
+            let account = self.chain.account;
             // The export ends with the session, and when the user loses the permission.
             let caller = self.app.browser_caller(&rows, account, self.session).map_err(io::Error::other)?;
             caller.authorize::<ReadAudit>(&rows, &rows).map_err(io::Error::other)?;
-            let head = audit::head(&rows, account, trail).map_err(io::Error::other)?;
+            let head = self.log.head(&rows, account).map_err(io::Error::other)?;
             let mut text = String::new();
             if last.is_none() {
                 text = self.beginning(&head)?;
@@ -119,19 +129,20 @@ impl Export {
             let end = *last.get_or_insert(head.sequence);
             let (filter, at) = (self.filter.clone(), (Order::OldestFirst, after));
             let reading =
-                self.app.read_trail(&rows, account, trail, Instant::now() + READ_TIMEOUT, move |records| {
+                self.app.read_log(&rows, account, self.log, Instant::now() + READ_TIMEOUT, move |records| {
                     page(records, &head, &filter, at, AT_ONCE)
                 });
-            let found = match reading.await {
+            let read = reading.await;
+            let names = Names::new(&rows, account, &caller).map_err(io::Error::other)?;
+            let found = match read {
                 Ok(found) => found,
                 Err(Failure::RecordsLost { first, last }) => {
                     let first = first.max(after.map_or(first, |after| after + 1));
-                    text += &self.lost(Lost { first, last })?;
+                    text += &self.lost(Lost { first, last }, &names)?;
                     Found { next: Some(last), ..Found::default() }
                 }
                 Err(failure) => return Err(io::Error::other(failure)),
             };
-            let names = Names::new(&rows, account, &caller).map_err(io::Error::other)?;
             for record in
                 found.records.into_iter().filter(|record| record.sequence <= end && self.query.keeps(record))
             {
@@ -153,7 +164,7 @@ impl Export {
 
     /// Whether the file has all records. Only a log without gaps can be verified.
     fn is_whole(&self) -> bool {
-        self.filter == Wanted::default()
+        self.filter == Wanted::default() && self.log != LogName::Denials
     }
 
     fn beginning(&self, head: &AuditHead) -> io::Result<String> {
@@ -163,7 +174,7 @@ impl Export {
                 let head = HeadView::new(self.chain.account, self.trail, head);
                 json(&FirstLine { format: FORMAT.to_owned(), head })
             }
-            Format::Jsonl => Ok(String::new()),
+            Format::Jsonl | Format::Ocsf => Ok(String::new()),
         }
     }
 
@@ -175,14 +186,23 @@ impl Export {
             }
             Format::Jsonl if self.is_whole() => json(&RecordView::whole(self.chain, record)),
             Format::Jsonl => json(&RecordView::new(record)),
+            Format::Ocsf => json(
+                &OcsfEvent::new(names, self.chain.account, self.log, &record).map_err(io::Error::other)?,
+            ),
         }
     }
 
     /// The entry that replaces records that no node has any more.
-    fn lost(&self, lost: Lost) -> io::Result<String> {
+    fn lost(&self, lost: Lost, names: &Names<'_>) -> io::Result<String> {
         match self.format {
             Format::Csv => Ok(csv::line([format!("{} to {} are lost", lost.first, lost.last).as_str()])),
             Format::Jsonl => json(&LostLine { lost }),
+            Format::Ocsf => {
+                let account = self.chain.account;
+                let now = self.app.now(&self.app.cluster.view());
+                let gap = Event::gap(account, self.log, lost.first.saturating_sub(1), lost.last + 1, now);
+                json(&OcsfEvent::of_delivery(names, account, &gap).map_err(io::Error::other)?)
+            }
         }
     }
 }

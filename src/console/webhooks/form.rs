@@ -6,12 +6,13 @@ use serde::Deserialize;
 
 use super::{existing, page_of, show_secret};
 use crate::api::call::Call;
+use crate::api::event_format::EventFormat;
 use crate::api::{Answer, event_types};
 use crate::app::Failure;
 use crate::app::webhooks::{NewHeader, as_action};
 use crate::controls::{field_error, words};
 use crate::domain::authority::permission;
-use crate::domain::webhook::{self, Webhook, WebhookChanges, WebhookCommand, WebhookUrl};
+use crate::domain::webhook::{self, Options, Webhook, WebhookChanges, WebhookCommand, WebhookUrl};
 use crate::domain::{Label, Rejection, Reply, Resource, Stored, WebhookId, level};
 use crate::forms::Errors;
 use crate::frame::{Frame, Section};
@@ -38,6 +39,8 @@ struct WebhookForm {
     theirs: Option<(String, String)>,
     /// False until all nodes are upgraded.
     has_headers: bool,
+    /// The same for the format and denials.
+    has_options: bool,
     /// The name of the stored custom header.
     stored_header: Option<String>,
     /// Whether a header value was typed. The form is never shown with it.
@@ -56,6 +59,7 @@ struct WebhookInput {
     url: String,
     /// The selected values of [`KINDS`].
     kinds: Vec<String>,
+    options: Options,
     others: String,
     header_name: String,
     header_value: Option<Secret<String>>,
@@ -66,6 +70,9 @@ struct WebhookInput {
 #[serde(default)]
 struct Fields {
     url: String,
+    format: EventFormat,
+    describe: bool,
+    denials: bool,
     others: String,
     header_name: String,
     header_value: Option<Secret<String>>,
@@ -102,8 +109,10 @@ pub(super) fn type_labels(types: &[Label]) -> Vec<String> {
 impl WebhookInput {
     fn read(call: &Call) -> Result<Self, Problem> {
         let (kinds, rest) = split_off(call.form_text()?, "kind");
-        let Fields { url, others, header_name, header_value, revision } = form::parse(rest.as_bytes())?;
-        Ok(Self { url, kinds, others, header_name, header_value, revision })
+        let Fields { url, format, describe, denials, others, header_name, header_value, revision } =
+            form::parse(rest.as_bytes())?;
+        let options = Options { is_ocsf: format.is_ocsf(), is_described: describe, has_denials: denials };
+        Ok(Self { url, kinds, options, others, header_name, header_value, revision })
     }
 
     fn of(stored: &Stored<Webhook>) -> Self {
@@ -127,6 +136,7 @@ impl WebhookForm {
             webhook.map(|id| webhook::header(&page.rows()?, page.account, id).map_err(Problem::from));
         Ok(Self {
             has_headers: level::of(page.view)? >= level::WEBHOOK_HEADERS,
+            has_options: level::of(page.view)? >= level::SIEM_EVENTS,
             stored_header: header.transpose()?.flatten().map(|header| header.name.to_string()),
             retype_value: input.header_value.is_some(),
             frame: Frame::new(page, Section::Webhooks, title)?,
@@ -216,7 +226,7 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
     let mut form = WebhookForm::new(page, None, WebhookInput::read(page.call)?)?;
     let Some((url, types, header)) = form.validate(None) else { return page.invalid(&form) };
     let header = if let HeaderChange::Set(header) = header { Some(header) } else { None };
-    match page.app.create_webhook(page.caller, url, types, header, &request).await {
+    match page.app.create_webhook(page.caller, url, types, header, form.input.options, &request).await {
         Ok((id, secret, _)) => show_secret(page, id, secret.expose(), true),
         Err(failure) => form.show_failure(page, failure),
     }
@@ -226,6 +236,7 @@ pub(super) async fn edit_form(page: &Page<'_>) -> Answer {
     require_audit(page)?;
     let stored = existing(&page.permit()?, page.call)?;
     let mut form = WebhookForm::new(page, Some(stored.value.id), WebhookInput::of(&stored))?;
+    form.input.options = webhook::options(&page.rows()?, page.account, stored.value.id)?;
     form.input.header_name = form.stored_header.clone().unwrap_or_default();
     page.show(&form)
 }
@@ -246,6 +257,9 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
         HeaderChange::Set(header) => {
             commands.push(page.app.set_webhook_header(page.account, webhook, Some(header))?);
         }
+    }
+    if form.input.options != webhook::options(&page.rows()?, page.account, webhook)? {
+        commands.push(WebhookCommand::SetOptions { webhook, changes: form.input.options.into() });
     }
     let action = as_action(commands);
     match page.save(Resource::Webhook(webhook), form.input.revision, action).await? {

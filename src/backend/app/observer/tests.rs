@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use tokio::time::{Duration, Instant, advance, sleep};
 
-use super::waiting::{Batch, ENOUGH, IN_ALL, PER_ACCOUNT};
+use super::waiting::{Batch, ENOUGH, IN_ALL, PER_ACCOUNT, Waiting};
 use super::{Observer, WINDOW, Written};
 use crate::domain::audit::{MAX_OBSERVATIONS, Observation, Trail};
 use crate::domain::{AccountId, Actor, Origin};
@@ -277,4 +277,18 @@ async fn closing_writes_everything_at_once_and_ends() {
     idle.close();
     advance(WINDOW).await;
     idle.run(|batch| log.clone().write(batch)).await;
+}
+
+#[test]
+fn a_flood_of_checks_displaces_no_denied_sign_in() {
+    let denial =
+        Observation { action: "client.refuse-access".to_owned(), success: false, ..check("client/wiki") };
+    let mut waiting = Waiting::default();
+
+    waiting.add(account(1), denial.clone());
+    for number in 0..2 * PER_ACCOUNT {
+        waiting.add(account(1), check(&number));
+    }
+
+    assert!(waiting.next_due().unwrap().seen.contains(&denial));
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tokio::time::Instant;
 
 use crate::app::Request;
-use crate::domain::audit::{MAX_OBSERVATIONS, Observation, Trail};
+use crate::domain::audit::{MAX_OBSERVATIONS, Observation, Trail, denials};
 use crate::domain::{AccountId, Actor, Origin};
 
 /// With this number of records, an account does not wait for the end of the window.
@@ -36,6 +36,8 @@ pub(super) struct Waiting {
 #[derive(Debug, Default)]
 struct Seen {
     acts: Queue,
+    /// Denied sign-ins. They belong to the trail of checks, but other checks must not displace them.
+    denials: Queue,
     checks: Queue,
     /// Whether a batch is being written, or must be tried again.
     is_writing: bool,
@@ -82,8 +84,7 @@ impl Waiting {
             return false;
         };
         let seen = self.accounts.entry(account).or_default();
-        let trail = observation.trail;
-        if let Some(equal) = seen.queue(trail).known.get_mut(&*key) {
+        if let Some(equal) = seen.queue(&observation).known.get_mut(&*key) {
             equal.count = equal.count.saturating_add(count);
             return false;
         }
@@ -97,7 +98,7 @@ impl Waiting {
             }
             self.in_all = self.in_all.saturating_sub(1);
         }
-        seen.queue(trail).push(key.into(), observation);
+        seen.queue(&observation).push(key.into(), observation);
         self.in_all += 1;
         if !seen.has_enough() || seen.is_due || seen.is_writing {
             return false;
@@ -184,29 +185,35 @@ impl Waiting {
 }
 
 impl Seen {
-    fn queue(&mut self, trail: Trail) -> &mut Queue {
-        match trail {
+    fn queue(&mut self, observation: &Observation) -> &mut Queue {
+        match observation.trail {
             Trail::Acts => &mut self.acts,
+            Trail::Checks if is_denial(observation) => &mut self.denials,
             Trail::Checks => &mut self.checks,
         }
     }
 
     fn len(&self) -> usize {
-        self.acts.len() + self.checks.len() + self.writing
+        self.acts.len() + self.denials.len() + self.checks.len() + self.writing
     }
 
     fn has_enough(&self) -> bool {
-        self.acts.len() + self.checks.len() >= ENOUGH
+        self.acts.len() + self.denials.len() + self.checks.len() >= ENOUGH
     }
 
     fn is_empty(&self) -> bool {
-        self.len() == 0 && self.acts.lost == 0 && self.checks.lost == 0
+        self.len() == 0 && self.acts.lost == 0 && self.denials.lost == 0 && self.checks.lost == 0
     }
 
-    /// Drops the oldest check to make room. If there is none, a denial replaces the oldest denial; otherwise the new
-    /// observation is dropped itself. Returns whether it has room, and how many observations are lost.
+    /// Drops the oldest check to make room. Then come denied sign-ins, and then acts, but never for a newcomer of a lower
+    /// rank: that is dropped itself. Returns whether it has room, and how many observations are lost.
     fn make_room(&mut self, newcomer: &Observation) -> (bool, u32) {
         if let Some(lost) = self.checks.drop_oldest() {
+            return (true, lost);
+        }
+        if (newcomer.trail == Trail::Acts || is_denial(newcomer))
+            && let Some(lost) = self.denials.drop_oldest()
+        {
             return (true, lost);
         }
         if newcomer.trail == Trail::Acts
@@ -214,7 +221,7 @@ impl Seen {
         {
             return (true, lost);
         }
-        let queue = self.queue(newcomer.trail);
+        let queue = self.queue(newcomer);
         queue.lost = queue.lost.saturating_add(newcomer.count);
         (false, newcomer.count)
     }
@@ -222,12 +229,16 @@ impl Seen {
     /// The records about losses, and as many observations as one command holds.
     fn take(&mut self, account: AccountId) -> Option<Batch> {
         let mut seen = Vec::new();
-        for trail in [Trail::Acts, Trail::Checks] {
-            let lost = std::mem::take(&mut self.queue(trail).lost);
-            seen.extend((lost > 0).then(|| loss(trail, lost)));
+        for (queue, trail, target) in [
+            (&mut self.acts, Trail::Acts, ""),
+            (&mut self.denials, Trail::Checks, denials::LOST_TARGET),
+            (&mut self.checks, Trail::Checks, ""),
+        ] {
+            let lost = std::mem::take(&mut queue.lost);
+            seen.extend((lost > 0).then(|| Observation { target: target.to_owned(), ..loss(trail, lost) }));
         }
         let (losses, mut bytes) = (seen.len(), 0);
-        for queue in [&mut self.acts, &mut self.checks] {
+        for queue in [&mut self.acts, &mut self.denials, &mut self.checks] {
             while seen.len() < MAX_OBSERVATIONS && bytes < MAX_BATCH_BYTES {
                 let Some((key, observation)) = queue.pop() else { break };
                 bytes += key.len();
@@ -268,6 +279,10 @@ impl Queue {
         self.lost = self.lost.saturating_add(dropped.count);
         Some(dropped.count)
     }
+}
+
+fn is_denial(observation: &Observation) -> bool {
+    denials::is_denial(&observation.action, &observation.target, observation.success)
 }
 
 /// The record about the number of dropped observations of a trail.

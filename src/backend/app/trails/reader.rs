@@ -17,8 +17,10 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::files::{TrailFiles, has_record};
 use super::known::AGAIN_AFTER;
 use super::{App, Failure};
+use crate::app::record::LogName;
 use crate::app::scans::run_unqueued;
 use crate::domain::audit::block::{BlockHead, RECORDS, Unpacked, number_of};
+use crate::domain::audit::denials::Denials;
 use crate::domain::audit::search::{InRows, NotHere, Records, Wanted};
 use crate::domain::audit::{self, AuditRecord, Chain, Trail};
 use crate::domain::{AccountId, Actor, Rejection, Timestamp};
@@ -85,6 +87,25 @@ impl App {
             found.map_err(|not_here| (trail, not_here))
         };
         self.read_trails(view, account, deadline, read_one).await
+    }
+
+    /// Like [`App::read_trail`], also for the log of denials.
+    pub async fn read_log<T: Send + 'static>(
+        &self,
+        view: &View,
+        account: AccountId,
+        log: LogName,
+        deadline: Instant,
+        read: impl Fn(&mut dyn Records) -> Result<T, NotHere> + Send + Sync + 'static,
+    ) -> Result<T, Failure> {
+        if let Some(trail) = log.trail() {
+            return self.read_trail(view, account, trail, deadline, read).await;
+        }
+
+        read(&mut Denials { rows: view, account }).map_err(|not_here| match not_here {
+            NotHere::Rejected(rejection) => Failure::from(rejection),
+            NotHere::Block(_) | NotHere::Lost { .. } => Failure::from(Rejection::Damaged),
+        })
     }
 
     /// Like [`App::read_trail`], for both trails of an account, acts first. If a record is not available, `read` returns its

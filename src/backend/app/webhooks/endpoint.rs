@@ -7,6 +7,7 @@ use std::hash::{BuildHasher, RandomState};
 
 use tokio::time::{Duration, Instant};
 
+use super::denials::DenialProgress;
 use super::event::Event;
 use crate::app::mail::one_line;
 use crate::app::outbound::{Fetched, NotFetched};
@@ -49,6 +50,7 @@ pub(super) enum Source {
     Replay(u64),
     /// The event `reset`: the cluster was restored or recovered.
     Renewal(Timestamp),
+    Denials,
 }
 
 /// The position from which a webhook continues.
@@ -71,6 +73,7 @@ pub(super) enum Change {
 #[derive(Debug)]
 pub(super) struct Endpoint {
     pub(super) progress: Progress,
+    pub(super) denials: DenialProgress,
     pub(super) change: Change,
     /// Whether events are being sent to it.
     pub(super) is_busy: bool,
@@ -89,7 +92,8 @@ const AWAY: [Duration; 4] =
     [Duration::from_secs(5), Duration::from_mins(1), Duration::from_mins(5), Duration::from_mins(30)];
 const HOUR: Duration = Duration::from_hours(1);
 /// The pauses before a refused event is sent again. After the last attempt, it is given up.
-const AGAIN: [Duration; 3] = [Duration::from_secs(5), Duration::from_mins(1), Duration::from_mins(5)];
+pub(super) const AGAIN: [Duration; 3] =
+    [Duration::from_secs(5), Duration::from_mins(1), Duration::from_mins(5)];
 /// The maximum number of events in a row that are given up. After that, the fault is in the receiver, not in the events.
 const MAX_GIVEN_UP: usize = 5;
 /// After so many skipped records, the position is stored soon, because pages count the waiting events from there.
@@ -135,6 +139,7 @@ impl Endpoint {
         };
         Self {
             progress,
+            denials: DenialProgress::default(),
             change: Change::None,
             is_busy: false,
             next: Instant::now(),
@@ -157,6 +162,7 @@ impl Endpoint {
             (self.progress.ordered, self.next) = (state.ordered, Instant::now());
             (self.away, self.given_up) = (0, 0);
             self.refusals.clear();
+            self.denials.retry_now();
             // The receiver may have accepted an event whose success is not stored yet.
             self.progress.failing_since = self.progress.failing_since.and(state.failing_since);
             self.progress.is_gone = false;
@@ -182,7 +188,8 @@ impl Endpoint {
         let Cursor { position, replay, renewed_at } = self.place(state);
         let has_more = position < last || replay.is_some() || renewed_at.is_some();
         let is_open = state.status == WebhookStatus::Active && !self.progress.is_gone;
-        (is_open && has_more).then_some(self.next)
+        let due = if has_more { Some(self.next) } else { self.denials.due_at(self.next) };
+        due.filter(|_| is_open)
     }
 
     /// Pauses before the next attempt, for a reason that is not the receiver's fault.
@@ -198,6 +205,7 @@ impl Endpoint {
         match source {
             Source::Trail => self.progress.position = self.progress.position.max(upto),
             Source::Renewal(at) => self.progress.renewed_at = Some(at),
+            Source::Denials => self.denials.pass(upto),
             Source::Replay(order) => {
                 let next = upto.saturating_add(1);
                 let replayed = &mut self.progress.replayed;
@@ -234,6 +242,10 @@ impl Endpoint {
                 (answer, HOUR)
             }
             Answer::Away { answer, retry_after } => (answer, self.is_away(at, retry_after)),
+            Answer::Refused { answer, .. } if sent.source == Source::Denials => {
+                self.denials.note_refusal();
+                (answer, Duration::ZERO)
+            }
             Answer::Refused { answer, .. } if self.given_up >= MAX_GIVEN_UP => {
                 (answer, self.is_away(at, None))
             }
@@ -284,6 +296,8 @@ fn longer(pause: Duration) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::app::record::LogName;
+    use crate::app::webhooks::denials::Backlog;
     use crate::domain::AccountId;
 
     const AT: Timestamp = Timestamp(1_000);
@@ -307,7 +321,7 @@ mod tests {
     }
 
     fn next(upto: u64) -> Next {
-        let event = Event::gap(AccountId::DEFAULT, upto, upto, AT);
+        let event = Event::gap(AccountId::DEFAULT, LogName::Acts, upto, upto, AT);
         let letter = ([1; 32], Label::parse("user.create").unwrap());
         Next { event, source: Source::Trail, upto, letter }
     }
@@ -391,6 +405,27 @@ mod tests {
         let written = endpoint.progress.clone();
         endpoint.written(&written);
         assert!(endpoint.progress.dead.is_empty());
+    }
+
+    #[test]
+    fn a_rejected_denial_delays_no_other_event_and_is_not_skipped_silently() {
+        let state = WebhookState { replays: Vec::new(), ..state() };
+        let denial = Next { source: Source::Denials, ..next(3) };
+        let mut endpoint = endpoint();
+        endpoint.denials.obey(Backlog { position: 2, last: 3 });
+        assert!(is_due(&endpoint, &state, 7));
+
+        for offers_gap in [false, false, false, true, false, true] {
+            assert!(endpoint.note(&denial, 1, answer(400), AT));
+            assert!(is_due(&endpoint, &state, 8));
+            assert_eq!(is_due(&endpoint, &state, 7), offers_gap);
+            assert_eq!(endpoint.denials.offers_gap(), offers_gap);
+            assert_eq!(endpoint.denials.unstored(), None);
+        }
+
+        endpoint.note(&denial, 1, answer(200), AT);
+        assert_eq!((endpoint.denials.unstored(), endpoint.progress.position), (Some(3), 7));
+        assert!(!is_due(&endpoint, &state, 7) && endpoint.progress.dead.is_empty());
     }
 
     /// The receiver may only have been away.

@@ -8,45 +8,94 @@ use serde_json::{Value, json};
 
 use crate::app::feed::Position;
 use crate::app::outbound::Message;
+use crate::app::record::{LogName, to_json};
 use crate::app::{App, Failure};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::audit::AuditRecord;
-use crate::domain::webhook::Webhook;
+use crate::domain::webhook::{self, Options, Webhook};
 use crate::domain::{AccountId, Rejection, Sealed, Timestamp};
 use crate::secret::Secret;
 
 /// An event for a receiver.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Event {
+pub struct Event {
     /// The same at every attempt, so that receivers can ignore duplicates.
-    id: String,
-    body: String,
+    pub id: String,
+    pub log: LogName,
+    pub content: Content,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Content {
+    Record(Box<AuditRecord>),
+    /// `gap` or `reset`.
+    Notice {
+        kind: &'static str,
+        at: Timestamp,
+        data: Value,
+    },
+}
+
+/// Writes the body of an event with names. The API supplies it, because sentences belong to that layer.
+pub type Formatter = fn(&View, AccountId, Options, &Event) -> Result<Value, Rejection>;
+
 impl Event {
-    pub(super) fn of_record(account: AccountId, record: AuditRecord) -> Self {
-        let (id, kind, at) = (Position::of(&record).to_string(), record.action.clone(), record.at);
-        Self::new(account, &id, &kind, at, &crate::app::record::to_json(record))
+    pub(super) fn of_record(account: AccountId, log: LogName, record: AuditRecord) -> Self {
+        let id = Position::of(&record).to_string();
+        Self::new(account, log, &id, Content::Record(Box::new(record)))
     }
 
-    /// The log no longer has the records between these two numbers.
-    pub(super) fn gap(account: AccountId, after: u64, oldest: u64, at: Timestamp) -> Self {
-        let data = json!({"after": after, "oldest": oldest});
-        Self::new(account, &format!("gap-{after}-{oldest}"), "gap", at, &data)
+    /// The receiver does not get the records between these two numbers.
+    pub fn gap(account: AccountId, log: LogName, after: u64, oldest: u64, at: Timestamp) -> Self {
+        let content = Content::Notice { kind: "gap", at, data: json!({"after": after, "oldest": oldest}) };
+        Self::new(account, log, &format!("gap-{after}-{oldest}"), content)
     }
 
     /// The cluster was restored or recovered. Events after the record `after` may describe changes that are lost.
     pub(super) fn reset(account: AccountId, after: u64, at: Timestamp) -> Self {
-        Self::new(account, &format!("reset-{}", at.0), "reset", at, &json!({"after": after}))
+        let content = Content::Notice { kind: "reset", at, data: json!({"after": after}) };
+        Self::new(account, LogName::Acts, &format!("reset-{}", at.0), content)
     }
 
-    fn new(account: AccountId, id: &str, kind: &str, at: Timestamp, data: &Value) -> Self {
-        let body = json!({"type": kind, "timestamp": rfc3339(LogTime(at.0)), "data": data});
-        Self { id: format!("evt_{account}_{id}"), body: body.to_string() }
+    /// The body in the default format.
+    pub fn plain_body(&self) -> Value {
+        match &self.content {
+            Content::Record(record) => self.wrap(&to_json(AuditRecord::clone(record))),
+            Content::Notice { data, .. } => self.wrap(data),
+        }
+    }
+
+    /// The same with other `data`.
+    pub fn wrap(&self, data: &Value) -> Value {
+        let (kind, at) = match &self.content {
+            Content::Record(record) => (record.action.as_str(), record.at),
+            Content::Notice { kind, at, .. } => (*kind, *at),
+        };
+
+        let timestamp = rfc3339(LogTime(at.0));
+        if self.log == LogName::Acts {
+            json!({"type": kind, "timestamp": timestamp, "data": data})
+        } else {
+            json!({"type": kind, "timestamp": timestamp, "trail": self.log.text(), "data": data})
+        }
+    }
+
+    fn new(account: AccountId, log: LogName, id: &str, content: Content) -> Self {
+        let id = if log == LogName::Acts {
+            format!("evt_{account}_{id}")
+        } else {
+            format!("evt_{account}_{}-{id}", log.text())
+        };
+        Self { id, log, content }
     }
 }
 
 impl App {
+    /// Until this is called, the events of webhooks with names wait.
+    pub fn format_webhooks_with(&self, formatter: Formatter) {
+        self.webhooks.formatter.get_or_init(|| formatter);
+    }
+
     /// The signed request for an event, with the current time.
     pub(super) fn webhook_message(
         &self,
@@ -55,24 +104,26 @@ impl App {
         webhook: &Webhook,
         event: &Event,
     ) -> Result<Message, Failure> {
+        let options = webhook::options(rows, account, webhook.id)?;
+        let body = if options.has_names() {
+            let format = self.webhooks.formatter.get().ok_or(Failure::NotReady)?;
+            format(rows, account, options, event)?.to_string()
+        } else {
+            event.plain_body().to_string()
+        };
+
         let open = |sealed: &Sealed| self.open_webhook_secret(account, webhook.id, sealed);
         let secrets = webhook.secrets(self.now(rows)).map(open).collect::<Result<Vec<_>, _>>()?;
         // Receivers compare this time with their clocks.
         let seconds = self.cluster.wall_time().0 / 1_000;
-        let signed = signature(&secrets, &event.id, seconds, &event.body);
+        let signed = signature(&secrets, &event.id, seconds, &body);
         let headers = vec![
             ("webhook-id", event.id.clone()),
             ("webhook-timestamp", seconds.to_string()),
             ("webhook-signature", signed),
         ];
         let credential = self.open_webhook_header(rows, account, webhook.id)?;
-        Ok(Message {
-            account,
-            url: webhook.url.to_string(),
-            headers,
-            credential,
-            json: event.body.clone().into(),
-        })
+        Ok(Message { account, url: webhook.url.to_string(), headers, credential, json: body.into() })
     }
 }
 
@@ -125,8 +176,8 @@ mod tests {
     #[test]
     fn an_event_says_what_happened_when() {
         let account = AccountId::parse("123456789012").unwrap();
-        let gap = Event::gap(account, 7, 9, Timestamp(1_795_617_180_123));
-        let body: Value = serde_json::from_str(&gap.body).unwrap();
+        let gap = Event::gap(account, LogName::Acts, 7, 9, Timestamp(1_795_617_180_123));
+        let body = gap.plain_body();
         assert_eq!(gap.id, "evt_123456789012_gap-7-9");
         let data = json!({"after": 7, "oldest": 9});
         assert_eq!(body, json!({"type": "gap", "timestamp": "2026-11-25T14:33:00.123Z", "data": data}));

@@ -6,15 +6,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use conclave_cluster::state::View;
 use tokio::time::{Duration, Instant};
 
+use super::denials::Backlog;
 use super::endpoint::{Answer, Change, Endpoint};
+use super::event::Formatter;
 use crate::app::changed_accounts::ChangedAccounts;
 use crate::app::sender::Queue;
-use crate::domain::audit::{self, Trail};
+use crate::domain::audit::{self, Trail, denials};
 use crate::domain::leader_work::{self, Work};
 use crate::domain::webhook::{self, Progress, WebhookState};
 use crate::domain::{AccountId, Rejection, WebhookId};
@@ -25,6 +27,7 @@ pub(in crate::app) struct Sending {
     lead: Arc<Mutex<Lead>>,
     counts: Arc<Counts>,
     pub(super) queue: Queue,
+    pub(super) formatter: Arc<OnceLock<Formatter>>,
     /// Locked while progress is stored.
     pub(super) writing: Arc<tokio::sync::Mutex<()>>,
 }
@@ -65,6 +68,9 @@ struct Look {
     /// The next time at which a receiver is due, if the rows do not change.
     next: Option<Instant>,
 }
+
+/// What the rows say about the progress of a webhook.
+type StoredProgress = (WebhookId, WebhookState, Backlog);
 
 /// A webhook, with its account.
 pub(super) type Key = (AccountId, WebhookId);
@@ -132,8 +138,15 @@ impl Sending {
 }
 
 /// The number of the last record of an account, and the states of its webhooks.
-fn read(rows: &View, account: AccountId) -> Result<(u64, Vec<(WebhookId, WebhookState)>), Rejection> {
-    Ok((audit::head(rows, account, Trail::Acts)?.sequence, webhook::states(rows, account)?))
+fn read(rows: &View, account: AccountId) -> Result<(u64, Vec<StoredProgress>), Rejection> {
+    let last = denials::head(rows, account)?.sequence;
+
+    let mut states = Vec::new();
+    for (id, state) in webhook::states(rows, account)? {
+        let backlog = webhook::denial_position(rows, account, id)?.map(|position| Backlog { position, last });
+        states.push((id, state, backlog.unwrap_or_default()));
+    }
+    Ok((audit::head(rows, account, Trail::Acts)?.sequence, states))
 }
 
 impl Lead {
@@ -160,15 +173,16 @@ impl Lead {
         account: AccountId,
         digest: u128,
         last: u64,
-        states: &[(WebhookId, WebhookState)],
+        states: &[StoredProgress],
     ) -> Vec<Key> {
         let receivers = self.account(account);
         // The other webhooks were deleted.
-        receivers.endpoints.retain(|id, _| states.iter().any(|(known, _)| known == id));
+        receivers.endpoints.retain(|id, _| states.iter().any(|(known, ..)| known == id));
         let (mut due, mut next) = (Vec::new(), None::<Instant>);
-        for (id, state) in states {
+        for (id, state, backlog) in states {
             let endpoint = receivers.endpoints.entry(*id).or_insert_with(|| Endpoint::new(*id, state));
             endpoint.obey(state);
+            endpoint.denials.obey(*backlog);
             let at = endpoint.due_at(state, last);
             if !endpoint.is_busy && at.is_some_and(|at| at <= Instant::now()) {
                 due.push((account, *id));
@@ -204,6 +218,12 @@ impl Lead {
             |account: &AccountId| Some((*account, self.accounts.get_mut(account)?.take_progress(is_last)));
         let taken = self.active.iter().filter_map(take);
         taken.filter(|(_, progress)| !progress.is_empty()).collect()
+    }
+
+    /// The positions in the log of denials that are not stored yet.
+    pub(super) fn list_denial_positions(&self, account: AccountId) -> Vec<(WebhookId, u64)> {
+        let endpoints = self.accounts.get(&account).into_iter().flat_map(|receivers| &receivers.endpoints);
+        endpoints.filter_map(|(id, endpoint)| Some((*id, endpoint.denials.unstored()?))).collect()
     }
 
     /// Notes whether `written` was stored. If not, it is tried again.

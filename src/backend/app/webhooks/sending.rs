@@ -16,17 +16,19 @@ use tokio::sync::Notify;
 use tokio::time::{Duration, Instant, sleep, timeout_at};
 
 use super::ANSWER_TIMEOUT;
-use super::endpoint::{Answer, Cursor, Endpoint, Next, Source};
+use super::endpoint::{Cursor, Endpoint, Next, Source};
 use super::event::Event;
 use super::lead::{Busy, Lead, Sending};
 use crate::app::mail::one_line;
 use crate::app::outbound::Line;
+use crate::app::record::LogName;
 use crate::app::sender::{AT_ONCE, IDLE, Kind, Lease, Queue};
 use crate::app::{App, Failure, Request};
+use crate::domain::audit::denials::MAX_DENIALS;
 use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::console::ConsoleCommand;
-use crate::domain::webhook::{self, Webhook, WebhookCommand, WebhookState, WebhookStatus};
+use crate::domain::webhook::{self, Progress, Webhook, WebhookCommand, WebhookState, WebhookStatus};
 use crate::domain::{AccountId, Action, Origin, level};
 
 /// The state of one run that sends events to a receiver.
@@ -37,6 +39,8 @@ pub(in crate::app) struct Run {
     new: VecDeque<AuditRecord>,
     again: VecDeque<AuditRecord>,
     lease: Lease,
+    /// Denials and other events take turns, so that a flood of one kind does not starve the other.
+    is_turn_of_denials: bool,
 }
 
 /// The result of reading the next record of the audit log.
@@ -106,16 +110,26 @@ impl App {
         if state.status != WebhookStatus::Active {
             return Ok(false);
         }
-        let Some(next) = self.next_event(&rows, run, &webhook.value, &state).await? else {
-            return Ok(false);
-        };
+
+        let mut next =
+            if run.is_turn_of_denials { self.next_denial(&rows, &run.receiver).await? } else { None };
+        if next.is_none() {
+            next = self.next_event(&rows, run, &webhook.value, &state).await?;
+        }
+        if next.is_none() && !run.is_turn_of_denials {
+            next = self.next_denial(&rows, &run.receiver).await?;
+        }
+        let Some(next) = next else { return Ok(false) };
+        run.is_turn_of_denials = next.source != Source::Denials;
+
+        let options = webhook::options(&rows, account, id)?;
         let message = self.webhook_message(&rows, account, &webhook.value, &next.event)?;
         // A slow receiver must not keep old rows in memory.
         drop(rows);
         if !self.may_send(&mut run.lease).await? {
             return Ok(false);
         }
-        let answer = Answer::of(self.outbound.post_json(&mut run.line, message, ANSWER_TIMEOUT).await)?;
+        let answer = self.post_event(&mut run.line, message, options, ANSWER_TIMEOUT).await?;
         self.webhooks.count(&answer);
         let at = self.now(&self.cluster.view());
         let noted = run.receiver.with(|endpoint| endpoint.note(&next, state.ordered, answer, at));
@@ -155,7 +169,7 @@ impl App {
                     }
                     NextRecord::Record(record) => after = record.sequence,
                     NextRecord::Gap { oldest } => {
-                        let event = Event::gap(account, after, oldest, self.now(rows));
+                        let event = Event::gap(account, LogName::Acts, after, oldest, self.now(rows));
                         let letter = ([0; 32], one_line("gap")?);
                         return Ok(Some(Next { event, source, upto: oldest - 1, letter }));
                     }
@@ -170,6 +184,39 @@ impl App {
             }
         }
         Ok(None)
+    }
+
+    /// Finds the next denial, if the webhook gets denials.
+    async fn next_denial(&self, rows: &View, receiver: &Busy) -> Result<Option<Next>, Failure> {
+        let (account, id) = receiver.key;
+        let Some(stored) = webhook::denial_position(rows, account, id)? else { return Ok(None) };
+        let progress = receiver.with(|endpoint| {
+            let denials = &endpoint.denials;
+            (!denials.is_paused()).then(|| (denials.position().max(stored), denials.offers_gap()))
+        });
+        let Some((after, offers_gap)) = progress.flatten() else { return Ok(None) };
+
+        let log = LogName::Denials;
+        let head = log.head(rows, account)?;
+        if head.sequence <= after {
+            return Ok(None);
+        }
+
+        // A denial can show that access was removed.
+        let deadline = Instant::now() + STEP;
+        self.cluster.settle(rows, deadline).await?;
+
+        // In a flood, the oldest denial expires during each request. Without a lead, the receiver would get only gaps.
+        let is_overrun = after + 1 < head.first;
+        let lead = if head.sequence - head.first + 1 < MAX_DENIALS { 0 } else { MAX_DENIALS / 100 };
+        let upto = if is_overrun { head.first - 1 + lead } else { after + 1 };
+        let event = if offers_gap || is_overrun {
+            Event::gap(account, log, after, upto + 1, self.now(rows))
+        } else {
+            let record = self.read_log(rows, account, log, deadline, move |records| records.at(upto)).await?;
+            Event::of_record(account, log, record)
+        };
+        Ok(Some(Next { event, source: Source::Denials, upto, letter: ([0; 32], one_line("denial")?) }))
     }
 
     /// The record after the record `after`.
@@ -209,11 +256,7 @@ impl App {
         let _writing = timeout_at(deadline, self.webhooks.writing.lock()).await;
         let due = self.webhooks.lock().take_progress(is_last);
         let writing = stream::iter(due).map(|(account, progress)| async move {
-            let command = WebhookCommand::Settle(progress.clone());
-            let action = Action::Console(ConsoleCommand::Webhooks(command));
-            let done = self
-                .execute_as_system_for(account, action, &Request::once(deadline, Origin::default()))
-                .await;
+            let done = self.store_webhook_progress(account, progress.clone(), deadline).await;
             if let Err(failure) = &done {
                 tracing::info!(%account, %failure, "the webhook delivery position is not stored yet");
             }
@@ -221,18 +264,37 @@ impl App {
         });
         writing.buffer_unordered(AT_ONCE).collect::<()>().await;
     }
+
+    async fn store_webhook_progress(
+        &self,
+        account: AccountId,
+        progress: Vec<Progress>,
+        deadline: Instant,
+    ) -> Result<(), Failure> {
+        let positions = self.webhooks.lock().list_denial_positions(account);
+        let mut commands = vec![WebhookCommand::Settle(progress)];
+        if !positions.is_empty() {
+            commands.push(WebhookCommand::SettleDenials(positions));
+        }
+
+        for command in commands {
+            let action = Action::Console(ConsoleCommand::Webhooks(command));
+            self.execute_as_system_for(account, action, &Request::once(deadline, Origin::default())).await?;
+        }
+        Ok(())
+    }
 }
 
 impl Run {
     fn new(receiver: Busy, lease: Lease) -> Self {
         let (new, again) = (VecDeque::new(), VecDeque::new());
-        Self { receiver, line: Line::default(), new, again, lease }
+        Self { receiver, line: Line::default(), new, again, lease, is_turn_of_denials: false }
     }
 }
 
 impl Next {
     fn of_record(account: AccountId, source: Source, record: AuditRecord) -> Result<Self, Failure> {
         let (upto, letter) = (record.sequence, (record.hash, one_line(&record.action)?));
-        Ok(Self { event: Event::of_record(account, record), source, upto, letter })
+        Ok(Self { event: Event::of_record(account, LogName::Acts, record), source, upto, letter })
     }
 }

@@ -4,13 +4,14 @@ use super::{Facts, Value};
 use crate::mail::server::{MailServer, OAuthClient};
 use crate::password_source::PasswordSource;
 use crate::sms::{Gateway, Prefix, Twilio};
-use crate::webhook::{Header, Webhook};
+use crate::webhook::{Header, Options, Webhook};
 
 impl Facts {
-    pub(in crate::audit) fn of_webhook(webhook: &Webhook, header: Option<&Header>) -> Self {
+    pub(in crate::audit) fn of_webhook(webhook: &Webhook, header: Option<&Header>, options: Options) -> Self {
         // A new secret has an event of its own.
         let Webhook { id: _, secret: _, old_secrets: _, by: _, created_at: _, updated_at: _, url, types } =
             webhook;
+        let Options { is_ocsf, is_described, has_denials } = options;
         let header = header.map(|Header { name, value }| {
             Self::default().with("name", name).with_value("value", Some(Value::secret(value)))
         });
@@ -19,6 +20,9 @@ impl Facts {
             .with_value("url", Some(Value::private_url(url)))
             .with_list("types", types)
             .with_section("header", header)
+            .with("format", if is_ocsf { "ocsf" } else { "conclave" })
+            .with_flag("describe", is_described)
+            .with_flag("denials", has_denials)
     }
 
     pub(in crate::audit) fn of_mail_server(server: &MailServer, oauth: Option<&OAuthClient>) -> Self {

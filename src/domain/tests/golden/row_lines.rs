@@ -89,6 +89,7 @@ pub(super) fn lines(text: &mut String) {
         SIGNING_KEY(b"kid") = stored::stored_key(KeyState::Signing);
         AUDIT_HEAD(b"trail") = stored::audit_head();
         AUDIT(b"sequence") = stored::audit_record();
+        DENIAL(b"sequence") = stored::audit_record();
         AUDIT_RELEASED(b"trail") = stored::released();
         GROUP(b"id") = stored::stored_group();
         GROUP_NAME(b"name") = sample::group();
@@ -110,6 +111,7 @@ pub(super) fn lines(text: &mut String) {
         WEBHOOK_STATE(b"id") = webhooks::stored_state();
         DEAD_LETTER(b"path") = webhooks::stored_letter();
         WEBHOOK_HEADER(webhooks::webhook().uuid().as_bytes()) = webhooks::stored_header();
+        WEBHOOK_OPTIONS(b"id") = webhooks::stored_options();
         CLIENT_PROVISIONING(b"id") = provisioning::settings();
         PROVISIONING_STATUS(b"id") = provisioning::status();
         USER_LINK(&[7; 32]) = provisioning::user_link();

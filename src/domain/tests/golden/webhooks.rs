@@ -2,8 +2,8 @@
 
 use super::samples::{at, label, sealed, user, uuid};
 use crate::webhook::{
-    DeadLetter, Header, HeaderName, NewWebhook, OldSecret, Progress, Replay, SendingError, Webhook,
-    WebhookChanges, WebhookCommand, WebhookState, WebhookStatus, WebhookUrl,
+    DeadLetter, Header, HeaderName, NewWebhook, OldSecret, OptionChanges, Options, OptionsRow, Progress,
+    Replay, SendingError, Webhook, WebhookChanges, WebhookCommand, WebhookState, WebhookStatus, WebhookUrl,
 };
 use crate::{Principal, WebhookId};
 
@@ -30,11 +30,20 @@ pub(super) fn commands() -> Vec<WebhookCommand> {
         WebhookCommand::Test { webhook },
         WebhookCommand::Settle(vec![progress()]),
         WebhookCommand::SetHeader { webhook, header: Some(stored_header()) },
+        WebhookCommand::SetOptions { webhook, changes: OptionChanges::from(stored_options().options) },
+        WebhookCommand::SettleDenials(vec![(webhook, 300)]),
     ]
 }
 
 pub(super) fn stored_header() -> Header {
     Header { name: HeaderName::parse("Authorization").unwrap(), value: sealed() }
+}
+
+pub(super) fn stored_options() -> OptionsRow {
+    OptionsRow {
+        options: Options { is_ocsf: true, is_described: false, has_denials: true },
+        denial_position: 300,
+    }
 }
 
 fn progress() -> Progress {

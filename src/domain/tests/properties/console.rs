@@ -35,7 +35,7 @@ fn new_webhook(n: u8) -> NewWebhook {
 }
 
 fn of_webhooks() -> impl Strategy<Value = WebhookCommand> {
-    (0..10_u8, 0..2_u8, 0..20_u64).prop_map(|(kind, n, number)| {
+    (0..12_u8, 0..2_u8, 0..20_u64).prop_map(|(kind, n, number)| {
         let webhook = webhook(n);
         match kind {
             0 => WebhookCommand::Create(new_webhook(n)),
@@ -55,6 +55,15 @@ fn of_webhooks() -> impl Strategy<Value = WebhookCommand> {
                     Header { name: HeaderName::parse("X-Key").unwrap(), value: Sealed::new(vec![n]) };
                 WebhookCommand::SetHeader { webhook, header: (number < 15).then_some(header) }
             }
+            9 => {
+                let options = crate::webhook::Options {
+                    is_ocsf: number < 5,
+                    is_described: false,
+                    has_denials: number < 15,
+                };
+                WebhookCommand::SetOptions { webhook, changes: options.into() }
+            }
+            10 => WebhookCommand::SettleDenials(vec![(webhook, number)]),
             _ => WebhookCommand::Settle(vec![Progress {
                 webhook,
                 position: number,

@@ -73,7 +73,7 @@ proptest! {
             let is_silent = matches!(
                 taken.command.action,
                 Action::ContinueSession(_)
-                    | Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Settle(_)))
+                    | Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Settle(_) | WebhookCommand::SettleDenials(_)))
                     | Action::EndDate(EndDateCommand::Expire { .. })
                     | Action::Saml(SamlCommand::ConfirmLogout(_))
                     | Action::Ldap(LdapCommand::Bind(_))

@@ -21,13 +21,18 @@ class Event:
     id: str | None
     """The position in the stream. Store it, and pass it as `after` to resume."""
     name: str
-    """`message` or `heartbeat`; `gap` or `reset` if events are lost, so that you must reload what you copied."""
+    """`message`, `ocsf` or `heartbeat`; `gap` or `reset` if events are lost, so you must reload what you copied."""
     data: Any
 
     @property
     def record(self) -> AuditRecord | None:
         """The audit record of a `message`."""
         return cast("AuditRecord", self.data) if self.name == "message" else None
+
+    @property
+    def ocsf(self) -> dict[str, Any] | None:
+        """The OCSF event, in a stream with `format="ocsf"`."""
+        return cast("dict[str, Any]", self.data) if self.name == "ocsf" else None
 
 
 class EventStream:

@@ -9,6 +9,7 @@ import type { Transport } from "./transport.js";
 /** To resume after a restart, pass the last `id` as `after`. After `reset` and `gap`, reload what you have copied. */
 export type StreamEvent =
   | { event: "message"; id: string; data: AuditRecord }
+  | { event: "ocsf"; id: string; data: Record<string, unknown> }
   | { event: "heartbeat"; id: string; data: null }
   | { event: "reset"; id: string; data: { newest: string } }
   | { event: "gap"; id: null; data: { after: number; oldest: number } };

@@ -10,15 +10,18 @@ use crate::app::webhooks::NewHeader;
 use crate::auth::mint::Mint;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
-use crate::domain::webhook::{self, NewWebhook, WebhookChanges, WebhookCommand, WebhookStatus, WebhookUrl};
+use crate::domain::webhook::{
+    self, NewWebhook, Options, WebhookChanges, WebhookCommand, WebhookStatus, WebhookUrl,
+};
 use crate::domain::{Rejection, WebhookId};
+use crate::event_format::EventFormat;
 use crate::event_types;
 use crate::http::problem::Problem;
 use crate::native::config::entry::{Entry, Item};
 use crate::native::config::guesses::ListedSecret;
 use crate::native::config::kind::{Kind, Scope, Section, Steps, new_id};
 use crate::native::config::schema::Schema;
-use crate::native::webhooks::{WantedState, action, labels};
+use crate::native::webhooks::{WantedState, action, labels, option_changes};
 use crate::secret::Secret;
 
 pub(super) struct Webhooks;
@@ -35,6 +38,12 @@ struct WebhookFields {
     secret: Option<Secret<String>>,
     /// A custom header for every delivery.
     header: Option<HeaderFields>,
+    /// `conclave` (the default) or `ocsf`. OCSF events have names, so the caller must be allowed to read them.
+    format: Option<EventFormat>,
+    /// Whether records in the format `conclave` have a sentence and names. The caller must be allowed to read them.
+    describe: Option<bool>,
+    /// Whether it also receives all denied sign-ins, whatever `types` says.
+    denials: Option<bool>,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -73,11 +82,16 @@ impl Kind for Webhooks {
     fn read(&self, scope: Scope<'_>) -> Result<Vec<Entry>, Problem> {
         let mut all = webhook::list(scope.rows, scope.account)?;
         all.sort_by_key(|row| row.value.created_at);
-        let (mut entries, defaults) = (Vec::new(), json!({"types": [], "state": "active"}));
+        let defaults = json!({"types": [], "state": "active", "format": "conclave", "describe": false, "denials": false});
+        let mut entries = Vec::new();
         for one in all.into_iter().map(|row| row.value) {
             let header = webhook::header(scope.rows, scope.account, one.id)?;
+            let options = webhook::options(scope.rows, scope.account, one.id)?;
             let fields = json!({
                 "types": one.types,
+                "format": EventFormat::of(options),
+                "describe": options.is_described,
+                "denials": options.has_denials,
                 "state": if is_paused(scope, one.id)? { "paused" } else { "active" },
                 "header": header.as_ref().map(|header| json!({"name": header.name.as_str()})),
             });
@@ -126,7 +140,7 @@ impl Kind for Webhooks {
 
     fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {
         let Scope { app, rows, account, .. } = scope;
-        let WebhookFields { types, state, secret, header } = item.parse()?;
+        let WebhookFields { types, state, secret, header, format, describe, denials } = item.parse()?;
         let (url, types, mut steps, mut commands) =
             (WebhookUrl::parse(item.name)?, labels(&types)?, Steps::default(), Vec::new());
         let id = if let Some(&Object::Webhook(id)) = item.object() { id } else { WebhookId::new(new_id()?) };
@@ -157,6 +171,10 @@ impl Kind for Webhooks {
             commands.push(WebhookCommand::Create(NewWebhook { id, url, types, secret }));
         }
         commands.extend(write_header(scope, id, header, &mut steps)?);
+        let options = Options::default().with(option_changes(format, describe, denials));
+        if options != webhook::options(rows, account, id)? {
+            commands.push(WebhookCommand::SetOptions { webhook: id, changes: options.into() });
+        }
         match (is_paused(scope, id)?, matches!(state, Some(WantedState::Paused))) {
             (false, true) => commands.push(WebhookCommand::Pause { webhook: id }),
             (true, false) => commands.push(WebhookCommand::Resume { webhook: id }),

@@ -38,7 +38,7 @@ use crate::saml::{Certificate, SamlCommand};
 use crate::service::{Client, NewApiKey, NewServiceAccount};
 use crate::sign_in::{Kind, SignInSetting};
 use crate::sms::{Gateway, PhoneNumber, Prefix, Protocol, SmsCommand};
-use crate::webhook::{WebhookCommand, WebhookUrl};
+use crate::webhook::{OptionChanges, WebhookCommand, WebhookUrl};
 use crate::{
     Action, Actor, ApiKeyId, Email, PasswordHash, ProvisioningId, SamlKeyId, Sealed, ServiceId, SessionId,
     UserName, WebhookId,
@@ -267,6 +267,7 @@ impl Company {
             scopes: Vec::new(),
         };
         let webhook = WebhookId::new(Uuid::nil());
+        let changes = OptionChanges { has_denials: Some(true), ..OptionChanges::default() };
         let mail = ItemId { revision: 0, number: 0 };
 
         for action in [
@@ -294,6 +295,7 @@ impl Company {
             }),
             Action::Console(ConsoleCommand::Webhooks(WebhookCommand::SetHeader { webhook, header: None })),
             Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Replay { webhook, from: 1, to: 5 })),
+            Action::Console(ConsoleCommand::Webhooks(WebhookCommand::SetOptions { webhook, changes })),
             Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Test { webhook })),
             Action::Link(LinkCommand::AskRegistration {
                 email: Email::parse("jobs@x").unwrap(),

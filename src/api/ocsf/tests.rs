@@ -1,0 +1,123 @@
+//! Every event type has a class. The suite `siem` validates `shapes.golden` against the published schema.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use conclave_cluster::state::{Limits, State};
+
+use super::classes::{ACTIVITIES, is_match};
+use super::*;
+use crate::domain::{Actor, Origin, Timestamp};
+use crate::events;
+
+const ACCOUNT: AccountId = AccountId::DEFAULT;
+
+fn record(action: &str, target: &str) -> AuditRecord {
+    AuditRecord {
+        sequence: 1,
+        at: Timestamp(1_000),
+        revision: 1,
+        by: Actor::System,
+        origin: Origin { address: Some("203.0.113.7".to_owned()), agent: Some("curl".to_owned()) },
+        action: action.to_owned(),
+        target: target.to_owned(),
+        success: true,
+        detail: String::new(),
+        count: 1,
+        previous: [0; 32],
+        hash: [1; 32],
+    }
+}
+
+fn deliver(event: &Event) -> Value {
+    let rows = State::empty(Limits::default()).view();
+    let names = Names::of_reader(&rows, ACCOUNT, None).unwrap();
+    json!(OcsfEvent::of_delivery(&names, ACCOUNT, event).unwrap())
+}
+
+fn convert(record: AuditRecord) -> Value {
+    deliver(&Event { id: String::new(), log: LogName::Acts, content: Content::Record(Box::new(record)) })
+}
+
+/// `CONCLAVE_GOLDEN=write` writes the file anew. It has one event for each activity and set of attributes.
+#[test]
+fn every_event_type_has_a_validated_shape() {
+    let mut all = vec![deliver(&Event::gap(ACCOUNT, LogName::Denials, 1, 3, Timestamp(1_000)))];
+    for event in events::all() {
+        let usual = convert(record(event.name, event.target));
+        assert!(
+            !events::is_decision(event.name) || usual["class_uid"] != 3004,
+            "{} changes no entity",
+            event.name
+        );
+
+        let bare = AuditRecord {
+            by: Actor::Anonymous,
+            origin: Origin::default(),
+            success: false,
+            ..record(event.name, "")
+        };
+        all.extend([usual, convert(bare)]);
+    }
+
+    let mut shapes = BTreeMap::new();
+    for event in all {
+        let attributes: Vec<String> = event.as_object().unwrap().keys().cloned().collect();
+        shapes.entry((event["type_uid"].as_u64(), attributes)).or_insert_with(|| format!("{event}\n"));
+    }
+
+    let text: String = shapes.into_values().collect();
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("ocsf/shapes.golden");
+    if std::env::var_os("CONCLAVE_GOLDEN").is_some() {
+        std::fs::write(&file, &text).unwrap();
+    }
+    assert!(
+        std::fs::read_to_string(file).is_ok_and(|stored| stored == text),
+        "run with CONCLAVE_GOLDEN=write"
+    );
+}
+
+#[test]
+fn every_pattern_has_events_and_is_in_the_reference() {
+    let reference = include_str!("../../../docs/reference/ocsf.md");
+
+    for &(_, id, name, patterns) in ACTIVITIES {
+        for pattern in patterns.split(' ') {
+            let is_row = |line: &str| {
+                line.contains(&format!("{name} ({id})")) && line.contains(&format!("`{pattern}`"))
+            };
+            assert!(events::all().any(|event| is_match(pattern, event.name)), "{pattern}");
+            assert!(reference.lines().any(is_row), "{pattern}");
+        }
+    }
+}
+
+#[test]
+fn the_class_follows_from_the_event_type_and_the_target() {
+    for (action, target, type_uid) in [
+        ("binding.create", "group/g role/editor on user/42", 300_601),
+        ("binding.create", "user/u role/editor on group/42", 300_501),
+        ("session.refuse", "login/00", 300_201),
+        ("user.disable", "user/u", 300_105),
+        ("client.delete", "client/wiki", 300_404),
+        ("of-a-newer.release", "", 300_499),
+    ] {
+        assert_eq!(convert(record(action, target))["type_uid"], type_uid, "{action} {target}");
+    }
+}
+
+#[test]
+fn a_finding_has_the_address_and_the_figures() {
+    let detail = "users: 10; attempts: 12".to_owned();
+    let event = convert(AuditRecord { detail, ..record("alert.password_spraying", "address/203.0.113.7") });
+
+    assert_eq!(event["class_uid"], 2004);
+    assert_eq!(event["evidences"][0]["src_endpoint"]["ip"], "203.0.113.7");
+    assert_eq!(event["evidences"][0]["data"]["users"], 10);
+}
+
+#[test]
+fn a_redirect_uri_names_no_user() {
+    let event = convert(record("client.refuse-redirect", "client/wiki https://a.example/,user/u"));
+    assert_eq!(event["user"]["uid"], "unknown");
+}
