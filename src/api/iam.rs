@@ -31,6 +31,7 @@ use crate::handler::{Added, Shown, Tagged};
 use crate::http::Patch;
 use crate::http::failures::without_factors;
 use crate::http::problem::Problem;
+use crate::replica::Consistency;
 use crate::secret::Secret;
 
 /// The password policy for accounts that have none of their own.
@@ -229,8 +230,21 @@ impl Authorized for Root {
                 Err(_) => return Err(no_token()),
             },
         };
-        if caller.is_root() { Ok(Self(caller)) } else { Err(not_root()) }
+        if !caller.is_root() {
+            return Err(not_root());
+        }
+        must_pass_policies(api, call, &caller).await?;
+        Ok(Self(caller))
     }
+}
+
+/// For a write of the root user. A denial needs a linearizable read, because this node may be behind.
+async fn must_pass_policies(api: &Api, call: &Call, caller: &Caller) -> Result<(), Problem> {
+    let is_withheld = caller.is_withheld(&api.app.cluster.view())?;
+    if is_withheld {
+        caller.must_pass_policies(&api.app.view(Consistency::Linearizable, call.context.deadline).await?)?;
+    }
+    Ok(())
 }
 
 fn not_root() -> Problem {
@@ -275,8 +289,12 @@ async fn sign_in_iam(api: &Api, call: &Call) -> Answer {
 }
 
 async fn get_user(_: &Api, _: &Call, signed: &Signed, id: &str) -> Answer {
-    let Signed { caller, rows, .. } = signed;
+    let Signed { caller, now, rows } = signed;
     let id = reachable(caller, id)?;
+    if caller.principal() != Principal::User(id) {
+        caller.must_pass_policies(now)?;
+    }
+
     let found = user::find(rows, caller.account(), id)?;
     let stored = found.filter(|row| row.value.status != UserStatus::Deleted).ok_or_else(bad_id)?;
     let body = UserRecord::new(caller.account(), &stored.value);
@@ -310,6 +328,10 @@ struct Changes {
 async fn put_user(api: &Api, call: &Call, by: &Writer<Varied>, id: &str) -> Answer {
     let caller = &by.caller;
     let id = reachable(caller, id)?;
+    if caller.principal() != Principal::User(id) {
+        must_pass_policies(api, call, caller).await?;
+    }
+
     let body: Changes = call.json_changes(&[])?;
     let names = NamePatch {
         name: Patch::Keep,

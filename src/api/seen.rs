@@ -12,19 +12,26 @@ use warp::reply::Response;
 
 use super::Api;
 use super::call::{Call, origin};
-use crate::app::App;
+use crate::app::administration::AdministrationGate;
+use crate::app::{App, Caller};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::{AccountId, Actor};
+use crate::http::failures::is_by_policy;
 use crate::http::problem::Problem;
 
 /// The caller, once it is known.
-pub(super) type Asker = Arc<OnceLock<(AccountId, Actor)>>;
+pub(super) type Asker = Arc<OnceLock<(AccountId, Actor, Option<Arc<AdministrationGate>>)>>;
 
 impl Call {
     /// Sets the caller. If the reply is 403, the audit trail of the caller's account records the denial.
     pub fn comes_from(&self, account: AccountId, by: Actor) {
         // A call has one caller; setting it again changes nothing.
-        let _ = self.asker().set((account, by));
+        let _ = self.asker().set((account, by, None));
+    }
+
+    /// The same for a caller to whom access policies apply. Their results are recorded too.
+    pub fn comes_from_caller(&self, caller: &Caller) {
+        let _ = self.asker().set((caller.account(), caller.actor(), Some(Arc::clone(caller.gate()))));
     }
 
     /// The audit record of a question, and whether the answer was yes. `target` is short and contains no secret.
@@ -67,11 +74,23 @@ impl DenialRecorder {
 
     /// Records a 403 to a known caller. A 403 to an unknown caller belongs to no account.
     pub(super) fn record(self, app: &App, response: &Response) {
+        let Some((account, by, gate)) = self.asker.get() else { return };
+        let problem = response.extensions().get::<Problem>();
+
+        if let Some(gate) = gate {
+            let is_denied = problem.is_some_and(is_by_policy);
+            if is_denied || gate.has_report() {
+                app.record_administration(gate, &origin(self.source, self.agent.as_ref()), is_denied);
+            }
+            if is_denied {
+                return;
+            }
+        }
         if response.status() != StatusCode::FORBIDDEN {
             return;
         }
-        let Some((account, by)) = self.asker.get().cloned() else { return };
-        let lacking = response.extensions().get::<Problem>().map(|problem| {
+
+        let lacking = problem.map(|problem| {
             // Surfaces use different names for the missing permission.
             let named = ["permission", "scope"].into_iter().find_map(|word| problem.extra().get(word));
             named.and_then(|lacking| lacking.as_str()).unwrap_or(problem.code()).to_owned()
@@ -82,7 +101,7 @@ impl DenialRecorder {
         };
         let observation = Observation {
             trail: Trail::Acts,
-            by,
+            by: by.clone(),
             origin: origin(self.source, self.agent.as_ref()),
             action: "denied".to_owned(),
             target,
@@ -91,6 +110,6 @@ impl DenialRecorder {
             count: 1,
             used: None,
         };
-        app.observe(account, observation);
+        app.observe(*account, observation);
     }
 }

@@ -192,7 +192,7 @@ impl Authorized for Signed {
 impl Signed {
     /// For a caller that was authenticated with `now`.
     pub(crate) fn new(call: &Call, caller: Caller, now: View) -> Result<Self, Problem> {
-        call.comes_from(caller.account(), caller.actor());
+        call.comes_from_caller(&caller);
         must_be_of_path(&caller, call)?;
         let rows = view_for_response(call, &now)?;
         Ok(Self { caller, now, rows })
@@ -272,10 +272,11 @@ impl AnyWriter {
             && !may(&api.app.cluster.view(), call, &caller, need, permission)?
         {
             let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
+            let denial = caller.explain_denial(&view, permission)?;
             // A retry gets its first reply, even if the first request removed the permission.
-            let is_retry = api.app.was_decided(&view, &request);
+            let is_retry = !denial.is_by_policy() && api.app.was_decided(&view, &request);
             if !is_retry && !may(&view, call, &caller, need, permission)? {
-                return Err(Rejection::Forbidden(permission.to_owned()).into());
+                return Err(denial.into());
             }
         }
         Ok(Self { app: Arc::clone(&api.app), caller, request, if_match: call.if_match() })
@@ -363,7 +364,7 @@ impl Api {
     /// # Errors
     /// 401 without a valid token, 503 when that cannot be known in time.
     pub async fn known(&self, call: &Call, token: &str) -> Result<Caller, Problem> {
-        let judged = self.app.judge(&self.app.cluster.view(), TokenProfile::Native, token)?;
+        let judged = self.app.judge(&self.app.cluster.view(), TokenProfile::Native, token, call.address())?;
         let caller = if let Ok(caller) = judged {
             caller
         } else {
@@ -375,17 +376,17 @@ impl Api {
                 .await?
                 .1
         };
-        call.comes_from(caller.account(), caller.actor());
+        call.comes_from_caller(&caller);
         Ok(caller)
     }
 
     /// The caller behind a native token or, on the routes of an account, behind an application's token for the API.
     pub(super) fn authenticate(&self, view: &View, call: &Call, token: &str) -> Result<Caller, Problem> {
-        let judged = self.app.judge(view, TokenProfile::Native, token)?;
+        let judged = self.app.judge(view, TokenProfile::Native, token, call.address())?;
         if matches!(judged, Err(BadToken::NotOurs))
             && call.route.contains(" /v1/accounts/{account}")
             && let Ok(account) = account_id(call.parameter("account"))
-            && let Some(caller) = self.app.application_caller(view, account, token)?
+            && let Some(caller) = self.app.application_caller(view, account, token, call.address())?
         {
             return Ok(caller);
         }

@@ -1,5 +1,5 @@
-//! `conclave account`: creates and lists accounts, sets their slugs, reopens a closed one, and helps a root user who has lost
-//! the password or the MFA factors.
+//! `conclave account`: creates and lists accounts, sets their slugs, reopens a closed one, and helps administrators who are
+//! locked out.
 
 use clap::{ArgGroup, Subcommand};
 use serde::Deserialize;
@@ -75,6 +75,13 @@ pub(super) enum AccountCommand {
         /// Account ID or slug.
         account: String,
     },
+    /// Set an account's access policies for administration to report-only, and email its administrators.
+    SuspendPolicies {
+        #[command(flatten)]
+        place: PlaceArgs,
+        /// Account ID or slug.
+        account: String,
+    },
     /// Print a password reset link for an account's root user. It works once and expires after 30 minutes.
     PasswordLink {
         #[command(flatten)]
@@ -92,6 +99,7 @@ impl AccountCommand {
             | Self::Set { place, .. }
             | Self::Reopen { place, .. }
             | Self::ResetFactors { place, .. }
+            | Self::SuspendPolicies { place, .. }
             | Self::PasswordLink { place, .. } => place,
             Self::Token(command) => command.place(),
         }
@@ -130,6 +138,11 @@ struct Reopened {
 #[derive(Deserialize)]
 struct PasswordLink {
     link: Secret<String>,
+}
+
+#[derive(Deserialize)]
+struct Suspended {
+    changed: bool,
 }
 
 const PATH: &str = "/v1/cluster/accounts";
@@ -171,6 +184,15 @@ pub(super) async fn run(config: &Config, command: &AccountCommand) -> Result<(),
         AccountCommand::ResetFactors { account, .. } => {
             operator::send(config, "POST", &path_of(account, "/reset-factors")?, None).await?;
             say(&format!("the root user of account {account} signs in with the password alone now"));
+        }
+        AccountCommand::SuspendPolicies { account, .. } => {
+            let response =
+                operator::send(config, "POST", &path_of(account, "/suspend-policies")?, None).await?;
+            if operator::read::<Suspended>(&response)?.changed {
+                say(&format!("the policies for administration of account {account} are report-only now"));
+            } else {
+                say(&format!("account {account} enforces no policy for administration"));
+            }
         }
         AccountCommand::PasswordLink { account, .. } => {
             let response = operator::send(config, "POST", &path_of(account, "/password-link")?, None).await?;

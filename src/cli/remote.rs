@@ -25,7 +25,7 @@ use cluster::Cluster;
 use contexts::Context;
 pub(super) use environment::VARIABLES;
 use environment::{ACCOUNT, Credentials, URL, setting};
-use errors::describe;
+use errors::{describe, describe_step_up};
 use script_session::ScriptSession;
 use session::Method;
 use sign_in::SignIn;
@@ -139,10 +139,7 @@ impl Remote {
     /// What the user reads when a request has failed.
     pub(super) fn failure(&self, error: &Error) -> Failure {
         if let (Source::Context { name, .. }, Some(STEP_UP)) = (&self.source, error.code()) {
-            return format!(
-                "this requires a recent sign-in: run `conclave login --step-up --context {name}`"
-            )
-            .into();
+            return describe_step_up(name, error).into();
         }
         let text = describe(&self.account, error);
         let is_bad_input =

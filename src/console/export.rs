@@ -2,6 +2,7 @@
 //! The file is complete at any size, so it is sent while it is created.
 
 use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -54,6 +55,7 @@ struct Export {
     user: UserId,
     /// The session of the user who downloads the file.
     session: SessionId,
+    address: Option<IpAddr>,
     /// Whether this user may see which others acted, and from which addresses.
     tells_others: bool,
     to: mpsc::Sender<io::Result<Bytes>>,
@@ -94,7 +96,7 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
     let (to, parts) = mpsc::channel(2);
     let tells_others = page.holds(permission::READ_AUDIT)?;
     let (app, session) = (Arc::clone(page.app), caller.session());
-    let export = Export { app, account, user: id, session, tells_others, to };
+    let export = Export { app, account, user: id, session, address: page.call.address(), tells_others, to };
     spawn_stream(export.run(beginning, reading));
     let mut response = stream::reply("application/json", parts);
     let name = format!("attachment; filename=\"user-{id}.json\"");
@@ -148,7 +150,7 @@ impl Export {
     /// The export ends with the session, and when the caller loses a permission.
     fn must_go_on(&self) -> Result<(), Failure> {
         let rows = self.app.cluster.view();
-        must_see(&self.app.browser_caller(&rows, self.account, self.session)?, &rows, self.user)
+        must_see(&self.app.browser_caller(&rows, self.account, self.session, self.address)?, &rows, self.user)
     }
 
     /// Records in the format of the API, and an entry for lost ones.

@@ -69,7 +69,11 @@ struct Message<'p> {
     retry: Option<(&'p str, Vec<(&'p str, &'p str)>)>,
     /// The page that shows the current state.
     about: Option<String>,
+    links: Vec<(&'p str, &'p str)>,
 }
+
+/// The member of a problem with the label and URL of each button of its page. The first is the primary one.
+pub(super) const LINKS: &str = "links";
 
 /// Scripts and styles may come only from this node, and only our own Trusted Types policy may turn text into markup.
 pub(super) const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
@@ -189,7 +193,9 @@ pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
         assets::style_for(asked.path),
         (is_unknown || is_stale || is_large_logo).then(|| page_about(asked.path)),
     );
-    let page = Message { style, title, text, request: asked.request_id, sign_in, retry, about };
+    let links =
+        problem.extra().get(LINKS).and_then(Value::as_array).into_iter().flatten().filter_map(pair).collect();
+    let page = Message { style, title, text, request: asked.request_id, sign_in, retry, about, links };
     let mut response = html(problem.status(), &page).unwrap_or_default();
     if let Some(seconds) = problem.seconds_to_wait() {
         response.headers_mut().insert(RETRY_AFTER, HeaderValue::from(seconds));

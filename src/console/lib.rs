@@ -64,6 +64,7 @@ mod upload;
 mod user;
 mod users;
 mod webhooks;
+mod withheld;
 
 use conclave_api as api;
 use conclave_backend::{app, auth, clock, config, date, replica, secret};

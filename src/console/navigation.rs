@@ -195,7 +195,7 @@ pub(super) fn elsewhere(page: &Page<'_>) -> Result<Vec<(String, String)>, Proble
 /// The start page of a user: the console. A user who may not see it gets My apps, or the profile if there is no tile.
 pub(super) fn home(view: &View, caller: &Caller) -> Result<String, Rejection> {
     let account = caller.account();
-    if !groups(view, caller, |permission| caller.holds(view, permission))?.is_empty() {
+    if !groups(view, caller, |permission| caller.holds_ignoring_policies(view, permission))?.is_empty() {
         return Ok(format!("/console/{account}"));
     }
     if operator::rights_in(view, account, &caller.principal(), caller.session())?.is_some() {
@@ -215,7 +215,7 @@ fn groups(
     caller: &Caller,
     holds: impl Fn(&str) -> Result<bool, Rejection>,
 ) -> Result<Vec<(&'static str, Vec<&'static Link>)>, Rejection> {
-    let (mut groups, managed) = (Vec::new(), caller.managed(view)?);
+    let (mut groups, managed) = (Vec::new(), caller.managed_ignoring_policies(view)?);
     for (heading, all) in GROUPS {
         let mut links = Vec::new();
         for link in all {

@@ -19,7 +19,8 @@ pub(super) struct Limits {
 impl Limits {
     /// The limits of the signed-in user.
     pub(super) fn own(page: &Page<'_>) -> Result<Self, Rejection> {
-        let may = self_service::of_principal(page.view, page.account, &page.caller.principal())?;
+        let is_withheld = page.caller.is_withheld(page.view)?;
+        let may = self_service::of_principal(page.view, page.account, &page.caller.principal(), is_withheld)?;
         let sends_link = mail::is_configured(page.view)?;
         let needs_link = !may.changes_names && !self_service::of(page.view, page.account)?.changes_names;
         let changes_email = may.changes_email && (!needs_link || sends_link);

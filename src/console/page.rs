@@ -195,13 +195,13 @@ impl Page<'_> {
 
     /// Whether the user may run an action in these rows, by the rule that decides the command.
     pub(super) fn may(&self, view: &View, action: &Action) -> Result<bool, Rejection> {
-        let by = authority::caller(view, self.account, &self.caller.actor(), self.app.now(view))?;
+        let by = self.caller.look_up(view, self.app.now(view))?;
         Ok(authority::may(view, self.account, &by, action).is_ok())
     }
 
     /// The same for the buttons of a list.
     pub(super) fn prepare_decisions(&self) -> Result<impl Fn(&Action) -> bool, Rejection> {
-        let by = authority::caller(self.view, self.account, &self.caller.actor(), self.now())?;
+        let by = self.caller.look_up(self.view, self.now())?;
         Ok(authority::prepare_decisions(self.view, self.account, by))
     }
 

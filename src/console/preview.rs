@@ -94,7 +94,7 @@ impl AccessPreview {
         page: &Page<'_>,
         action: &Action,
     ) -> Result<Result<Self, Rejection>, Problem> {
-        let by = authority::caller(page.view, page.account, &page.caller.actor(), page.now())?;
+        let by = page.caller.look_up(page.view, page.now())?;
         if let Err(rejection) = authority::may(page.view, page.account, &by, action) {
             return Ok(Err(rejection));
         }
@@ -177,7 +177,7 @@ fn take_common_name<'e>(entries: impl Iterator<Item = &'e mut Entry>) -> Option<
 }
 
 fn list_losing_clients(page: &Page<'_>, action: &Action) -> Result<Vec<ClientId>, Problem> {
-    let by = authority::caller(page.view, page.account, &page.caller.actor(), page.now())?;
+    let by = page.caller.look_up(page.view, page.now())?;
     let rows = page.rows()?;
 
     // Running a rejected action tells why.

@@ -11,6 +11,7 @@ use warp::http::header::{AUTHORIZATION, COOKIE, HeaderName, HeaderValue, ORIGIN}
 use warp::http::{HeaderMap, StatusCode};
 use warp::reply::Response;
 
+use super::withheld;
 use crate::api::Api;
 use crate::api::access::{Access, Authorized};
 use crate::api::call::Call;
@@ -101,10 +102,13 @@ impl SignedIn {
             return Err(sign_in_first(call, &issuer, account, "You are signed out.", false));
         };
         count(api, call, secret.unwrap_or_default())?;
-        let caller = api.app.browser_caller(&view, account, browser.session.id)?;
-        call.comes_from(caller.account(), caller.actor());
+        let caller = api.app.browser_caller(&view, account, browser.session.id, call.address())?;
+        call.comes_from_caller(&caller);
         let used = if is_refresh(call) { None } else { api.app.seal_use(&view, account, &browser)? };
-        Ok(Self { view, account, issuer, browser, caller, used })
+
+        let signed = Self { view, account, issuer, browser, caller, used };
+        withheld::check(call, &signed)?;
+        Ok(signed)
     }
 
     /// Authenticates a form that is sent twice, as by a double click, if the first request ended the user's session or closed the
@@ -137,6 +141,12 @@ impl SignedIn {
 
     /// The problem for a failed change. It offers a sign-in if the change needs a newer one.
     pub(super) fn problem(&self, call: &Call, failure: Failure) -> Problem {
+        if let Failure::Rejected(rejection) = &failure
+            && rejection.is_by_policy()
+        {
+            return withheld::explain(call, self, rejection.clone(), true);
+        }
+
         // The console asks for no email codes. Users who could enter one to remove a factor have a passkey.
         let needs_factor =
             matches!(failure, Failure::Rejected(Rejection::ProofTooOld | Rejection::AddressUnproven));
@@ -208,7 +218,7 @@ pub(super) fn all_here(api: &Api, call: &Call, view: &View, is_secure: bool) -> 
     for (account, secret) in cookies(call, is_secure) {
         let browser = api.app.browser(view, account, secret)?;
         if let Some(browser) = browser.filter(|browser| is_new(browser, api.app.now(view))) {
-            let caller = api.app.browser_caller(view, account, browser.session.id)?;
+            let caller = api.app.browser_caller(view, account, browser.session.id, call.address())?;
             found.push((browser.authenticated_at, caller));
         }
     }
@@ -247,6 +257,11 @@ fn sign_in_first(
     why: &str,
     is_rejected: bool,
 ) -> Problem {
+    ask_for_sign_in(call, sign_in_url(call, issuer, account, "console"), why, is_rejected)
+}
+
+/// The sign-in page that leads back to the page of this request. `page` selects the kind of sign-in.
+pub(super) fn sign_in_url(call: &Call, issuer: &IssuerUrls, account: AccountId, page: &str) -> String {
     let here = match call.query_text() {
         "" => call.path(),
         query => format!("{}?{query}", call.path()),
@@ -255,7 +270,10 @@ fn sign_in_first(
     // The response itself contains the form to send again, so the sign-in in the new tab only needs a page to end on.
     let area = if here.starts_with("/me/") { "me" } else { "console" };
     let back = if is_form { format!("/{area}/{account}/signed-in") } else { here };
-    let sign_in = with_query(&format!("{}/sign-in", issuer.endpoints), &[("page", "console"), ("to", &back)]);
+    with_query(&format!("{}/sign-in", issuer.endpoints), &[("page", page), ("to", &back)])
+}
+
+pub(super) fn ask_for_sign_in(call: &Call, sign_in: String, why: &str, is_rejected: bool) -> Problem {
     let problem = Problem::new(StatusCode::UNAUTHORIZED, SIGN_IN_FIRST, why).with(SIGN_IN, sign_in);
     keep_form(call, problem, is_rejected)
 }

@@ -4,6 +4,7 @@
 //! Policies only restrict, all that apply must hold, and they have no order. None names the groups that it restricts, so joining a
 //! group never takes access away, and leaving one never gives any. Revocation and delegation rely on that.
 
+pub mod administration;
 mod command;
 mod evaluation;
 pub(crate) mod index;
@@ -17,6 +18,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::authority::permission;
+use crate::mail::administrators;
+use crate::mail::outbox::Notice;
 use crate::openid::assurance::Assurance;
 use crate::openid::client::{self, ClientId};
 use crate::rows::tables;
@@ -264,6 +268,10 @@ fn suspend(context: &mut Context<'_>) -> Result<Reply, Rejection> {
         }
         Ok(())
     })?;
+
+    if is_changed {
+        administrators::notify(context, permission::EVERYTHING, &Notice::PoliciesSuspended)?;
+    }
     Ok(Reply::Changed(is_changed))
 }
 

@@ -79,7 +79,7 @@ fn check_and_perform(
     if !restore::passes_gate(rows, command.account, &command.action)? {
         check_available(rows, command.account)?;
     }
-    let caller = authority::caller(rows, command.account, &command.by, at)?;
+    let caller = authority::caller(rows, command.account, &command.by, address, at)?;
     for expectation in &command.expect {
         expectation.check(rows, command.account).or_else(|unmet| {
             // A caller without the permission must not learn the revision.
@@ -112,14 +112,12 @@ fn perform_command(context: &mut Context<'_>, command: &Command) -> Result<Reply
     let review = ListedReview::begin(context, action)?;
     let lockout_check = LockoutCheck::begin(context, action)?;
 
-    let performed = if let Action::Transaction(actions) = action {
-        perform_transaction(context, actions)
+    let reply = if let Action::Transaction(actions) = action {
+        perform_transaction(context, actions)?
     } else {
-        perform(context, action)
+        perform(context, action)?
     };
-    // Also after a rejection: an action may have failed because an earlier one has locked the caller out.
     lockout_check.map_or(Ok(()), |check| check.finish(context))?;
-    let reply = performed?;
 
     review.finish(context, &reply)?;
     page.map_or(Ok(()), |page| page.after(context, action))?;

@@ -8,15 +8,18 @@
 //! - No caller can grant more than it holds. To assign a role, to add a permission to a role, or to take over a
 //!   principal (its password, its keys, enabling it), the caller must hold or manage everything that it would gain.
 //! - An application that acts for a user has only the permissions in its [`Limit`], and never changes that user.
+//! - An access policy can withhold all administrative rights from a request, also those of the root user.
 
 pub(super) mod administrators;
 mod grants;
 mod known;
 pub mod permission;
 
+use core::net::IpAddr;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use crate::access_policy::administration;
 use crate::delegation::{self, Managed};
 use crate::group::nested::{self, Reached};
 use crate::openid::api_access::{self, Limit};
@@ -38,11 +41,25 @@ pub(crate) use known::KnownRights;
 pub enum Caller {
     Anonymous,
     System,
-    SignedIn { principal: Principal, session: SessionId, is_root: bool },
+    SignedIn {
+        principal: Principal,
+        session: SessionId,
+        is_root: bool,
+        /// Why an access policy withholds the administrative rights. It holds for the whole command.
+        withheld: Option<Rejection>,
+    },
     KeyHolder(SecretHash),
 }
 
 impl Caller {
+    /// The rejection for each use of an administrative right, if an access policy withholds them.
+    pub const fn withheld(&self) -> Option<&Rejection> {
+        match self {
+            Self::SignedIn { withheld, .. } => withheld.as_ref(),
+            Self::Anonymous | Self::System | Self::KeyHolder(_) => None,
+        }
+    }
+
     /// The session that authenticated the command.
     pub(super) fn session(&self) -> Option<SessionId> {
         match self {
@@ -63,11 +80,17 @@ impl Caller {
     }
 }
 
-/// Looks up the caller. Its session must be live at `at`.
+/// Looks up the caller of a request from `address`. Its session must be live at `at`.
 ///
 /// # Errors
 /// [`Rejection::Unauthenticated`] if the session is not live, or does not belong to the caller.
-pub fn caller(rows: &dyn Read, account: AccountId, by: &Actor, at: Timestamp) -> Result<Caller, Rejection> {
+pub fn caller(
+    rows: &dyn Read,
+    account: AccountId,
+    by: &Actor,
+    address: Option<IpAddr>,
+    at: Timestamp,
+) -> Result<Caller, Rejection> {
     match by {
         Actor::Anonymous => Ok(Caller::Anonymous),
         Actor::System => Ok(Caller::System),
@@ -77,14 +100,25 @@ pub fn caller(rows: &dyn Read, account: AccountId, by: &Actor, at: Timestamp) ->
             if !directory::may_act(rows, account, *id, *session, at)? {
                 return Err(Rejection::Unauthenticated);
             }
-            Ok(Caller::SignedIn { principal: *principal, session: *session, is_root: false })
+            Ok(Caller::SignedIn { principal: *principal, session: *session, is_root: false, withheld: None })
         }
         Actor::SignedIn { principal, session } => {
             let live = session::live(rows, account, *session, at)?;
             if live.session.principal != *principal {
                 return Err(Rejection::Unauthenticated);
             }
-            Ok(Caller::SignedIn { principal: *principal, session: *session, is_root: live.standing.is_root })
+
+            let withheld =
+                match administration::find_case(rows, account, (*principal, *session), address, at)? {
+                    Some(case) => administration::find_denial(rows, account, &case)?,
+                    None => None,
+                };
+            Ok(Caller::SignedIn {
+                principal: *principal,
+                session: *session,
+                is_root: live.standing.is_root,
+                withheld,
+            })
         }
         Actor::KeyHolder(key) => match holder::account_of(rows, key)? {
             Some(owned) if owned == account => Ok(Caller::KeyHolder(*key)),
@@ -150,10 +184,24 @@ pub(crate) fn authorize(
             Caller::Anonymous => Err(Rejection::Unauthenticated),
             Caller::System => existing_account(rows, account),
             Caller::KeyHolder(_) => by_key(action),
-            Caller::SignedIn { principal, is_root, session } => {
+            Caller::SignedIn { principal, is_root, session, withheld } => {
                 crate::operator::check_provider_session(rows, account, *session, action)?;
                 let limit = api_access::limit_of(rows, account, *session)?;
-                Me { rows, account, principal, is_root: *is_root, limit, known: Rc::clone(known) }.may(action)
+                let is_withheld = withheld.is_some();
+                let me = Me {
+                    rows,
+                    account,
+                    principal,
+                    is_root: *is_root,
+                    limit,
+                    is_withheld,
+                    known: Rc::clone(known),
+                };
+
+                me.may(action).map_err(|rejection| match withheld {
+                    Some(denial) if me.is_due_to_policy(action, &rejection) => denial.clone(),
+                    Some(_) | None => rejection,
+                })
             }
         },
     }
@@ -161,7 +209,7 @@ pub(crate) fn authorize(
 
 /// Rejects like [`may`], but only if the caller lacks a permission. In a transaction, an earlier action may
 /// create the target of a later one, so a missing target is not an error here.
-pub(super) fn refused(
+pub fn refused(
     rows: &dyn Read,
     account: AccountId,
     caller: &Caller,
@@ -169,13 +217,22 @@ pub(super) fn refused(
 ) -> Result<(), Rejection> {
     let known = Rc::default();
     for action in action.each() {
-        if let Err(refusal @ (Rejection::Forbidden(_) | Rejection::Unauthenticated)) =
-            authorize(rows, account, caller, action, &known)
+        if let Err(refusal) = authorize(rows, account, caller, action, &known)
+            && (refusal.is_by_policy()
+                || matches!(refusal, Rejection::Forbidden(_) | Rejection::Unauthenticated))
         {
             return Err(refusal);
         }
     }
     Ok(())
+}
+
+/// Whether a signed-in caller would be denied the action without administrative rights.
+pub fn needs_administration(rows: &dyn Read, account: AccountId, caller: &Caller, action: &Action) -> bool {
+    let Caller::SignedIn { principal, session, is_root, .. } = *caller else { return false };
+    let withheld = Some(Rejection::Forbidden("an administrator".to_owned()));
+
+    refused(rows, account, &Caller::SignedIn { principal, session, is_root, withheld }, action).is_err()
 }
 
 /// The cluster itself may do anything, but only in an existing account, open or closed.
@@ -229,21 +286,31 @@ pub(super) struct Me<'a> {
     principal: &'a Principal,
     is_root: bool,
     limit: Option<Limit>,
+    is_withheld: bool,
     known: Rc<KnownRights>,
 }
 
 impl<'a> Me<'a> {
-    /// A principal outside of a session. Fails with [`Rejection::NotFound`] if it is disabled or deleted.
+    /// A principal outside of a session, to which no access policy applies. Fails with [`Rejection::NotFound`] if it is disabled or deleted.
     pub(super) fn of(rows: &'a dyn Read, account: AccountId, who: &'a Principal) -> Result<Self, Rejection> {
         let is_root = who.standing(rows, account)?.is_root;
-        Ok(Self { rows, account, principal: who, is_root, limit: None, known: Rc::default() })
+        Ok(Self {
+            rows,
+            account,
+            principal: who,
+            is_root,
+            limit: None,
+            is_withheld: false,
+            known: Rc::default(),
+        })
     }
 
     /// The caller of a command, if it is signed in.
     pub(super) fn of_caller(context: &'a Context<'_>) -> Result<Option<Self>, Rejection> {
         let Caller::SignedIn { principal, session, .. } = context.caller else { return Ok(None) };
         let (rows, account) = (&*context.rows, context.account);
-        Ok(Some(Self::of(rows, account, principal)?.limited(api_access::limit_of(rows, account, *session)?)))
+        let me = Self::of(rows, account, principal)?.limited(api_access::limit_of(rows, account, *session)?);
+        Ok(Some(Self { is_withheld: context.caller.withheld().is_some(), ..me }))
     }
 
     /// With what earlier decisions know about the same principal and limit.
@@ -365,11 +432,31 @@ impl<'a> Me<'a> {
 
     /// Whether the roles and groups of the caller count, and not only some of its permissions.
     pub(super) fn uses_own_rights(&self) -> bool {
-        self.limit.as_ref().is_none_or(|limit| limit.covers(permission::EVERYTHING))
+        self.may_use(permission::EVERYTHING)
+    }
+
+    /// Whether an access policy withholds the administrative rights.
+    pub(super) fn is_withheld(&self) -> bool {
+        self.is_withheld
+    }
+
+    /// Whether the request may use a permission, if its principal has it.
+    fn may_use(&self, wanted: &str) -> bool {
+        if self.is_withheld && permission::is_administrative(wanted) {
+            return false;
+        }
+        self.limit.as_ref().is_none_or(|limit| limit.covers(wanted))
+    }
+
+    /// Whether the decision would be another one with all rights. That one stays secret: it may reveal what the target holds.
+    fn is_due_to_policy(&self, action: &Action, rejection: &Rejection) -> bool {
+        let unrestricted =
+            Self { is_withheld: false, limit: self.limit.clone(), known: Rc::default(), ..*self };
+        unrestricted.may(action).as_ref() != Err(rejection)
     }
 
     fn is_unlimited_root(&self) -> bool {
-        self.is_root && self.limit.is_none()
+        self.is_root && self.limit.is_none() && !self.is_withheld
     }
 
     pub(super) fn managed(&self) -> Result<&Managed, Rejection> {
@@ -385,7 +472,7 @@ impl<'a> Me<'a> {
     }
 
     pub(super) fn holds(&self, permission: &str) -> Result<bool, Rejection> {
-        Ok(self.limit.as_ref().is_none_or(|limit| limit.covers(permission))
+        Ok(self.may_use(permission)
             && (self.is_root
                 || membership::give(self.rows, self.account, self.principal, permission)?
                 || role::any_grants(self.rows, self.account, self.group_roles()?, permission)?))

@@ -72,7 +72,9 @@ impl Rule for OperatorCommand {
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             Self::Set { .. } | Self::Remove { .. } => {
-                if rights(me.rows(), me.account(), me.principal())? == Some(Rights::Operate) {
+                if !me.is_withheld()
+                    && rights(me.rows(), me.account(), me.principal())? == Some(Rights::Operate)
+                {
                     me.act_in_person()
                 } else {
                     Err(Rejection::Forbidden("an operator".to_owned()))

@@ -4,9 +4,10 @@ mod wording;
 
 use serde::{Deserialize, Serialize};
 
-use crate::Timestamp;
 use crate::access_policy::PolicyName;
 use crate::node::TokenFault;
+use crate::openid::assurance::Assurance;
+use crate::{Lifetime, Timestamp};
 
 /// The reason why a command was refused, with a stable code for clients.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
@@ -152,6 +153,9 @@ pub enum Rejection {
     DeniedByPolicy(PolicyName),
     #[error("the access policy `{0}` uses this network; remove it there first")]
     NetworkInUse(PolicyName),
+    /// What all policies for administration require together.
+    #[error("an access policy requires a stronger or more recent sign-in")]
+    StepUpByPolicy { assurance: Assurance, max_age: Option<Lifetime> },
 }
 
 /// The kinds of resources that can be missing.
@@ -225,6 +229,11 @@ impl std::fmt::Display for Noun {
 }
 
 impl Rejection {
+    /// Whether an access policy has rejected the request.
+    pub const fn is_by_policy(&self) -> bool {
+        matches!(self, Self::DeniedByPolicy(_) | Self::StepUpByPolicy { .. })
+    }
+
     /// The rejection of a value that breaks a rule.
     pub fn invalid(field: &str, rule: &str) -> Self {
         Self::Invalid { field: field.to_owned(), rule: rule.to_owned() }
@@ -270,7 +279,7 @@ impl Rejection {
             Self::JoinToken(TokenFault::Used) => "join_token_used",
             Self::JoinToken(TokenFault::Expired) => "join_token_expired",
             Self::NodeRemoved => "node_removed",
-            Self::ProofTooOld => "insufficient_user_authentication",
+            Self::ProofTooOld | Self::StepUpByPolicy { .. } => "insufficient_user_authentication",
             Self::LinkExpired => "link_expired",
             Self::NoMail => "mail_not_configured",
             Self::NoSmsGateway => "sms_not_configured",

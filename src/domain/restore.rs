@@ -53,6 +53,7 @@
 //!   An account with more than [`ROWS_AT_ONCE`] rows changes in steps instead, with the same result: see [`RestoreCommand`].
 
 mod end_dates;
+mod exemptions;
 mod issuer;
 mod merge;
 mod pending;

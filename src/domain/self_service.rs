@@ -34,15 +34,20 @@ pub fn of(rows: &dyn Read, account: AccountId) -> Result<SelfService, Rejection>
     Ok(tables::SELF_SERVICE.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
 }
 
-/// The settings as they apply to one principal.
+/// The settings as they apply to one principal. `is_withheld`: an access policy withholds its administrative rights.
 ///
 /// # Errors
 /// [`Rejection::NotFound`] if the principal is disabled or deleted; [`Rejection::Damaged`].
-pub fn of_principal(rows: &dyn Read, account: AccountId, who: &Principal) -> Result<SelfService, Rejection> {
+pub fn of_principal(
+    rows: &dyn Read,
+    account: AccountId,
+    who: &Principal,
+    is_withheld: bool,
+) -> Result<SelfService, Rejection> {
     let mut settings = of(rows, account)?;
     settings.changes_names &= !options::trusts_names(rows, account);
-    let is_free =
-        settings == SelfService::default() || authority::holds(rows, account, who, permission::WRITE_USERS)?;
+    let is_free = settings == SelfService::default()
+        || (!is_withheld && authority::holds(rows, account, who, permission::WRITE_USERS)?);
     Ok(if is_free { SelfService::default() } else { settings })
 }
 
@@ -137,7 +142,7 @@ fn limited(me: &Me<'_>, id: UserId) -> Result<Option<(SelfService, User)>, Rejec
     if !me.is(id) {
         return Ok(None);
     }
-    let settings = of_principal(me.rows(), me.account(), me.principal())?;
+    let settings = of_principal(me.rows(), me.account(), me.principal(), me.is_withheld())?;
     if settings == SelfService::default() {
         return Ok(None);
     }

@@ -15,7 +15,8 @@ use conclave_backend::auth::password::Password;
 use conclave_backend::auth::policy::Breach;
 use conclave_cluster::Unavailable;
 use conclave_cluster::state::AsOfError;
-use conclave_domain::Rejection;
+use conclave_domain::openid::assurance::Assurance;
+use conclave_domain::{Lifetime, Rejection};
 
 impl From<Failure> for Problem {
     fn from(failure: Failure) -> Self {
@@ -220,6 +221,51 @@ fn sign_in_again(challenge: &'static str, detail: &str) -> Problem {
         .with_header(WWW_AUTHENTICATE, HeaderValue::from_static(challenge))
 }
 
+/// The same with the requirements of access policies, which the body repeats.
+fn step_up_by_policy(code: &'static str, assurance: Assurance, max_age: Option<Lifetime>) -> Problem {
+    let detail = format!("{} Sign in again, and use the new token.", describe_step_up(assurance, max_age));
+    let mut problem = Problem::unauthenticated(code, detail);
+    let mut parameters = vec![format!("Bearer error=\"{code}\"")];
+
+    if assurance > Assurance::Password {
+        parameters.push(format!("acr_values=\"{}\"", assurance.name()));
+        problem = problem.with("acr_values", assurance.name());
+    }
+    if let Some(seconds) = max_age.map(Lifetime::seconds) {
+        parameters.push(format!("max_age=\"{seconds}\""));
+        problem = problem.with("max_age", seconds);
+    }
+
+    match HeaderValue::try_from(parameters.join(", ")) {
+        Ok(challenge) => problem.with_header(WWW_AUTHENTICATE, challenge),
+        Err(_) => problem,
+    }
+}
+
+/// The sign-in that access policies require for administration, as a sentence.
+pub fn describe_step_up(assurance: Assurance, max_age: Option<Lifetime>) -> String {
+    let how = match assurance {
+        Assurance::Password => "",
+        Assurance::TwoFactors => " with MFA",
+        Assurance::Passkey => " with a passkey",
+    };
+    let when = match max_age.map(|age| age.seconds() / 60) {
+        Some(minutes @ ..120) => format!(" within the last {minutes} minutes"),
+        Some(minutes) => format!(" within the last {} hours", minutes / 60),
+        None => String::new(),
+    };
+    format!("For administration, an access policy requires a sign-in{how}{when}.")
+}
+
+/// The code of [`Rejection::DeniedByPolicy`].
+pub const DENIED_BY_POLICY: &str = "denied_by_policy";
+
+/// Whether an access policy is the cause of the problem.
+pub fn is_by_policy(problem: &Problem) -> bool {
+    problem.code() == DENIED_BY_POLICY
+        || ["acr_values", "max_age"].iter().any(|name| problem.extra().contains_key(name))
+}
+
 /// Says where the rules for new passwords are set.
 pub const PASSWORD_RULES: &str =
     "An administrator can change the password policy: `passwords` in PATCH /v1/accounts/{account}/settings.";
@@ -274,9 +320,7 @@ impl From<Rejection> for Problem {
                  with the scope `conclave`, from a client with `api_access`.",
             ),
             Rejection::BadCredentials => Self::unauthenticated(code, "The credentials are wrong."),
-            Rejection::BadRefreshToken => {
-                Self::unauthenticated(code, "The refresh token is unknown, expired or already used.")
-            }
+            Rejection::BadRefreshToken => Self::unauthenticated(code, "The refresh token is unknown, expired or already used."),
             // Some rules describe the requirement in words instead of a permission.
             Rejection::Forbidden(needed) if needed.contains(' ') => {
                 Self::forbidden(code, format!("This requires {}.", needed.trim_end_matches(',')))
@@ -291,6 +335,7 @@ impl From<Rejection> for Problem {
                  the password alone signs the user in, use a passkey, or send \"acr\":\"aal2\" with the password. \
                  A user who has MFA only at an identity provider must sign in there.",
             ),
+            Rejection::StepUpByPolicy { assurance, max_age } => step_up_by_policy(code, assurance, max_age),
             Rejection::NotFound(_) => Self::not_found(said),
             Rejection::LinkExpired => {
                 Self::new(StatusCode::GONE, code, "The link has expired or was already used. Request a new one.")

@@ -356,6 +356,7 @@ async fn operators(asker: &mut Asker<'_>) {
     asker.ask("GET /v1/cluster/audit?account=100000000009", &[], None, 404).await;
     asker.example_of("POST /v1/cluster/accounts/{account}/reopen", &[], 400).await;
     asker.ask("POST /v1/cluster/accounts/{account}/reset-factors", &[], None, 204).await;
+    asker.ask("POST /v1/cluster/accounts/{account}/suspend-policies", &[], None, 200).await;
     asker.ask("GET /v1/cluster/sign-up", &[], None, 200).await;
     let open = json!({"accounts": true, "key_accounts": true});
     asker.ask("PUT /v1/cluster/sign-up", &[], Some(open), 200).await;

@@ -100,6 +100,17 @@ fn node(number: usize) -> SocketAddr {
 }
 
 #[tokio::test]
+async fn a_feed_ends_when_an_access_policy_withholds_its_permission() {
+    let world = World::new();
+    let account = world.account().await;
+    let headers = format!("authorization: Bearer {}\r\nx-forwarded-for: 203.0.113.7\r\n", account.token);
+    let mut feed = Feed::open_with(node(1), &account.at("/events?action=access-policy.*"), &headers).await;
+
+    support::administration::restrict(&world, &account, &json!({})).await;
+    assert_eq!(feed.event().await.unwrap().name, "end");
+}
+
+#[tokio::test]
 async fn a_feed_goes_on_at_any_node_without_a_gap_or_a_repetition() {
     let world = World::new();
     let account = world.account().await;

@@ -9,6 +9,7 @@
 )]
 
 mod access_preview;
+mod administration;
 mod alerts;
 mod audit_changes;
 mod authzen;

@@ -150,7 +150,7 @@ fn the_page_on_permissions_lists_them_with_their_calls() {
 }
 
 /// What leaves whoever does it without what it came with.
-const SPENDING: [&str; 2] = ["POST /api/v1/auth/logout", "POST /api/v1/users/change-password"];
+pub(crate) const SPENDING: [&str; 2] = ["POST /api/v1/auth/logout", "POST /api/v1/users/change-password"];
 
 /// The same callers as the token service knows them: the manager has its role `admin`, the user its role `user`. The
 /// root user is that of another account, since it may change its password here.

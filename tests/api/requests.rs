@@ -388,7 +388,8 @@ impl Things {
                 "POST",
                 "disable" | "enable" | "signing-keys" | "reload" | "restore" | "promote" | "demote"
                 | "rotate" | "secrets" | "rotate-keys" | "recovery-codes" | "reset" | "reset-factors"
-                | "imports" | "stop" | "test" | "retry" | "options" | "password-link" | "secret" | "recover",
+                | "suspend-policies" | "imports" | "stop" | "test" | "retry" | "options" | "password-link"
+                | "secret" | "recover",
             )
             | ("PUT", "{role}" | "deletion") => return None,
             ("POST", _) if route.pattern.contains("/saml/keys") => return None,

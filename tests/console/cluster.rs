@@ -126,6 +126,23 @@ async fn what_an_operator_orders_stands_in_the_log_with_name_and_reason() {
 }
 
 #[tokio::test]
+async fn a_policy_of_the_operators_account_covers_the_pages_of_the_cluster() {
+    let own = Own::start(1, "").await;
+    let operator = token(&own.data(0).with_file_name("conclave.kek"));
+    let account = admin(&own, &operator).await;
+    let (visitor, _) = enter(&own, &account, None).await;
+
+    support::administration::restrict(&own, &account, &json!({})).await;
+    crate::administration::assert_all_denied(&visitor, HOME).await;
+
+    own.post(0, "/v1/cluster/accounts/default/suspend-policies").by(&operator).await.is(200);
+    support::administration::outside(own.get(0, HOME))
+        .header("cookie", &visitor.browser.cookies())
+        .await
+        .is(200);
+}
+
+#[tokio::test]
 async fn an_operator_changes_the_leader_and_removes_a_node() {
     let own = Own::start(3, "").await;
     let operator = token(&own.data(0).with_file_name("conclave.kek"));

@@ -18,6 +18,7 @@
 )]
 
 pub mod access_preview;
+pub mod administration;
 pub mod browser;
 pub mod client;
 pub mod clock;

@@ -34,8 +34,8 @@ impl Authorized for Evaluator {
         let key = split_key(token);
         let judge = |view: &View| -> Result<Option<Caller>, Problem> {
             Ok(match key {
-                Some((account, key)) => api.app.key_caller(view, account, key)?,
-                None => authenticate_token(api, view, token)?,
+                Some((account, key)) => api.app.key_caller(view, account, key, call.address())?,
+                None => authenticate_token(api, call, view, token)?,
             })
         };
 
@@ -46,7 +46,7 @@ impl Authorized for Evaluator {
         }
         let caller = caller.ok_or(Rejection::Unauthenticated)?;
 
-        call.comes_from(caller.account(), caller.actor());
+        call.comes_from_caller(&caller);
         let rows = view_for_response(call, &now)?;
         Ok(Self(Signed { caller, now, rows }))
     }
@@ -69,11 +69,11 @@ fn split_key(token: &str) -> Option<(AccountId, &str)> {
 }
 
 /// The caller behind an access token of `/v1`, or an application's token with the scope `conclave`.
-fn authenticate_token(api: &Api, view: &View, token: &str) -> Result<Option<Caller>, Failure> {
-    match api.app.judge(view, TokenProfile::Native, token)? {
+fn authenticate_token(api: &Api, call: &Call, view: &View, token: &str) -> Result<Option<Caller>, Failure> {
+    match api.app.judge(view, TokenProfile::Native, token, call.address())? {
         Ok(caller) => Ok(Some(caller)),
         Err(BadToken::NotOurs) => match api.app.claimed_issuer(view, token)? {
-            Some(account) => api.app.application_caller(view, account, token),
+            Some(account) => api.app.application_caller(view, account, token, call.address()),
             None => Ok(None),
         },
         Err(BadToken::OfOtherApi | BadToken::Expired | BadToken::Ended) => Ok(None),

@@ -116,6 +116,8 @@ pub(super) fn schemas() -> [(String, Value); 5] {
             "request_id": request_id,
             "field": {"type": "string", "description": "The request field that is invalid."},
             "permission": {"type": "string", "description": "The missing permission."},
+            "acr_values": {"type": "string", "description": "The assurance that access policies require: `aal2` or `phr`."},
+            "max_age": {"type": "integer", "description": "The most seconds since the sign-in that access policies allow."},
             "account": {
                 "type": "string",
                 "description": "The user's account ID, for the path of the next request: to change the expired \

@@ -16,6 +16,7 @@ use crate::access::{Access, Authorized, Need};
 use crate::app::caller::BadToken;
 use crate::app::terms::scopes_of;
 use crate::app::{Caller, Request};
+use crate::domain::authority::permission::is_administrative;
 use crate::domain::session::TokenProfile;
 use crate::domain::{AccountId, Actor, Principal, SessionId};
 use crate::http::problem::Problem;
@@ -95,8 +96,8 @@ impl Authorized for Anyone {
 
 impl Anyone {
     fn authenticate(api: &Api, call: &Call, now: View, token: &str) -> Result<Self, Problem> {
-        let caller = api.app.judge(&now, TokenProfile::Keystone, token)?.map_err(of_token)?;
-        call.comes_from(caller.account(), caller.actor());
+        let caller = api.app.judge(&now, TokenProfile::Keystone, token, call.address())?.map_err(of_token)?;
+        call.comes_from_caller(&caller);
         if let Some(named) = call.one(&ACCOUNT)? {
             caller.must_be_of(account_id(named)?)?;
         }
@@ -216,7 +217,9 @@ impl<'c> AskerProof<'c> {
         match self {
             Self::Token(token) => {
                 let Anyone(signed) = Anyone::authenticate(api, call, now, token)?;
-                let sees_all = signed.caller.is_client() || has(&signed, scope::ADMIN_SYSTEM)?;
+                let sees_all = signed.caller.is_client()
+                    || (has(&signed, scope::ADMIN_SYSTEM)?
+                        && signed.caller.must_pass_policies(&signed.now).is_ok());
                 let (account, actor) = signed.caller.asks();
                 let principal = signed.caller.principal();
                 Ok(Some(Asker { account, principal, actor, sees_all, now: signed.now }))
@@ -252,13 +255,16 @@ pub(super) fn named(call: &Call, caller: &Caller) -> Result<Request, Problem> {
 /// Refuses a token that does not have this scope, or whose owner does not hold it.
 fn must_have(signed: &Signed, scope: &'static str) -> Result<(), Problem> {
     if has(signed, scope)? {
+        if is_administrative(scope) {
+            signed.caller.must_pass_policies(&signed.now)?;
+        }
         return Ok(());
     }
     Err(Problem::forbidden("insufficient_scope", format!("Missing scope: {scope}.")).with("scope", scope))
 }
 
 /// Whether the token has this scope and its owner holds it. For a token with all scopes, only the rows decide.
-pub(super) fn has(signed: &Signed, scope: &str) -> Result<bool, Problem> {
+fn has(signed: &Signed, scope: &str) -> Result<bool, Problem> {
     let caller = &signed.caller;
     if !caller.claims().is_for(scope) {
         return Ok(false);

@@ -74,6 +74,7 @@ const KINDS: &str = "\
 | `webhook_fails` | the endpoint of a webhook has failed for a day |
 | `deactivation_overdue` | a provisioned application has not deactivated a user for an hour |
 | `sign_in_alert` | failed sign-ins have raised an alert |
+| `policies_suspended` | an operator has suspended the access policies for administration |
 | `test` | an administrator tests the delivery |
 | `sign_in` | somebody asks for a code to sign in with |
 | `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages |

@@ -1,15 +1,16 @@
-//! Help for root users by operators of this machine: reopens a closed account, and restores access after a lost password or
-//! lost second factors.
+//! Help for root users by operators of this machine: reopens a closed account, and restores access after a lost password,
+//! lost second factors, or a lockout by an access policy.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
 use super::links::{self, PasswordLink};
+use super::memberships::Changed;
 use super::{Api, Call, Operation, PASSWORDS, route};
 use crate::access::Operator;
 use crate::app::passwords::WantedPassword;
-use crate::domain::Email;
+use crate::domain::{Email, Reply};
 use crate::fields::{EmailText, PasswordText, StoredEmailText};
 use crate::handler::{Issued, LenientJson, NoContent, Shown};
 use crate::http::problem::Problem;
@@ -30,6 +31,11 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/v1/cluster/accounts/{account}/reset-factors" => reset_factors, account)
             .write("resetRootFactors", "Resets the MFA of an account's root user")
             .about("For a root user who has lost all factors and recovery codes. All their sessions end.")
+            .refuses(&[404]),
+        route!(POST "/v1/cluster/accounts/{account}/suspend-policies" => suspend_policies, account)
+            .write("suspendAccessPolicies", "Suspends an account's access policies for administration")
+            .about("For administrators who are locked out. It sets each policy with `administration` to `report_only`, \
+                also for the policy's applications, and emails the administrators.")
             .refuses(&[404]),
         route!(POST "/v1/cluster/accounts/{account}/password-link" => create_password_link, account)
             .write("createRootPasswordLink", "Creates a password reset link for an account's root user")
@@ -92,4 +98,17 @@ async fn reset_factors(_: Operator, api: &Api, call: &Call, account: &str) -> Re
     let account = account_id(account)?;
     let request = call.request(account.as_str(), "operator")?;
     Ok(NoContent(api.app.reset_root_factors(account, &request).await?.revision))
+}
+
+async fn suspend_policies(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    account: &str,
+) -> Result<Shown<Changed>, Problem> {
+    let account = account_id(account)?;
+    let request = call.request(account.as_str(), "operator")?;
+
+    let done = api.app.suspend_policies(account, &request).await?;
+    Ok(Shown::new(done.revision, &Changed { changed: done.reply != Reply::Changed(false) }))
 }

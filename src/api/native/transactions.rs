@@ -199,7 +199,7 @@ fn must_hold(rows: &View, caller: &Caller, any_of: AnyOf) -> Result<(), Problem>
             Err(other) => return Err(other.into()),
         }
     }
-    Err(Rejection::Forbidden((*usual).to_owned()).into())
+    Err(caller.explain_denial(rows, usual)?.into())
 }
 
 impl Step {

@@ -294,7 +294,7 @@ pub(super) async fn complete_sign_in(
 ) -> Answer {
     let (app, call, session) = (&visit.api.app, visit.call, tokens.session.id);
     let secret = start_session(&mut visit, tokens).await?;
-    let caller = app.browser_caller(&visit.view, visit.account, session)?;
+    let caller = app.browser_caller(&visit.view, visit.account, session, visit.call.address())?;
     // If the form is sent twice, it gives the same codes and the same cookie, because the first reply may be lost.
     let (whose, said) = (caller.principal().to_string(), call.form_text()?.as_bytes());
     let request = |what: &str| {

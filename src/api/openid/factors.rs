@@ -115,8 +115,11 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
         .and_then(|user| user.email)
         .map(|email| crate::domain::readable(email.as_str()))
         .unwrap_or_default();
+    let caller = app.browser_caller(view, visit.account, browser.session.id, visit.call.address());
+    let is_withheld = !caller.is_ok_and(|caller| caller.is_withheld(view) == Ok(false));
     let is_email_locked =
-        !self_service::of_principal(view, visit.account, &browser.session.principal)?.changes_email;
+        !self_service::of_principal(view, visit.account, &browser.session.principal, is_withheld)?
+            .changes_email;
     let email = wrong.filter(|_| !is_email_locked).map_or(email, |(typed, _)| typed.to_owned());
     // Security keys count too.
     let passkeys = count(|factor| matches!(factor.kind, FactorKind::Passkey(_)));
@@ -153,11 +156,13 @@ pub fn has_password(rows: &dyn Read, account: AccountId, id: UserId) -> Result<b
 /// The console sends administrators and operators here to add a factor.
 fn find_console(visit: &Visit<'_>, browser: &Browser) -> Result<Option<String>, Rejection> {
     let session = &browser.session;
-    let Ok(caller) = visit.api.app.browser_caller(&visit.view, visit.account, session.id) else {
+    let Ok(caller) =
+        visit.api.app.browser_caller(&visit.view, visit.account, session.id, visit.call.address())
+    else {
         return Ok(None);
     };
     for name in permission::ALL {
-        if name.ends_with(":read") && caller.holds(&visit.view, name)? {
+        if name.ends_with(":read") && caller.holds_ignoring_policies(&visit.view, name)? {
             return Ok(Some(format!("/console/{}", visit.account)));
         }
     }
@@ -229,7 +234,8 @@ pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Ans
     let Some(browser) = visit.browser.as_ref().filter(|_| !visit.is_foreign) else {
         return factors_page(&visit, None);
     };
-    let caller = api.app.browser_caller(&visit.view, visit.account, browser.session.id)?;
+    let caller =
+        api.app.browser_caller(&visit.view, visit.account, browser.session.id, visit.call.address())?;
     let id: Option<FactorId> = factor.and_then(|id| id.parse().ok());
     let device: Option<DeviceId> = device.and_then(|id| id.parse().ok());
     let Some(mut step) = step else { return back(&visit) };

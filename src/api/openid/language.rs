@@ -64,7 +64,7 @@ async fn store(visit: &Visit<'_>, tag: &str) -> Result<(), Problem> {
     if app.level()? < level::HOSTED_FLOWS {
         return Ok(());
     }
-    let caller = app.browser_caller(&visit.view, visit.account, browser.session.id)?;
+    let caller = app.browser_caller(&visit.view, visit.account, browser.session.id, visit.call.address())?;
     let (request, language) = (visit.call.request_once(), Some(Label::parse(tag)?));
     let command = caller.command(&request, Vec::new(), Action::SetLanguage { user, language });
     // The sign-in or the page that the user waits for must not fail because of this.

@@ -52,6 +52,10 @@ pub(super) enum OwnPage {
     Identities,
     /// The console, and the pages with the user's own data.
     Console,
+    /// The console, after a new sign-in that an access policy requires. Users who have a second factor must use it.
+    ConsoleStepUp,
+    /// The same if the policy requires a passkey, which no identity provider can replace.
+    ConsolePasskey,
     /// `/me`, for flows that name no other end.
     Me,
 }
@@ -64,6 +68,8 @@ impl OwnPage {
             Self::Factors => "factors",
             Self::Identities => "identities",
             Self::Console => "console",
+            Self::ConsoleStepUp => "console_step_up",
+            Self::ConsolePasskey => "console_passkey",
             Self::Me => "me",
         }
     }
@@ -133,6 +139,7 @@ impl PendingRequest {
             }
             Self::Again { query, .. } => query.contains("acr_values="),
             Self::Return(_) => false,
+            Self::Own { page: OwnPage::ConsoleStepUp | OwnPage::ConsolePasskey, .. } => true,
             // Operators need a second factor for each command, even if sign-ins need none.
             Self::Own { to, .. } => to.as_ref().is_some_and(|to| to.ends_with(SENT_AGAIN)),
         }
@@ -151,7 +158,7 @@ impl PendingRequest {
             // Changing factors always needs a second factor, and a form may have been refused because there was none.
             Self::Own { page, to, .. } => {
                 let needs_factor = |to: &String| to.ends_with(SENT_AGAIN) || to.ends_with(EXPORT);
-                *page != OwnPage::Factors && !to.as_ref().is_some_and(needs_factor)
+                *page != OwnPage::Factors && !self.wants_more() && !to.as_ref().is_some_and(needs_factor)
             }
         }
     }
@@ -204,7 +211,11 @@ impl PendingRequest {
             }
             Self::Return(application) => Ok(application.url.unwrap_or_else(|| visit.me())),
             Self::Own { page: OwnPage::Me, .. } => start_page(visit),
-            Self::Own { page: OwnPage::Console, to, .. } => {
+            Self::Own {
+                page: OwnPage::Console | OwnPage::ConsoleStepUp | OwnPage::ConsolePasskey,
+                to,
+                ..
+            } => {
                 // The console itself chooses the page for the user.
                 let to = to.filter(|to| is_in_console(to)).unwrap_or_else(|| "/".to_owned());
                 // A browser that downloads a file would stay on the sign-in page.

@@ -7,7 +7,7 @@ use conclave_cluster::state::View;
 
 use super::read_budget::{has_room, run_optional};
 use super::{App, Caller, Failure};
-use crate::domain::authority::{self, permission};
+use crate::domain::authority::permission;
 use crate::domain::effective::preview::{self, Preview, Privilege};
 use crate::domain::{Action, Rejection, Timestamp};
 
@@ -46,7 +46,7 @@ pub fn compare_access(
     actions: &[Action],
 ) -> Result<Preview, Rejection> {
     let account = caller.account();
-    let by = authority::caller(rows, account, &caller.actor(), now)?;
+    let by = caller.look_up(rows, now)?;
 
     // The change that is previewed may be a revocation, which must go on.
     let compare = || preview::of_actions(rows, (account, &by, address), now, actions, &start_timer());

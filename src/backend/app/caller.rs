@@ -1,5 +1,6 @@
 //! Authenticates the caller of a request: checks a token against the current rows.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use base64::Engine;
@@ -7,6 +8,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
+use super::administration::AdministrationGate;
 use super::openid::token::Audience;
 use super::terms::KEYSTONE;
 use super::tokens::{SERVICE, subject};
@@ -23,7 +25,7 @@ use crate::domain::principal::Standing;
 use crate::domain::session::{Live, TokenProfile};
 use crate::domain::{
     AccountId, Action, Actor, Command, Expectation, Principal, Rejection, SessionId, Timestamp, openid,
-    service, session,
+    operator, service, session,
 };
 use conclave_cluster::LogTime;
 
@@ -40,6 +42,7 @@ pub struct Caller {
     mark: Option<Arc<ApiSession>>,
     /// When the token of an application was issued. Only such a token can be revoked without its session.
     issued_at: Option<Timestamp>,
+    gate: Arc<AdministrationGate>,
 }
 
 /// Why a token is refused.
@@ -58,6 +61,8 @@ pub enum BadToken {
 impl App {
     /// Checks an access token against the rows of `view`, which must be recent enough for the next step. The result of the
     /// signature check may come from a cache; expiry, session, principal and account are checked every time.
+    ///
+    /// The address of this caller is unknown. For the token that authorizes a request, use [`App::judge`].
     pub fn authenticate(&self, view: &View, token: &str) -> Result<Caller, Failure> {
         self.authenticate_as(view, TokenProfile::Native, token)
     }
@@ -69,7 +74,7 @@ impl App {
         profile: TokenProfile,
         token: &str,
     ) -> Result<Caller, Failure> {
-        self.judge_for(view, profile, token)?.map_err(|_| Rejection::Unauthenticated.into())
+        self.judge_for(view, profile, token, None)?.map_err(|_| Rejection::Unauthenticated.into())
     }
 
     /// Like [`App::authenticate_as`], but also returns the reason, for surfaces that tell it to the holder of a genuine token.
@@ -81,19 +86,23 @@ impl App {
         view: &View,
         profile: TokenProfile,
         token: &str,
+        address: Option<IpAddr>,
     ) -> Result<Result<Caller, BadToken>, Failure> {
-        let judged = self.judge_for(view, profile, token)?;
-        if !matches!(judged, Err(BadToken::OfOtherApi)) {
-            return Ok(judged);
+        let bad = match self.judge_for(view, profile, token, address)? {
+            Ok(caller) => return caller.decided(view).map(Ok),
+            Err(bad) => bad,
+        };
+        if bad != BadToken::OfOtherApi {
+            return Ok(Err(bad));
         }
         let other = match profile {
             TokenProfile::Native => TokenProfile::Keystone,
             TokenProfile::Keystone => TokenProfile::Native,
-            TokenProfile::Browser | TokenProfile::OpenId => return Ok(judged),
+            TokenProfile::Browser | TokenProfile::OpenId => return Ok(Err(bad)),
         };
         // Only the holder of a token that is valid for the other API learns that the token belongs there.
-        let is_good_there = self.judge_for(view, other, token)?.is_ok();
-        Ok(if is_good_there { judged } else { Err(BadToken::NotOurs) })
+        let is_good_there = self.judge_for(view, other, token, None)?.is_ok();
+        Ok(Err(if is_good_there { bad } else { BadToken::NotOurs }))
     }
 
     /// Checks a token for one profile: a genuine token of any other issuer or audience is [`BadToken::OfOtherApi`].
@@ -102,6 +111,7 @@ impl App {
         view: &View,
         profile: TokenProfile,
         token: &str,
+        address: Option<IpAddr>,
     ) -> Result<Result<Caller, BadToken>, Failure> {
         let token = Presented::from(token);
         let claimed = self.verifier.claimed_account(&token).and_then(|id| AccountId::parse(&id).ok());
@@ -158,6 +168,7 @@ impl App {
             claims,
             mark: None,
             issued_at: None,
+            gate: AdministrationGate::new(account, (principal, session), address, now),
         }))
     }
 
@@ -170,6 +181,7 @@ impl App {
         view: &View,
         account: AccountId,
         token: &str,
+        address: Option<IpAddr>,
     ) -> Result<Option<Caller>, Failure> {
         let Some(good) = self.openid_access(view, account, token)? else { return Ok(None) };
         let is_for_api = matches!(&good.claims.aud, Audience::One(one) if one == api_access::AUDIENCE);
@@ -177,7 +189,8 @@ impl App {
             return Ok(None);
         }
         let Live { session, standing } = good.live;
-        Ok(api_access::mark_of(view, account, session.id)?.map(|mark| Caller {
+        let Some(mark) = api_access::mark_of(view, account, session.id)? else { return Ok(None) };
+        let caller = Caller {
             account,
             principal: session.principal,
             session: session.id,
@@ -186,7 +199,9 @@ impl App {
             claims: Arc::default(),
             mark: mark.is_of_user().then(|| Arc::new(mark)),
             issued_at: Some(good.claims.made_at()),
-        }))
+            gate: AdministrationGate::new(account, (session.principal, session.id), address, self.now(view)),
+        };
+        caller.decided(view).map(Some)
     }
 
     /// The account whose OpenID Provider a token names as its issuer, **unverified**: use it only for
@@ -214,7 +229,13 @@ impl App {
     ///
     /// # Errors
     /// If this node cannot check the key, or an end date of the service account is being applied.
-    pub fn key_caller(&self, view: &View, account: AccountId, key: &str) -> Result<Option<Caller>, Failure> {
+    pub fn key_caller(
+        &self,
+        view: &View,
+        account: AccountId,
+        key: &str,
+        address: Option<IpAddr>,
+    ) -> Result<Option<Caller>, Failure> {
         let found = service::find_key(view, account, &token::hash(key))?;
         let Some((id, key)) = found.filter(|(_, key)| key.is_good(self.now(view))) else { return Ok(None) };
 
@@ -225,16 +246,20 @@ impl App {
             Err(rejection) => return Err(rejection.into()),
         };
         self.check_end_date(view, account, &principal)?;
-        Ok(Some(Caller {
+
+        let session = SessionId::new(*key.id.uuid());
+        let caller = Caller {
             account,
             principal,
-            session: SessionId::new(*key.id.uuid()),
+            session,
             is_root: false,
             name: standing.name,
             claims: Arc::default(),
             mark: None,
             issued_at: None,
-        }))
+            gate: AdministrationGate::new(account, (principal, session), address, self.now(view)),
+        };
+        caller.decided(view).map(Some)
     }
 
     /// The user who is signed in at a browser, for actions on the hosted pages. There is no token, so the claims are empty.
@@ -246,10 +271,11 @@ impl App {
         view: &View,
         account: AccountId,
         session: SessionId,
+        address: Option<IpAddr>,
     ) -> Result<Caller, Failure> {
         let Live { session: browser, standing } = session::live(view, account, session, self.now(view))?;
         let Standing { name, is_root, .. } = standing;
-        Ok(Caller {
+        let caller = Caller {
             account,
             principal: browser.principal,
             session,
@@ -258,7 +284,9 @@ impl App {
             claims: Arc::default(),
             mark: None,
             issued_at: None,
-        })
+            gate: AdministrationGate::new(account, (browser.principal, session), address, self.now(view)),
+        };
+        caller.decided(view)
     }
 
     /// The issuer of an account's tokens (RFC 9068). Each account has its own issuer, so that a token of one account is invalid
@@ -306,7 +334,8 @@ impl Caller {
         self.session
     }
 
-    /// Whether this is the root user in person, and not an application that acts for it.
+    /// Whether this is the root user in person, and not an application that acts for it. To authorize a request by that, also
+    /// call [`Caller::must_pass_policies`].
     pub const fn is_root(&self) -> bool {
         self.is_root
     }
@@ -321,18 +350,104 @@ impl Caller {
         session::live(rows, self.account, self.session, now).is_err() || self.issued_at.is_some_and(is_void)
     }
 
-    /// Whether the caller holds `permission` in `rows`. Use this, not [`authority::holds`]: the token of an application has a limit.
-    pub fn holds(&self, rows: &View, permission: &str) -> Result<bool, Rejection> {
+    /// The address of the request as access policies see it; `None` if it is unknown.
+    pub fn address(&self) -> Option<IpAddr> {
+        self.gate.address()
+    }
+
+    pub const fn gate(&self) -> &Arc<AdministrationGate> {
+        &self.gate
+    }
+
+    /// Whether the request may use `wanted` in `rows`. Use this, not [`authority::holds`]: the token of an application has a
+    /// limit, and an access policy may withhold the permission.
+    pub fn holds(&self, rows: &View, wanted: &str) -> Result<bool, Rejection> {
+        if permission::is_administrative(wanted) && self.is_withheld(rows)? {
+            return Ok(false);
+        }
+        self.holds_ignoring_policies(rows, wanted)
+    }
+
+    /// Rejects a request that may not use this administrative permission.
+    pub fn require(&self, rows: &View, permission: &str) -> Result<(), Rejection> {
+        if self.holds(rows, permission)? {
+            self.must_pass_policies(rows)
+        } else {
+            Err(self.explain_denial(rows, permission)?)
+        }
+    }
+
+    /// The rejection for a request without a permission. It blames an access policy only if the caller has something to withhold.
+    pub fn explain_denial(&self, rows: &View, permission: &str) -> Result<Rejection, Rejection> {
+        if let Some(denial) = self.gate.decide(rows)?.denial
+            && (self.holds_ignoring_policies(rows, permission) == Ok(true)
+                || self.managed_ignoring_policies(rows)?.replaces_for_some(permission))
+        {
+            return Ok(denial);
+        }
+        Ok(Rejection::Forbidden(permission.to_owned()))
+    }
+
+    /// The roles and groups that the request may manage.
+    pub fn managed(&self, rows: &View) -> Result<Managed, Rejection> {
+        if self.is_withheld(rows)? { Ok(Managed::default()) } else { self.managed_ignoring_policies(rows) }
+    }
+
+    /// Whether an access policy withholds all administrative rights, whether the caller has any or not.
+    pub fn is_withheld(&self, rows: &View) -> Result<bool, Rejection> {
+        Ok(self.gate.decide(rows)?.denial.is_some())
+    }
+
+    /// Applies the access policies to the use of an administrative right, such as that of the root user or of an operator.
+    pub fn must_pass_policies(&self, rows: &View) -> Result<(), Rejection> {
+        self.gate.pass(rows)
+    }
+
+    /// The same for a request that may use any right. It accepts a caller who has none.
+    pub fn must_pass_policies_if_administrator(&self, rows: &View) -> Result<(), Rejection> {
+        let decision = self.gate.decide(rows)?;
+        let is_affected = decision.denial.is_some() || decision.is_reported;
+        if is_affected && self.is_administrator(rows)? { self.must_pass_policies(rows) } else { Ok(()) }
+    }
+
+    /// For links to the console, which explains the policy. It authorizes nothing.
+    pub fn holds_ignoring_policies(&self, rows: &View, permission: &str) -> Result<bool, Rejection> {
         Ok(self.allows(rows, permission)?
             && authority::holds(rows, self.account, &self.principal, permission)?)
     }
 
-    /// The roles and groups that the caller manages.
-    pub fn managed(&self, rows: &View) -> Result<Managed, Rejection> {
+    /// As [`Caller::holds_ignoring_policies`].
+    pub fn managed_ignoring_policies(&self, rows: &View) -> Result<Managed, Rejection> {
         if !self.allows(rows, permission::EVERYTHING)? {
             return Ok(Managed::default());
         }
         delegation::of_principal(rows, self.account, &self.principal)
+    }
+
+    /// The caller as `apply` would find it in these rows.
+    pub fn look_up(&self, rows: &View, now: Timestamp) -> Result<authority::Caller, Rejection> {
+        let mut found = authority::caller(rows, self.account, &self.actor(), self.address(), now)?;
+        // The rows of a retry may be older than a policy.
+        if let authority::Caller::SignedIn { withheld, .. } = &mut found {
+            *withheld = self.gate.decide(rows)?.denial;
+        }
+        Ok(found)
+    }
+
+    /// Decides by the rows that have authenticated the caller, before anything can ask with older ones.
+    fn decided(self, view: &View) -> Result<Self, Failure> {
+        self.gate.decide(view)?;
+        Ok(self)
+    }
+
+    fn is_administrator(&self, rows: &View) -> Result<bool, Rejection> {
+        let managed = self.managed_ignoring_policies(rows)?;
+        for one in permission::ALL {
+            if managed.replaces_for_some(one) || self.holds_ignoring_policies(rows, one)? {
+                return Ok(true);
+            }
+        }
+        Ok(operator::rights_in(rows, self.account, &self.principal, self.session)?.is_some())
     }
 
     fn allows(&self, rows: &View, permission: &str) -> Result<bool, Rejection> {

@@ -39,7 +39,7 @@ impl App {
     /// Whether the caller is somebody who may export password hashes. The export also requires a recent sign-in.
     pub fn may_export_passwords(&self, view: &View, caller: &Caller) -> Result<bool, Rejection> {
         if caller.account() != AccountId::DEFAULT {
-            return Ok(caller.is_root());
+            return Ok(caller.is_root() && !caller.is_withheld(view)?);
         }
         let is_in_person =
             matches!(caller.principal(), Principal::User(_)) && caller.must_act_in_person().is_ok();
@@ -75,9 +75,7 @@ impl App {
         let view = self.cluster.view();
         session::live(&view, caller.account(), caller.session(), self.now(&view))?;
         for needed in permissions(settings.format) {
-            if !caller.holds(&view, needed)? {
-                return Err(Rejection::Forbidden(needed.to_owned()));
-            }
+            caller.require(&view, needed)?;
         }
         if !settings.with_passwords || self.may_export_passwords(&view, caller)? {
             return Ok(());

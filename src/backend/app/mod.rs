@@ -13,6 +13,7 @@
 pub mod access_preview;
 pub mod accounts;
 mod acknowledged;
+pub mod administration;
 pub mod admit;
 pub mod backups;
 pub mod bootstrap;
@@ -330,6 +331,7 @@ impl App {
             let hosted = self.with_page(command, request)?;
             let sent = hosted.as_ref().unwrap_or(command);
             let address = self.address_to_send(command, request).await?;
+            self.report_command(command, address);
             read_budget::record_command();
             let decided = self
                 .leader
@@ -364,11 +366,19 @@ impl App {
             Actor::Anonymous | Actor::System => return Ok(()),
         }
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
-        let Err(ended) = authority::caller(&view, command.account, &command.by, self.now(&view)) else {
-            return Ok(());
-        };
+        let ended =
+            match authority::caller(&view, command.account, &command.by, request.address, self.now(&view)) {
+                Ok(by) => {
+                    // The retry may come from another network, or after a policy has changed.
+                    let denial = by.withheld().filter(|_| {
+                        authority::needs_administration(&view, command.account, &by, &command.action)
+                    });
+                    return denial.map_or(Ok(()), |denial| Err(denial.clone().into()));
+                }
+                Err(ended) => ended,
+            };
         let then = view.as_of(first.revision)?;
-        match authority::caller(&then, command.account, &command.by, first.at) {
+        match authority::caller(&then, command.account, &command.by, request.address, first.at) {
             Err(Rejection::Unauthenticated) => Ok(()),
             Ok(_) | Err(_) => Err(ended.into()),
         }

@@ -188,7 +188,7 @@ impl App {
         action: &Action,
     ) -> Result<(), Failure> {
         let account = caller.account();
-        let known = authority::caller(view, account, &caller.actor(), self.now(view))?;
+        let known = caller.look_up(view, self.now(view))?;
         Ok(authority::may(view, account, &known, action)?)
     }
 

@@ -150,6 +150,7 @@ impl Caller {
     ) -> Result<Permit<R>, Failure> {
         let is_named = !role.is_empty() || !group.is_empty();
         if is_named && self.managed(now)?.replaces(R::PERMISSION, role, group) {
+            self.must_pass_policies(now)?;
             return Ok(Permit { account: self.account(), rows: rows.clone(), reading: PhantomData });
         }
         self.authorize(now, rows)
@@ -162,8 +163,9 @@ impl Caller {
     pub fn authorize_listing<R: Reading>(&self, now: &View, rows: &View) -> Result<Listing<R>, Failure> {
         let only = if self.holds(now, R::PERMISSION)? { None } else { Some(self.managed(now)?) };
         if only.as_ref().is_some_and(|only| !only.replaces_for_some(R::PERMISSION)) {
-            return Err(Rejection::Forbidden(R::PERMISSION.to_owned()).into());
+            return Err(self.explain_denial(now, R::PERMISSION)?.into());
         }
+        self.must_pass_policies(now)?;
         Ok(Listing {
             permit: Permit { account: self.account(), rows: rows.clone(), reading: PhantomData },
             only,
@@ -172,6 +174,9 @@ impl Caller {
 
     /// Those of `roles` that the caller may give to others.
     pub fn assignable(&self, now: &View, roles: &[Stored<Role>]) -> Result<BTreeSet<RoleName>, Rejection> {
+        if self.is_withheld(now)? {
+            return Ok(BTreeSet::new());
+        }
         let names = roles.iter().map(|row| &row.value.name);
         authority::givable(now, self.account(), (&self.principal(), self.session()), names)
     }
@@ -182,11 +187,8 @@ impl Caller {
     /// # Errors
     /// [`Rejection::Forbidden`] naming the permission.
     pub fn authorize<R: Reading>(&self, now: &View, rows: &View) -> Result<Permit<R>, Failure> {
-        if self.holds(now, R::PERMISSION)? {
-            Ok(Permit { account: self.account(), rows: rows.clone(), reading: PhantomData })
-        } else {
-            Err(Rejection::Forbidden(R::PERMISSION.to_owned()).into())
-        }
+        self.require(now, R::PERMISSION)?;
+        Ok(Permit { account: self.account(), rows: rows.clone(), reading: PhantomData })
     }
 
     /// Like [`Caller::authorize`], but also permits what is about the caller itself.

@@ -81,7 +81,7 @@ impl App {
     }
 
     fn may_set_password_of(&self, caller: &Caller, rows: &View, user: UserId) -> Result<bool, Rejection> {
-        let by = authority::caller(rows, caller.account(), &caller.actor(), self.now(rows))?;
+        let by = caller.look_up(rows, self.now(rows))?;
         let action = Action::SetPassword { user, password: PasswordHash::new(String::new()), history: 0 };
         Ok(authority::may(rows, caller.account(), &by, &action).is_ok())
     }

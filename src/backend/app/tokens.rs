@@ -220,7 +220,7 @@ impl App {
         let owner = session.principal;
         let action = Action::EndSession { session: session.id };
         let may_end = |asker: &&Actor| {
-            let caller = authority::caller(view, account, asker, self.now(view));
+            let caller = authority::caller(view, account, asker, request.address, self.now(view));
             caller.and_then(|caller| authority::may(view, account, &caller, &action)).is_ok()
         };
         let asker = asker.filter(may_end).cloned();

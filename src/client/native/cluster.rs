@@ -298,6 +298,17 @@ impl Client {
         Call::writing(self, &proof, Method::POST, target, nothing)
     }
 
+    /// Sets an account's access policies for administration to report-only, for administrators who are locked out.
+    pub fn suspend_access_policies(
+        &self,
+        operator_token: impl Into<Secret<String>>,
+        account: impl Display,
+    ) -> Call<Answer<super::memberships::Changed>, Write> {
+        let proof = Proof::Token(operator_token.into());
+        let target = Target::new("/v1/cluster/accounts").name(account).word("suspend-policies");
+        Call::writing(self, &proof, Method::POST, target, answer)
+    }
+
     /// Creates a link for an account's root user to choose a new password. No mail is sent.
     pub fn create_root_password_link(
         &self,

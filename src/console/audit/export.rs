@@ -4,6 +4,7 @@
 //! OCSF is for a SIEM, with one event on each line.
 
 use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -57,6 +58,7 @@ struct Export {
     app: Arc<App>,
     /// The session of the user who downloads the file.
     session: SessionId,
+    address: Option<IpAddr>,
     chain: Chain,
     trail: TrailName,
     log: LogName,
@@ -82,7 +84,8 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
     let (to, parts) = mpsc::channel(2);
     let chain = Chain { account, trail: trail.into() };
     let (app, session) = (Arc::clone(page.app), page.caller.session());
-    let export = Export { app, session, chain, trail, log, query, filter, format, to };
+    let export =
+        Export { app, session, address: page.call.address(), chain, trail, log, query, filter, format, to };
     spawn_stream(export.run(reading));
     let (content_type, extension) = match format {
         Format::Csv => ("text/csv; charset=utf-8", "csv"),
@@ -117,7 +120,10 @@ impl Export {
             let rows = self.app.cluster.view();
             let account = self.chain.account;
             // The export ends with the session, and when the user loses the permission.
-            let caller = self.app.browser_caller(&rows, account, self.session).map_err(io::Error::other)?;
+            let caller = self
+                .app
+                .browser_caller(&rows, account, self.session, self.address)
+                .map_err(io::Error::other)?;
             caller.authorize::<ReadAudit>(&rows, &rows).map_err(io::Error::other)?;
             let head = self.log.head(&rows, account).map_err(io::Error::other)?;
             let mut text = String::new();

@@ -110,7 +110,7 @@ async fn send(
     loop {
         let view = app.view(Consistency::Linearizable, Instant::now() + LEADER_TIMEOUT).await?;
         // The export ends with the session.
-        let caller = app.browser_caller(&view, caller.account(), caller.session())?;
+        let caller = app.browser_caller(&view, caller.account(), caller.session(), caller.address())?;
         let (permit, now) = (caller.authorize::<ReadUsers>(&view, &view)?, app.now(&view));
         if has_groups {
             caller.authorize::<ReadGroups>(&view, &view)?;

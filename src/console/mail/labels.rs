@@ -19,7 +19,7 @@ pub(super) const TOPICS: [(&str, &[K]); 5] = [
     ("Email addresses", &[
         K::ConfirmAddress, K::AddressChanged, K::AddressReplaced, K::UnconfirmedAddressChanged, K::AddressRestored,
     ]),
-    ("For administrators", &[K::WebhookFails, K::DeactivationOverdue, K::SignInAlert, K::Test]),
+    ("For administrators", &[K::WebhookFails, K::DeactivationOverdue, K::SignInAlert, K::PoliciesSuspended, K::Test]),
 ];
 
 /// The name, and the end of a sentence that starts with "Sent when".
@@ -55,6 +55,7 @@ pub(super) const fn of(kind: K) -> (&'static str, &'static str) {
         K::WebhookFails => ("Webhook failing", "a webhook's endpoint has failed for a day"),
         K::DeactivationOverdue => ("Deactivation overdue", "a provisioned application has not deactivated a user for an hour"),
         K::SignInAlert => ("Security alert", "failed sign-ins have raised an alert"),
+        K::PoliciesSuspended => ("Access policies suspended", "an operator has suspended the access policies for administration"),
         K::ApprovalRequested => ("Approval requested", "a registration needs approval; it goes to administrators"),
         K::ApprovalPending => ("Approval pending", "a user who awaits approval requests a link or a code"),
         K::ApprovalGranted => ("Registration approved", "an administrator approves a registration"),

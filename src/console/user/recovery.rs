@@ -99,7 +99,7 @@ impl RecoveryForm {
     fn new(about: &About<'_>, input: RecoveryInput) -> Result<Self, Problem> {
         let page = about.page;
         let user = &about.user;
-        let caller = authority::caller(page.view, page.account, &page.caller.actor(), about.now)?;
+        let caller = page.caller.look_up(page.view, about.now)?;
         authority::may(page.view, page.account, &caller, &bare_recovery(user.id))?;
 
         let count = Credentials::count(page.view, page.account, user.id, about.now)?;

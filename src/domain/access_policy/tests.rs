@@ -3,6 +3,7 @@
 mod commands;
 mod decisions;
 mod restores;
+mod withheld;
 
 use core::net::IpAddr;
 

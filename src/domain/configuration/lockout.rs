@@ -38,7 +38,7 @@ impl Rights {
 
     fn find_loss(&self, context: &Context<'_>) -> Result<Option<String>, Rejection> {
         let (rows, account) = (&*context.rows, context.account);
-        match authority::caller(rows, account, &context.caller.actor(), context.at) {
+        match authority::caller(rows, account, &context.caller.actor(), context.address, context.at) {
             Err(Rejection::Unauthenticated) => return Ok(Some("your session".to_owned())),
             other => other?,
         };

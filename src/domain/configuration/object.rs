@@ -137,6 +137,7 @@ fn set(context: &mut Context<'_>, object: &Object, row: Option<&Ownership>) -> R
 fn is_allowed(decision: Result<(), Rejection>) -> Result<bool, Rejection> {
     match decision {
         Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => Ok(false),
+        Err(rejection) if rejection.is_by_policy() => Ok(false),
         other => other.map(|()| true),
     }
 }

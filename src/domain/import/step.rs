@@ -46,8 +46,13 @@ pub(super) fn run(
     let standing = standing.filter(|now| now.epoch == author.epoch).ok_or(Rejection::Unauthenticated)?;
     crate::end_date::check(rows, account, &author.principal, context.at)?;
     may_run(&author.me(rows, account)?, import.plan.mode)?;
-    let caller =
-        Caller::SignedIn { principal: author.principal, session: author.session, is_root: standing.is_root };
+    let caller = Caller::SignedIn {
+        principal: author.principal,
+        session: author.session,
+        is_root: standing.is_root,
+        // Access policies have judged the request that started the import.
+        withheld: None,
+    };
     let import_records = |context: &mut Context<'_>| {
         let mut step = Step {
             context: Context { rows: context.rows, ..*context },

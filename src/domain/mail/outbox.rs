@@ -146,6 +146,8 @@ pub enum Notice {
     DeactivationOverdue(crate::openid::client::ClientId),
     /// To administrators: failed sign-ins have raised an alert. The last one came from this IP address.
     SignInAlert(Label),
+    /// To administrators: an operator has suspended the access policies for administration.
+    PoliciesSuspended,
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -259,6 +261,7 @@ impl Content {
             Self::Notice(Notice::CredentialsRemoved) => TextKind::CredentialsRemoved,
             Self::Notice(Notice::DeactivationOverdue(_)) => TextKind::DeactivationOverdue,
             Self::Notice(Notice::SignInAlert(_)) => TextKind::SignInAlert,
+            Self::Notice(Notice::PoliciesSuspended) => TextKind::PoliciesSuspended,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
     }

@@ -61,6 +61,8 @@ pub enum TextKind {
     DeactivationOverdue,
     /// Failed sign-ins have raised an alert.
     SignInAlert,
+    /// An operator has suspended the access policies for administration.
+    PoliciesSuspended,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -89,7 +91,7 @@ const EXTENSIONS: [&str; 26] = [
 
 impl TextKind {
     /// All kinds that can have a template, in the order of the enum.
-    pub const ALL: [Self; 32] = [
+    pub const ALL: [Self; 33] = [
         Self::NewPassword,
         Self::AddressRestored,
         Self::ConfirmAddress,
@@ -122,6 +124,7 @@ impl TextKind {
         Self::CredentialsRemoved,
         Self::DeactivationOverdue,
         Self::SignInAlert,
+        Self::PoliciesSuspended,
     ];
 
     /// The name, the placeholder that exists only in these mails, and the placeholders that the text must contain.
@@ -160,6 +163,7 @@ impl TextKind {
             Self::DeactivationOverdue => ("deactivation_overdue", None, &[LINK]),
             Self::SignInAlert => ("sign_in_alert", Some("place"), &[LINK]),
             Self::ConfirmSupport => ("confirm_support", None, &[LINK]),
+            Self::PoliciesSuspended => ("policies_suspended", None, &[LINK]),
         }
     }
 
@@ -183,6 +187,8 @@ impl TextKind {
             level::PROVISIONING
         } else if matches!(self, Self::SignInAlert) {
             level::ALERTS
+        } else if matches!(self, Self::PoliciesSuspended) {
+            level::ACCESS_POLICIES
         } else {
             level::INVITATIONS
         }

@@ -309,7 +309,7 @@ fn has_doubtful_importer(rows: &dyn Read, account: AccountId, user: &User) -> Re
 fn is_caller_trusted(context: &Context<'_>) -> Result<bool, Rejection> {
     let (rows, account) = (&*context.rows, context.account);
     match context.caller {
-        Caller::Anonymous => Ok(false),
+        Caller::Anonymous | Caller::SignedIn { withheld: Some(_), .. } => Ok(false),
         Caller::System | Caller::KeyHolder(_) => Ok(true),
         Caller::SignedIn { principal, session, .. } => Ok(directory::is_one(rows, account, principal)
             || may_provision(rows, account, principal, api_access::limit_of(rows, account, *session)?)?),

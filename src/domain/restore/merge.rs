@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::end_dates::EndDates;
+use super::exemptions::Exemptions;
 use super::revoked::Revoked;
 use super::terms::{ApiKeys, CopiedRows, RestoreOptions, Terms, copy_provider};
 use super::{below, is_needed, is_of_api_keys, is_of_trail, reopening};
@@ -281,6 +282,8 @@ impl Merge<'_> {
             .filter(|sides| is_known && !versions.is_empty() && sides.have_any());
         let revoked = self.revoked(mode);
         let end_dates = EndDates { now: self.now, backup: self.backup, account: self.account, is_known };
+        let known_keys = versions.keys().filter(|_| is_known).filter_map(|key| key.get(prefix.len()..));
+        let exemptions = Exemptions::of_page(self.now, self.account, table.tag, known_keys)?;
         let mut dropped_tokens = DroppedTokens::new(self.now, self.backup, self.account, self.at);
         for (key, mut row) in versions.into_iter().take(limit) {
             if let Some(mail) = decode(row.current.as_deref().filter(|_| table.tag == MAIL))? {
@@ -303,6 +306,7 @@ impl Merge<'_> {
             if let Some(revoked) = &revoked {
                 value = revoked.correct((table.tag, rest), &row, value)?;
                 value = end_dates.correct((table.tag, rest), &row, value)?;
+                value = exemptions.correct(rest, value);
                 writes.extend(revoked.index_logins(table.tag, value.as_deref())?);
                 writes.extend(end_dates.index((table.tag, rest), value.as_deref())?);
                 writes.extend(end_dates.find_successor((table.tag, rest), &row, value.as_deref())?);

@@ -1,9 +1,11 @@
 //! Tells an operator what the restore of an account does to access. No command runs this: a node compares its own views.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use uuid::Uuid;
 
+use super::exemptions::{first_group_in, select_exempt};
 use super::merge::Merge;
 use super::revoked::{Revoked, group_in, user_in};
 use super::staged::{Backup, Staged};
@@ -16,8 +18,8 @@ use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::{Table, Ungated, is_row, prefix_of, tables};
 use crate::user::{self, User, UserStatus};
 use crate::{
-    AccountId, Context, GroupId, Origin, Principal, Read, Rejection, Timestamp, end_date, group, level,
-    membership, service,
+    AccountId, Context, GroupId, Origin, Principal, Read, Rejection, Timestamp, access_policy, end_date,
+    group, level, membership, service,
 };
 
 /// What a restore changes, apart from bringing back the data.
@@ -150,6 +152,7 @@ pub(super) fn compare(
         sides.compare_programs(&mut report)?;
         sides.list_regained(&mut report.regained)?;
         sides.list_left_out(&mut report.left_out)?;
+        sides.list_exemptions(&mut report.left_out)?;
     } else {
         list_cluster_data(after, account, terms.is_some_and(|terms| terms.is_foreign), &mut report.left_out);
     }
@@ -287,7 +290,7 @@ impl Sides<'_> {
             Ok(self.name_principal(member)?.with(&format!("group {}", self.name_group(group)?.name)))
         })?;
         self.each_added(&tables::GROUP_CHILD, regained, |key| {
-            let parent = GroupId::new(Uuid::from_bytes(*key.first_chunk().ok_or(Rejection::Damaged)?));
+            let parent = first_group_in(key)?;
             Ok(self.name_group(group_in(key)?)?.with(&format!("group {}", self.name_group(parent)?.name)))
         })?;
         self.each_added(&tables::BINDING, regained, |key| {
@@ -369,6 +372,46 @@ impl Sides<'_> {
         ] {
             if is_left_out(&key) {
                 left_out.add(Item::new(kind, &account, ""));
+            }
+        }
+        Ok(())
+    }
+
+    /// Who loses an exemption from an access policy, which may lock an administrator out, and who does not get one back.
+    fn list_exemptions(&self, left_out: &mut Items) -> Result<(), Rejection> {
+        if !access_policy::has_any(self.before, self.account) {
+            return Ok(());
+        }
+        let mut groups = BTreeSet::new();
+        self.each(&tables::GROUP, self.before, |_, one| {
+            groups.insert(one.id);
+            Ok(())
+        })?;
+        let exempt = select_exempt(self.before, self.account, &groups)?;
+
+        for (rows, is_saved) in [(self.before, false), (self.backup, true)] {
+            // The restore may remove the member or the group, with their names.
+            let names = Sides { after: rows, ..*self };
+            let change = if is_saved { "does not return to" } else { "may be locked out: leaves" };
+
+            for (table, is_nesting) in [(&tables::GROUP_MEMBER, false), (&tables::GROUP_CHILD, true)] {
+                self.each(table, rows, |key, _| {
+                    let outer = first_group_in(key)?;
+                    if !exempt.contains(&outer) || table.has(self.after, self.account, key) {
+                        return Ok(());
+                    }
+
+                    let member = if is_nesting {
+                        names.name_group(group_in(key)?)?
+                    } else {
+                        names.name_principal(group::parse_member_key(key)?.1)?
+                    };
+                    let name = names.name_group(outer)?.name;
+                    left_out.add(
+                        member.with(&format!("{change} the group {name}, which an access policy exempts")),
+                    );
+                    Ok(())
+                })?;
             }
         }
         Ok(())

@@ -128,6 +128,7 @@ async fn of_operators(client: &Client) {
     assert_eq!((accounts[0].id.as_str(), accounts[0].owner.as_str()), ("000000000001", "cluster"));
     let open = client.reopen_account(operator(), &accounts[0].id).await.unwrap_err();
     assert_eq!(open.status(), Some(400));
+    assert!(!client.suspend_access_policies(operator(), &accounts[0].id).await.unwrap().value.changed);
     let none = client.reset_root_factors(operator(), &accounts[0].id).await.unwrap_err();
     assert_eq!(none.status(), Some(404));
     let none = client.create_root_password_link(operator(), &accounts[0].id).await.unwrap_err();

@@ -105,12 +105,7 @@ pub fn list_owned(
 }
 
 pub(super) fn may_read(caller: &Caller, rows: &View, kind: &dyn Kind) -> Result<(), Rejection> {
-    for permission in kind.section().permissions {
-        if !caller.holds(rows, permission)? {
-            return Err(Rejection::Forbidden((*permission).to_owned()));
-        }
-    }
-    Ok(())
+    kind.section().permissions.iter().try_for_each(|permission| caller.require(rows, permission))
 }
 
 /// Checks the keys at the top, and returns the name of the configuration.

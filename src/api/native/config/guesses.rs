@@ -47,7 +47,7 @@ pub(super) fn find_wrong(
     let account = caller.account();
     let configuration = &Label::parse(DEFAULT_NAME)?;
     let scope = Scope { app, rows, account, now: app.now(rows), configuration, caller: caller.principal() };
-    let author = authority::caller(current, account, &caller.actor(), app.now(current))?;
+    let author = caller.look_up(current, app.now(current))?;
 
     let mut wrong = None::<BTreeSet<GuessId>>;
     // The planner rejects other sections before it compares anything.

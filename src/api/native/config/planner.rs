@@ -77,7 +77,7 @@ pub(super) fn plan(
     let mut parts = read_parts(live, (caller, rows), body, &mut mistakes)?;
     let mut planner = Planner {
         live,
-        caller: authority::caller(current, account, &caller.actor(), app.now(current))?,
+        caller: caller.look_up(current, app.now(current))?,
         address: request.address,
         deadline: request.deadline,
         draft: Draft::default(),

@@ -17,7 +17,7 @@ use crate::http::problem::Problem;
 use crate::http::query;
 use crate::openid::authorize::{InvalidRequest, invalid_request_page};
 use crate::openid::factor::{PendingSignIn, ask_factor};
-use crate::openid::pending::{PendingRequest, Purpose, pending_request};
+use crate::openid::pending::{OwnPage, PendingRequest, Purpose, pending_request};
 use crate::openid::remembered::or_on_device;
 use crate::openid::sign_in::{SignInInput, browser_terms, complete_sign_in, in_time, refusal, sign_in_page};
 use crate::openid::visit::Visit;
@@ -230,6 +230,7 @@ fn wanted(pending: &PendingRequest, assertion: &Assertion) -> Wanted {
     let needs_own = match pending {
         PendingRequest::Application(waiting) => waiting.authorization.acr == Some(Assurance::Passkey),
         PendingRequest::Again { query, .. } => query.contains("acr_values=") && query.contains("phr"),
+        PendingRequest::Own { page: OwnPage::ConsolePasskey, .. } => true,
         PendingRequest::Own { .. } => is_step_up(pending) && assertion.authenticated_at.is_none(),
         PendingRequest::Return(_) => false,
     };

@@ -152,7 +152,7 @@ pub(super) async fn finish_connecting(visit: &Visit<'_>, back: &Return) -> Answe
             return Setback::Failed.on(&here(visit), id);
         }
     };
-    let caller = app.browser_caller(&visit.view, visit.account, session)?;
+    let caller = app.browser_caller(&visit.view, visit.account, session, visit.call.address())?;
     after_change(visit, id, app.connect_provider(&caller, &back.attempt, assertion, &request).await)
 }
 
@@ -183,8 +183,10 @@ pub(in crate::openid) async fn remove(api: &Api, call: &Call, account: &str) -> 
         };
         return visit.show_own(StatusCode::OK, &question);
     }
-    let (caller, request) =
-        (api.app.browser_caller(&visit.view, visit.account, browser.session.id)?, call.request_once());
+    let (caller, request) = (
+        api.app.browser_caller(&visit.view, visit.account, browser.session.id, visit.call.address())?,
+        call.request_once(),
+    );
     let command =
         FederationCommand::RemoveIdentity { user, provider: provider.id.clone(), identity: identity.id };
     let removed =

@@ -98,7 +98,7 @@ pub(in crate::openid) fn is_confirming(visit: &Visit<'_>) -> bool {
 pub(in crate::openid) async fn confirm(visit: &Visit<'_>) -> Result<Option<FailedLink>, Problem> {
     let (Some(link), Some(browser)) = (waiting_and_announced(visit), &visit.browser) else { return Ok(None) };
     let app = &visit.api.app;
-    let caller = app.browser_caller(&visit.view, visit.account, browser.session.id)?;
+    let caller = app.browser_caller(&visit.view, visit.account, browser.session.id, visit.call.address())?;
     let provider = provider::find_by_uid(&visit.view, visit.account, link.assertion.provider.uid)?;
 
     let Err(failure) = app.confirm_link(&caller, link, &visit.call.request_once()).await else {

@@ -522,7 +522,8 @@ fn rejoin_until_end(
 
 /// Whether a rejection may concern only some of the users, and not the caller.
 fn is_about_some(rejection: &Rejection) -> bool {
-    !matches!(rejection, Rejection::Unauthenticated | Rejection::ProofTooOld | Rejection::Damaged)
+    !rejection.is_by_policy()
+        && !matches!(rejection, Rejection::Unauthenticated | Rejection::ProofTooOld | Rejection::Damaged)
 }
 
 /// The action in the audit records of a change, and the beginning of their targets.

@@ -385,6 +385,7 @@ impl App {
         {
             return Err(Rejection::Forbidden("an operator".to_owned()).into());
         }
+        caller.must_pass_policies(&view)?;
         if browser.within_reach == Assurance::Password {
             return Err(Rejection::Forbidden("an MFA factor".to_owned()).into());
         }

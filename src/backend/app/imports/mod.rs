@@ -112,7 +112,7 @@ impl App {
         let parsed = spawn_blocking(read).await.map_err(|_| Failure::Internal("a parser has failed"))?;
         let (screened, prepare_client, slot) = parsed?;
 
-        let request = Request::once(Instant::now() + TIMEOUT, origin);
+        let request = Request::once(Instant::now() + TIMEOUT, origin).sent_from(caller.address());
         let id = ImportId::new(self.draw_id(&request)?);
         let action =
             Action::Import(ImportCommand::Start { import: id, plan: Box::new(screened.plan.clone()) });

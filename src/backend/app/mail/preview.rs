@@ -114,6 +114,7 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
         TextKind::FirstPassword => Content::FirstPassword,
         TextKind::PasswordDemanded => Content::PasswordDemanded,
         TextKind::WebhookFails => Content::Notice(Notice::WebhookFails),
+        TextKind::PoliciesSuspended => Content::Notice(Notice::PoliciesSuspended),
         TextKind::SignInAlert => Content::Notice(Notice::SignInAlert(Label::parse("192.0.2.1")?)),
         TextKind::DeactivationOverdue => {
             Content::Notice(Notice::DeactivationOverdue(ClientId::parse("wiki")?))

@@ -309,6 +309,8 @@ fn write(texts: &Texts, line: &str, values: &[(&str, &str)]) -> String {
 fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> String {
     if mail.content == Content::Notice(Notice::WebhookFails) {
         format!("{}/webhooks", issuer.endpoints.replacen("/oidc/", "/console/", 1))
+    } else if mail.content == Content::Notice(Notice::PoliciesSuspended) {
+        format!("{}/access-policies", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if let Content::Notice(Notice::SignInAlert(_)) = &mail.content {
         format!("{}/alerts", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if let Content::Notice(Notice::DeactivationOverdue(client)) = &mail.content {
@@ -359,6 +361,7 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
             | Notice::CodesLocked
             | Notice::SignInLocked
             | Notice::WebhookFails
+            | Notice::PoliciesSuspended
             | Notice::DeactivationOverdue(_)
             | Notice::ApprovalRequested
             | Notice::ApprovalPending

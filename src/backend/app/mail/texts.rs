@@ -178,6 +178,7 @@ const fn layout(kind: TextKind) -> [&'static str; 4] {
         K::NewSignIn => ["new_sign_in.subject", "new_sign_in / if_you taken_over", "change_password", ""],
         K::WebhookFails => ["webhook.subject", "webhook / webhook.limit", "webhook.button", ""],
         K::DeactivationOverdue => ["deactivation.subject", "deactivation / deactivation.next", "deactivation.button", ""],
+        K::PoliciesSuspended => ["alert.subject", "policies_suspended", "policies_suspended.button", ""],
         K::SignInAlert => ["alert.subject", "alert / alert.address", "alert.button", ""],
         K::ApprovalRequested => [
             "approval_requested.subject", "approval_requested", "approval_requested.button", "approval_requested.many",

@@ -156,7 +156,7 @@ impl App {
     ) -> Result<Target, Rejection> {
         let account = caller.account();
         let sync = Action::Provisioning(ProvisioningCommand::Sync { client: client.clone() });
-        let by = authority::caller(rows, account, &caller.actor(), self.now(rows))?;
+        let by = caller.look_up(rows, self.now(rows))?;
         authority::may(rows, account, &by, &sync)?;
 
         Target::load(rows, account, client)?.ok_or(Rejection::NotFound(Noun::Provisioning))

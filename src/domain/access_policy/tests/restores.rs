@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::RestoreId;
-use crate::restore::{NewPart, RestoredRow, WholeRestore};
+use crate::restore::{NewPart, RestoreOptions, RestoredRow, WholeRestore, preview};
 use crate::rows::prefix_of;
 
 impl World {
@@ -70,6 +70,34 @@ fn a_removed_client_stays_listed_and_a_removed_group_does_not() {
     let restored = world.stored_policy();
     assert!(restored.except_groups.is_empty() && !world.admits("new", HOME));
     world.change(SetPolicy(AccessPolicy { outside: None, ..restored })).unwrap();
+}
+
+#[test]
+fn nobody_becomes_exempt_and_the_preview_says_who_is_not() {
+    for removal in [
+        GroupCommand::RemoveMember { group: team(2), member: person(ANN) },
+        GroupCommand::RemoveGroup { group: team(1), member: team(2) },
+    ] {
+        let mut world = World::new();
+        world.run(Action::Group(GroupCommand::AddGroup { group: team(1), member: team(2) }));
+        world.join(ANN, 2);
+        world.change(SetPolicy(office_only())).unwrap();
+        let backup = world.back_up();
+        world.restore(backup.clone());
+        assert!(world.admits("payroll", HOME));
+
+        world.run(Action::Group(removal));
+        world.join(ROOT, 1);
+        let report =
+            preview(&world.rows, acme(), world.now, backup.clone(), &RestoreOptions::default()).unwrap();
+        for start in ["may be locked out", "does not return"] {
+            assert_eq!(report.left_out.items.iter().filter(|item| item.detail.starts_with(start)).count(), 1);
+        }
+
+        world.restore(backup);
+        assert!(!world.admits("payroll", HOME));
+        assert_eq!(group::nested::all_members_of(&world.rows, acme(), team(1), None, 9), Ok(Vec::new()));
+    }
 }
 
 #[test]

@@ -165,6 +165,7 @@ pub(super) fn notices() -> Vec<Notice> {
         Notice::RequiredFactorsReset,
         Notice::DeactivationOverdue(super::openid::client_id()),
         Notice::SignInAlert(label()),
+        Notice::PoliciesSuspended,
     ]
 }
 

@@ -53,6 +53,10 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::TooManyAncestors,
         Rejection::DeniedByPolicy(super::access_policies::policy().name),
         Rejection::NetworkInUse(super::access_policies::policy().name),
+        Rejection::StepUpByPolicy {
+            assurance: crate::openid::assurance::Assurance::Passkey,
+            max_age: Some(crate::Lifetime::from_secs(300)),
+        },
     ]
 }
 

@@ -112,8 +112,12 @@ fn the_actions_of_a_command_share_the_rights_of_their_caller() {
         let session = id(Kind::Session, 0);
         ballast::open_session(context, user(0), Method::Password, session);
 
-        let caller =
-            Caller::SignedIn { principal: user(0), session: SessionId::new(session), is_root: false };
+        let caller = Caller::SignedIn {
+            principal: user(0),
+            session: SessionId::new(session),
+            is_root: false,
+            withheld: None,
+        };
         let mut known = Rc::default();
         let mut lookups = Vec::new();
         for team in [100, 101] {

@@ -27,7 +27,7 @@ impl Stage {
         by: &Actor,
         write: impl FnOnce(&mut Context<'_>) -> Result<(), Rejection>,
     ) -> Result<(), Rejection> {
-        let caller = authority::caller(&self.rows, self.account, by, self.at).unwrap();
+        let caller = authority::caller(&self.rows, self.account, by, None, self.at).unwrap();
         let origin = Origin::default();
         self.rows.revision += 1;
         let revision = self.rows.revision;

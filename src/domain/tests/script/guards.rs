@@ -26,7 +26,7 @@ impl Runner {
     /// Calls a function of the domain as a command of this user would.
     fn call<T>(&mut self, user: &str, function: impl FnOnce(&mut Context<'_>) -> T) -> T {
         let (principal, session) = (self.labels.principal(user), session_id(user));
-        let caller = Caller::SignedIn { principal, session, is_root: false };
+        let caller = Caller::SignedIn { principal, session, is_root: false, withheld: None };
         let level = level::of(&self.rows).unwrap();
         self.rows.revision += 1;
 

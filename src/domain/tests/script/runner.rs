@@ -495,6 +495,7 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::ResourceHasChildren
         | Rejection::TooManyAncestors
         | Rejection::DeniedByPolicy(_)
+        | Rejection::StepUpByPolicy { .. }
         | Rejection::NetworkInUse(_)
         | Rejection::SlugTaken
         | Rejection::UrlAlreadySet(_)

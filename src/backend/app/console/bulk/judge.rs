@@ -32,7 +32,7 @@ impl<'r> Judge<'r> {
         now: Timestamp,
     ) -> Result<Self, Rejection> {
         let (rows, account) = (permit.rows(), permit.account());
-        let by = authority::caller(rows, account, &caller.actor(), now)?;
+        let by = caller.look_up(rows, now)?;
         Ok(Self { rows, account, me: caller.principal(), by, now })
     }
 
