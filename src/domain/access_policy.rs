@@ -7,10 +7,13 @@
 pub mod administration;
 mod command;
 mod evaluation;
+pub mod forecast;
 pub(crate) mod index;
 pub(crate) mod lockout;
 pub mod network;
 pub(crate) mod references;
+pub mod report;
+pub mod sessions;
 #[cfg(test)]
 mod tests;
 
@@ -19,6 +22,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::authority::permission;
+use crate::configuration::{self, Object};
 use crate::mail::administrators;
 use crate::mail::outbox::Notice;
 use crate::openid::assurance::Assurance;
@@ -30,6 +34,7 @@ use crate::{
     group,
 };
 pub use command::AccessPolicyCommand;
+pub(crate) use evaluation::find_mfa_policy;
 pub use evaluation::{
     Authenticated, Case, Circumstances, Outcome, PolicyResult, Target, Unmet, Verdict, Violation,
 };
@@ -254,7 +259,9 @@ fn set(context: &mut Context<'_>, policy: &AccessPolicy) -> Result<Reply, Reject
 fn delete(context: &mut Context<'_>, name: &PolicyName) -> Result<Reply, Rejection> {
     find(context.rows, context.account, name)?.ok_or(Rejection::NotFound(Noun::AccessPolicy))?;
 
+    configuration::forget(context, &Object::AccessPolicy(name.clone()))?;
     tables::ACCESS_POLICY.delete(context.rows, context.account, name.as_str().as_bytes());
+    report::forget(context, name)?;
     index::rebuild(context)?;
     Ok(Reply::Done)
 }

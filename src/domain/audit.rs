@@ -351,6 +351,7 @@ fn write(context: &mut Context<'_>, mut entry: Observation) -> Result<(), Reject
     }
     tables::AUDIT.put(context.rows, context.account, &trail.path(record.sequence), &record)?;
     crate::sign_in::failures::note(context, &record)?;
+    crate::access_policy::report::note(context, &record)?;
     if trail == Trail::Checks {
         denials::note(context, &record)?;
     }

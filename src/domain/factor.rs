@@ -48,7 +48,7 @@ pub use attempts::{FailedAttempts, failed_attempts, is_first_step_expired};
 pub(super) use devices::revoke_devices;
 pub use devices::{RememberedDevice, devices_of};
 pub(super) use first::enrol;
-pub use first::{check_address, is_new_sign_in, takes_mail_code};
+pub use first::{check_address, check_policies, is_new_sign_in, takes_mail_code};
 pub use passkeys::{MAX_PASSKEYS, MAX_TRANSPORT_BYTES, MAX_TRANSPORTS, Passkey, check_room};
 pub use phones::{Phone, may_add_phone};
 pub use provider_mfa::required_provider;
@@ -60,7 +60,7 @@ pub use required::{is_on, is_required, is_required_because_of};
 pub(super) use sensitive::is_new_email;
 pub(super) use sign_in::{prove, prove_by_passkey};
 pub use step_up::{TrustedEmail, accepts_email_code, added_in, check_own_change};
-pub(super) use step_up::{has_more_than_password, is_address_trusted, track_address, trust_address};
+pub(super) use step_up::{is_address_guarded, is_address_trusted, track_address, trust_address};
 
 /// A second factor of a user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -585,6 +585,9 @@ pub(super) fn prune(
             if tables::API_SESSION.has(rows, account, id) {
                 remove(rows, tables::API_SESSION.key(account, id));
             }
+            if tables::SESSION_TERMS.has(rows, account, id) {
+                remove(rows, tables::SESSION_TERMS.key(account, id));
+            }
             remove(rows, tables::SESSION_PROOF.key(account, id));
             remove(rows, tables::ADDED_FACTOR.key(account, id));
             remove(rows, tables::SESSION_EXPIRY.key(account, &key));

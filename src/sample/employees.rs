@@ -303,7 +303,8 @@ impl<'a> Staff<'a> {
     async fn deny(&self, employee: Employee, client: &str) -> Result<(), Failure> {
         let browser = self.sign_in(employee).await?.ok_or("the employee is locked out")?;
         let (principal, client) = (Principal::User(browser.user), ClientId::parse(client)?);
-        let denial = access::denial(&self.rows(), ACCOUNT, &principal, (&client, &[]), Assurance::Password)?;
+        let denial =
+            access::denial_by_rules(&self.rows(), ACCOUNT, &principal, (&client, &[]), Assurance::Password)?;
         let denial = denial.ok_or("the access rule allows the employee")?;
 
         let by = Actor::SignedIn { principal, session: browser.session };

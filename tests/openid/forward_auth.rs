@@ -33,6 +33,8 @@ pub(super) struct Site<'s> {
     origin: &'static str,
     cookies: BTreeMap<String, String>,
     asked: usize,
+    /// The proxy's `X-Forwarded-For`.
+    pub(super) address: Option<&'static str>,
 }
 
 impl Setup {
@@ -79,7 +81,15 @@ impl Setup {
 
 impl<'s> Site<'s> {
     pub(super) fn of_wiki(nodes: &'s Client, account: &'s Account) -> Self {
-        Self { nodes, account, client: "wiki", origin: WIKI, cookies: BTreeMap::new(), asked: 0 }
+        Self {
+            nodes,
+            account,
+            client: "wiki",
+            origin: WIKI,
+            cookies: BTreeMap::new(),
+            asked: 0,
+            address: None,
+        }
     }
 
     /// A request to the client's URL with this ending, with the browser's cookies.
@@ -87,7 +97,11 @@ impl<'s> Site<'s> {
         self.asked += 1;
         let path = format!("/forward-auth/{}/{}{ending}", self.account.id, self.client);
         let cookies: Vec<_> = self.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect();
-        self.nodes.ask(self.asked, method, path).header("cookie", &cookies.join("; "))
+        let mut ask = self.nodes.ask(self.asked, method, path).header("cookie", &cookies.join("; "));
+        if let Some(address) = self.address {
+            ask = ask.header("x-forwarded-for", address);
+        }
+        ask
     }
 
     fn check_at(&mut self, ending: &str, method: &str, uri: &str) -> Ask {
@@ -104,7 +118,7 @@ impl<'s> Site<'s> {
     }
 
     /// The check of a navigation, to a path or a URL of this origin.
-    async fn open(&mut self, url: &str) -> Reply {
+    pub(super) async fn open(&mut self, url: &str) -> Reply {
         let uri = url.trim_start_matches(self.origin);
         let reply = self.fetch(uri).header("sec-fetch-mode", "navigate").await;
         self.keep_cookie(&reply);
@@ -138,7 +152,12 @@ impl<'s> Site<'s> {
 }
 
 /// Follows a redirect to the hosted pages, signs in if they ask, and returns the URL of the callback.
-async fn authorize(account: &Account, browser: &mut Browser, redirect: &Reply, login: &str) -> String {
+pub(super) async fn authorize(
+    account: &Account,
+    browser: &mut Browser,
+    redirect: &Reply,
+    login: &str,
+) -> String {
     let page = match browser.go("GET", hosted_path(redirect), &[]).await {
         Ok(page) => page,
         Err(callback) => return callback,

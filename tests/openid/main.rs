@@ -9,6 +9,7 @@
 )]
 
 mod access;
+mod access_policies;
 mod account;
 mod api_access;
 mod conformance;

@@ -12,11 +12,13 @@ pub struct Browser {
     pub client: Client,
     pub cookies: BTreeMap<String, String>,
     pub asked: usize,
+    /// What a proxy in front of the nodes reports.
+    pub address: Option<&'static str>,
 }
 
 impl Browser {
     pub fn new(client: &Client) -> Self {
-        Self { client: client.clone(), cookies: BTreeMap::new(), asked: 0 }
+        Self { client: client.clone(), cookies: BTreeMap::new(), asked: 0, address: None }
     }
 
     /// The cookies that it sends.
@@ -33,6 +35,9 @@ impl Browser {
         }
 
         let mut ask = self.client.ask(self.asked, method, path).header("cookie", &self.cookies());
+        if let Some(address) = self.address {
+            ask = ask.header("x-forwarded-for", address);
+        }
         if method == "POST" {
             ask = posted(ask, form).header("origin", OPENID_BASE);
         }

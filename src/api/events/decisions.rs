@@ -6,6 +6,12 @@ pub(super) const SECTION: Section = Section { title: "Permission checks and quer
 
 #[rustfmt::skip]
 const EVENTS: &[Event] = &[
+    Event::new("access-policy.deny", "Administration denied by an access policy", "policy")
+        .target("administration")
+        .failed("{actor} was denied administration by an access policy"),
+    Event::new("access-policy.report", "Report-only access policy not met", "policy")
+        .target("client/ID")
+        .done("{actor} would be denied access to {client} by a report-only policy | {actor} would be denied administration by a report-only policy"),
     Event::new("audit.read", "Audit log read", "log")
         .target("acts")
         .done("{actor} exported the data of {user} | {actor} read the audit log"),

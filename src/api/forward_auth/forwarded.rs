@@ -1,5 +1,7 @@
 //! The visitor's request, as each kind of proxy describes it.
 
+use std::net::{IpAddr, SocketAddr};
+
 use warp::http::header::COOKIE;
 use warp::http::{HeaderMap, Method};
 
@@ -137,6 +139,26 @@ fn has_preflight_headers(headers: &HeaderMap) -> bool {
         && !METHOD_OVERRIDES.iter().any(|name| headers.contains_key(*name))
 }
 
+/// The visitor's address, which the proxy writes as the only entry of `X-Forwarded-For`. Load balancers append theirs.
+///
+/// `source` is the last entry that is no trusted proxy. Unless it is also the first one, it may be the application's proxy, or the
+/// first one may be forged. So both must agree.
+pub(super) fn visitor_address(headers: &HeaderMap, source: Option<IpAddr>) -> Option<IpAddr> {
+    let source = source?.to_canonical();
+    let lines = headers.get_all("x-forwarded-for").iter();
+    let mut entries = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b',')).map(parse_entry);
+
+    let is_first = entries.next()? == Some(source);
+    (is_first && entries.all(|later| later.is_some_and(|address| address != source))).then_some(source)
+}
+
+fn parse_entry(entry: &[u8]) -> Option<IpAddr> {
+    let text = std::str::from_utf8(entry).ok()?.trim();
+    let address =
+        text.parse::<IpAddr>().or_else(|_| text.parse::<SocketAddr>().map(|socket| socket.ip())).ok()?;
+    Some(address.to_canonical())
+}
+
 /// A cookie with a value. The application's own cookies are in the same header, and need not be ASCII.
 pub(super) fn cookie<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
     let mut pairs =
@@ -150,6 +172,25 @@ mod tests {
     use warp::http::HeaderValue;
 
     use super::*;
+
+    #[test]
+    fn only_the_entry_of_a_proxy_that_overwrites_the_header_counts() {
+        let source = "203.0.113.7".parse::<IpAddr>().ok();
+        assert_eq!(visitor_address(&HeaderMap::new(), source), None);
+
+        for (value, expected) in [
+            ("203.0.113.7", source),
+            ("::ffff:203.0.113.7, 10.0.0.1:4711", source),
+            ("198.51.100.7, 203.0.113.7", None),
+            ("203.0.113.7, 198.51.100.7, 203.0.113.7", None),
+            ("", None),
+        ] {
+            let mut headers = HeaderMap::new();
+            headers.insert("x-forwarded-for", HeaderValue::from_static(value));
+            assert_eq!(visitor_address(&headers, source), expected, "{value}");
+            assert_eq!(visitor_address(&headers, None), None);
+        }
+    }
 
     #[test]
     fn bytes_outside_ascii_break_neither_urls_nor_cookies() {

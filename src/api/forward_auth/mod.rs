@@ -2,12 +2,13 @@
 //!
 //! The proxy's configuration names the client, so a forged `Host` cannot select a weaker one. Only status 200 lets a request
 //! pass. A check sees every acknowledged revocation, writes nothing, and counts against no rate limit. It reveals only the
-//! identity behind the cookie or token that it shows, so it requires no trusted proxy.
+//! identity behind the cookie or token that it shows, so only `sends_address` requires a trusted proxy.
 
 pub mod configuration;
 mod forwarded;
 mod response;
 
+use std::net::IpAddr;
 use std::pin::pin;
 
 use bytes::Bytes;
@@ -27,16 +28,17 @@ use crate::app::admit::Left;
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::proxy::{Identity, NoSite, Site, Start, Visitor, new_nonce};
 use crate::app::read_budget::BudgetClass;
-use crate::domain::Actor;
-use crate::domain::openid::proxy::{CALLBACK, SIGN_OUT, allows_preflights};
+use crate::domain::access_policy::{self, Unmet};
+use crate::domain::openid::proxy::{CALLBACK, SIGN_OUT, allows_preflights, sends_address};
 use crate::domain::session::Session;
+use crate::domain::{Actor, SessionId};
 use crate::http::context::{Context, context};
 use crate::http::metrics::Endpoint;
 use crate::http::path::is_canonical;
 use crate::http::problem::Problem;
 use crate::http::query::all_pairs;
 use crate::replica::Consistency;
-use forwarded::{Forwarded, cookie};
+use forwarded::{Forwarded, cookie, visitor_address};
 
 pub(super) const PREFIX: &str = "/forward-auth";
 const ROUTE: &str = "GET /forward-auth/{account}/{client}";
@@ -108,7 +110,7 @@ async fn answer(api: &Api, call: &Call, request: &Forwarded) -> Answer {
             !caller.has_bad_credential
         })
         .await?;
-    check.decide(&site, caller.visitor)
+    check.decide(&site, &caller)
 }
 
 fn begin_check<'c>(
@@ -141,6 +143,7 @@ fn begin_check<'c>(
 /// What the cookie and the token of a request show.
 struct SiteCaller {
     visitor: Visitor,
+    is_by_cookie: bool,
     /// Whether one of them is not valid, which a leased view cannot decide.
     has_bad_credential: bool,
 }
@@ -155,9 +158,15 @@ struct Check<'c> {
 }
 
 impl Check<'_> {
-    fn decide(&self, site: &Site, visitor: Visitor) -> Answer {
-        match visitor {
-            Visitor::Admitted(principal) => return response::allow(&site.identity(&self.view, &principal)?),
+    fn decide(&self, site: &Site, caller: &SiteCaller) -> Answer {
+        let mut unmet = None;
+        match caller.visitor {
+            Visitor::Admitted(principal, session) => {
+                unmet = self.find_unmet(site, session, caller.is_by_cookie)?;
+                if unmet.is_none() {
+                    return response::allow(&site.identity(&self.view, &principal)?);
+                }
+            }
             Visitor::Denied(principal, session) => {
                 self.api.app.record_proxy_denial(
                     site,
@@ -179,14 +188,52 @@ impl Check<'_> {
         if self.request.is_navigation {
             return self.start(site, &self.request.target, false);
         }
+        if unmet == Some(Unmet::Deny) {
+            return Err(self.policy_denial());
+        }
         Err(Problem::unauthenticated("sign_in_required", "Open this application in a browser to sign in."))
+    }
+
+    /// What the access policies of the site miss in this request.
+    fn find_unmet(
+        &self,
+        site: &Site,
+        session: SessionId,
+        is_by_cookie: bool,
+    ) -> Result<Option<Unmet>, Problem> {
+        // The live session of a cookie has passed them at its own address.
+        if !access_policy::has_any(&self.view, site.account)
+            || (is_by_cookie && !sends_address(&self.view, site.account, &site.client.id))
+        {
+            return Ok(None);
+        }
+        Ok(self.api.app.find_unmet_at_proxy(
+            &self.view,
+            site,
+            session,
+            self.address(),
+            &self.call.origin(),
+        )?)
+    }
+
+    fn address(&self) -> Option<IpAddr> {
+        visitor_address(self.call.headers(), self.call.address())
+    }
+
+    fn policy_denial(&self) -> Problem {
+        let address = self.address().map_or_else(|| "unknown".to_owned(), |known| known.to_string());
+        Problem::forbidden(
+            "denied_by_policy",
+            format!("An access policy denies this request. Its IP address is {address}."),
+        )
     }
 
     /// An `Authorization` header that is not ours belongs to the application, and is ignored.
     fn caller(&self, site: &Site) -> Result<SiteCaller, Problem> {
         if let Some(session) = self.session(site)? {
             return Ok(SiteCaller {
-                visitor: Visitor::Admitted(session.principal),
+                visitor: Visitor::Admitted(session.principal, session.id),
+                is_by_cookie: true,
                 has_bad_credential: false,
             });
         }
@@ -196,7 +243,11 @@ impl Check<'_> {
             Ok(None) | Err(_) => Visitor::Anonymous,
         };
         let has_cookie = cookie(self.call.headers(), &self.session_cookie(site)).is_some();
-        Ok(SiteCaller { visitor, has_bad_credential: has_cookie || matches!(visitor, Visitor::Unknown) })
+        Ok(SiteCaller {
+            visitor,
+            is_by_cookie: false,
+            has_bad_credential: has_cookie || matches!(visitor, Visitor::Unknown),
+        })
     }
 
     fn session(&self, site: &Site) -> Result<Option<Session>, Problem> {
@@ -231,10 +282,16 @@ impl Check<'_> {
         let callback = self.api.app.proxy_callback(&self.view, at, parameter("code").unwrap_or_default())?;
         let site = callback.as_ref().map_or(at, |callback| &callback.site);
         // Another tab has signed in, or the back button repeats the callback. Redeeming a code again would end its session.
-        if self.session(site)?.is_some() {
+        if let Some(session) = self.session(site)?
+            && self.find_unmet(site, session.id, true)?.is_none()
+        {
             return response::redirect(self.request, &back, None);
         }
         let Some(callback) = &callback else { return self.start(site, target, true) };
+        if self.api.app.denies_callback(&self.view, callback, self.address(), &self.call.origin())? {
+            return Err(self.policy_denial());
+        }
+
         let nonce = cookie(self.call.headers(), &self.nonce_cookie()).unwrap_or_default();
         let request = self.call.request_once();
         match self.api.app.redeem_proxy_code(callback, nonce, &request).await? {

@@ -7,6 +7,7 @@ use utoipa::ToSchema;
 use super::{Api, Operation, find_user, route};
 use crate::app::permit::ReadUsers;
 use crate::call::bad_id;
+use crate::domain::access_policy::{Unmet, Violation};
 use crate::domain::credential::{Basis, Lapse};
 use crate::domain::ldap::LdapCommand;
 use crate::domain::ldap::app_password::{self, AppPassword};
@@ -106,8 +107,11 @@ impl Pause {
         Ok(lapse.map(|lapse| match lapse {
             Lapse::NeedsMfa => Self::MfaRequired,
             Lapse::NeedsProvider => Self::ProviderSignInRequired,
-            Lapse::Denied(Denial::Assurance(_, required)) => Self::AssuranceTooLow(required),
-            Lapse::Denied(Denial::NotAdmitted(_))
+            Lapse::Denied(
+                Denial::Assurance(_, required)
+                | Denial::Policy(_, Violation { unmet: Unmet::Assurance(required), .. }),
+            ) => Self::AssuranceTooLow(required),
+            Lapse::Denied(Denial::NotAdmitted(_) | Denial::Policy(..))
             | Lapse::Ended
             | Lapse::TenantRemoved
             | Lapse::ClientChanged => Self::AccessDenied,

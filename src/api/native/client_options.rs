@@ -48,9 +48,9 @@ pub(super) struct OptionsPatch {
 impl OptionsPatch {
     pub(super) fn settings(self, names: Names<'_>) -> Result<Vec<ClientSetting>, Problem> {
         let claims = |entries: Vec<ClaimBody>| claims::parse(entries, names);
-        let preflight = match &self.proxy {
-            Patch::Set(proxy) => proxy.preflight_option(names.rows)?,
-            Patch::Keep | Patch::Remove => None,
+        let [preflight, address] = match &self.proxy {
+            Patch::Set(proxy) => proxy.flag_options(names.rows)?,
+            Patch::Keep | Patch::Remove => [None, None],
         };
         let options = [
             changed(self.access.try_map(|body| body.changes(names))?).map(ClientOption::Access),
@@ -58,6 +58,7 @@ impl OptionsPatch {
             changed(self.saml.try_map(|patch| patch.settings(names))?).map(ClientOption::Saml),
             changed(self.proxy.try_map(ProxyBody::changes)?).map(ClientOption::Proxy),
             preflight,
+            address,
             changed(self.ldap).map(|body| ClientOption::Ldap(body.as_ref().map(LdapBody::changes))),
             self.claims.try_map(claims)?.or(Vec::new()).map(ClientOption::Claims),
         ];
@@ -138,7 +139,7 @@ impl OptionsView {
             shared_groups: options.shared_groups.as_ref().map(SharedGroupsBody::new),
             launcher: launcher::LauncherView::new(&options.launcher),
             saml: options.saml.as_ref().map(saml::SamlView::new),
-            proxy: options.proxy.as_ref().map(|proxy| ProxyBody::new(proxy, options.allows_preflights)),
+            proxy: options.proxy.as_ref().map(|proxy| ProxyBody::new(proxy, options)),
             ldap: options.ldap.map(LdapBody::new),
             claims: unless_empty(options.claims.iter().map(ClaimBody::new).collect()),
             api_access: options.api_access.as_ref().map(api_access::ApiAccessView::new),

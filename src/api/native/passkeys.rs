@@ -183,7 +183,7 @@ async fn registration_options(
 ) -> Result<Unstamped<OptionsView>, Problem> {
     myself(&by.caller, text)?;
     let NewPasskeyRequest { security_key } = body.parse()?;
-    Ok(options(by.app.new_passkey(&by.caller, security_key, call.context.deadline).await?))
+    Ok(options(by.app.new_passkey(&by.caller, security_key, &call.request_once()).await?))
 }
 
 async fn add(by: Writer<Varied>, text: &str, body: Json<'_, Made>) -> Result<Issued<FactorView>, Problem> {

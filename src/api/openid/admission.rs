@@ -1,6 +1,8 @@
-//! Applies access rules to a signed-in browser, and shows the page for a user who does not pass them.
+//! Applies access rules and policies to a signed-in browser, and shows the page for a user who does not pass them.
 //!
 //! A denied user is never redirected to the application: it would send the user back, in a loop.
+
+use std::net::IpAddr;
 
 use askama::Template;
 use warp::http::StatusCode;
@@ -14,10 +16,13 @@ use super::visit::Visit;
 use crate::Answer;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::authorize::Browser;
-use crate::domain::openid::access::{self, Denial};
+use crate::domain::Label;
+use crate::domain::access_policy::{Authenticated, Unmet};
+use crate::domain::openid::access::Denial;
 use crate::domain::openid::client::ClientId;
+use crate::domain::openid::client_case::ClientCase;
+use crate::domain::openid::session::CODE_LIFETIME;
 use crate::domain::sign_in::{Kind, allows};
-use crate::domain::{Actor, Label};
 use crate::http::problem::Problem;
 
 /// An application that a browser wants to use.
@@ -30,12 +35,17 @@ pub(super) struct Admission<'a> {
     pub(super) required: Assurance,
     /// Whether the user has signed in for this very request. The sign-in form is then only offered, not shown again.
     pub(super) has_signed_in: bool,
+    /// Where the application will be used: at the browser's address, or at a device's.
+    pub(super) used_from: Option<IpAddr>,
 }
 
 /// Why a browser may not continue.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Obstacle {
     NotAdmitted,
+    DeniedByPolicy,
+    /// A policy requires a more recent sign-in.
+    OldSession,
     /// The user has a factor of this level, but has not used it in this session.
     WeakSession(Assurance),
     /// The user has no factor of this level.
@@ -63,37 +73,87 @@ impl Admission<'_> {
         browser: &Browser,
         sign_in: impl FnOnce() -> Result<String, Problem>,
     ) -> Result<Option<Response>, Problem> {
-        match self.obstacle(visit, browser)? {
-            None => Ok(None),
-            Some(Obstacle::WeakSession(_)) if !self.has_signed_in => redirect(&sign_in()?).map(Some),
-            Some(obstacle) => self.page(visit, browser, obstacle, &sign_in()?).map(Some),
-        }
+        let Some(obstacle) = self.obstacle(visit, browser)? else { return Ok(None) };
+        self.respond(visit, browser, obstacle, &sign_in()?).map(Some)
     }
 
-    /// Decides, and records a denial in the audit log. A request for a factor that the user has is no denial.
+    pub(super) fn respond(
+        &self,
+        visit: &Visit<'_>,
+        browser: &Browser,
+        obstacle: Obstacle,
+        sign_in: &str,
+    ) -> Answer {
+        if matches!(obstacle, Obstacle::WeakSession(_)) && !self.has_signed_in {
+            return redirect(sign_in);
+        }
+        self.page(visit, browser, obstacle, sign_in)
+    }
+
+    /// Decides, and records a denial in the audit log. A request for a new sign-in, or for a factor that the user has, is no denial.
     pub(super) fn obstacle(&self, visit: &Visit<'_>, browser: &Browser) -> Result<Option<Obstacle>, Problem> {
-        let (principal, session) = (browser.session.principal, browser.session.id);
-        let requested = (self.client, self.resources);
-        let by_rule = access::denial(&visit.view, visit.account, &principal, requested, browser.assurance)?;
+        let app = &visit.api.app;
+        let usage = ClientCase {
+            who: browser.session.principal,
+            client: self.client,
+            resources: self.resources,
+            assurance: browser.assurance,
+            addresses: [self.used_from, visit.call.address()],
+            authenticated: Authenticated::At(browser.authenticated_at),
+            now: app.now(&visit.view),
+        };
         let by_request = || {
             (browser.assurance < self.required).then(|| Denial::Assurance(self.client.clone(), self.required))
         };
-        let Some(denial) = by_rule.or_else(by_request) else { return Ok(None) };
-        let obstacle = match denial {
-            Denial::Assurance(_, level) if level <= browser.within_reach => {
-                return Ok(Some(Obstacle::WeakSession(level)));
+        let denial = usage.denial(&visit.view, visit.account)?.or_else(by_request);
+
+        let obstacle = match denial.as_ref().map(Denial::unmet) {
+            None => self.is_stale(visit, browser, &usage)?.then_some(Obstacle::OldSession),
+            Some(Unmet::MaxAge(_)) => Some(Obstacle::OldSession),
+            Some(Unmet::Assurance(level)) if level <= browser.within_reach => {
+                Some(Obstacle::WeakSession(level))
             }
-            Denial::Assurance(_, level) => Obstacle::NoFactor(level),
-            Denial::NotAdmitted(_) => Obstacle::NotAdmitted,
+            Some(Unmet::Assurance(level)) => Some(Obstacle::NoFactor(level)),
+            Some(Unmet::Deny) if matches!(denial, Some(Denial::Policy(..))) => Some(Obstacle::DeniedByPolicy),
+            Some(Unmet::Deny) => Some(Obstacle::NotAdmitted),
         };
-        let by = Actor::SignedIn { principal, session };
-        visit.api.app.record_denial(visit.account, by, visit.call.origin(), self.client, &denial);
-        Ok(Some(obstacle))
+        if !matches!(obstacle, Some(Obstacle::OldSession | Obstacle::WeakSession(_))) {
+            let origin = visit.call.origin();
+            app.record_decision(
+                &visit.view,
+                visit.account,
+                &usage,
+                browser.session.id,
+                &origin,
+                denial.as_ref(),
+            );
+        }
+        Ok(obstacle)
+    }
+
+    /// Whether a sign-in that a `max_age` still allows must be repeated: it was on a remembered device, or its code might come too late.
+    fn is_stale(
+        &self,
+        visit: &Visit<'_>,
+        browser: &Browser,
+        usage: &ClientCase<'_>,
+    ) -> Result<bool, Problem> {
+        let Some(end) = usage.verdict(&visit.view, visit.account)?.ends_at else { return Ok(false) };
+        Ok(browser.lacks_factor || (!self.has_signed_in && end <= usage.now.plus(CODE_LIFETIME)))
     }
 
     fn page(&self, visit: &Visit<'_>, browser: &Browser, obstacle: Obstacle, sign_in: &str) -> Answer {
         let t = visit.texts;
+        let by_policy = visit.call.address().map_or_else(
+            || t.denied_by_policy.to_owned(),
+            |own| {
+                format!("{} {}", t.denied_by_policy, fill(t.your_address, &[("address", &own.to_string())]))
+            },
+        );
+
         let (title, text, remedy) = match obstacle {
+            Obstacle::DeniedByPolicy => (t.no_access, Some(by_policy.as_str()), None),
+            Obstacle::OldSession => (t.sign_in, Some(t.sign_in_anew), Some((sign_in.to_owned(), t.sign_in))),
             Obstacle::NotAdmitted => (t.no_access, Some(t.no_access_hint), None),
             Obstacle::WeakSession(Assurance::Passkey) => {
                 (t.needs_passkey, None, Some((sign_in.to_owned(), t.use_passkey)))

@@ -17,10 +17,13 @@ use crate::app::openid::authorize::{Browser, Next, decide};
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{AuthorizationRequest, Fault, OAuthError, Parameters, Refused, SCOPES};
 use crate::call::Call;
+use crate::domain::access_policy::{Authenticated, Circumstances, Verdict};
 use crate::domain::audit::Observation;
 use crate::domain::openid::access;
+use crate::domain::openid::client_case::ClientCase;
 use crate::domain::openid::redirect::RedirectUri;
-use crate::domain::{Actor, Principal, user};
+use crate::domain::openid::session::CODE_LIFETIME;
+use crate::domain::{Actor, Principal, UserId, user};
 use crate::http::problem::Problem;
 use crate::http::query::{decode, encode};
 use crate::{Answer, Api};
@@ -218,7 +221,15 @@ pub(super) fn continue_authorization(
         }
         (Next::Answer, Some(browser)) => {
             let (app, to) = (&visit.api.app, authorization.to.clone());
-            match app.authorization_code(&visit.view, visit.account, client, authorization, browser)? {
+            let address = visit.call.address();
+            match app.authorization_code(
+                &visit.view,
+                visit.account,
+                client,
+                authorization,
+                browser,
+                address,
+            )? {
                 Ok(code) => visit.tell(&to, client.row.name.as_str(), &[("code", &code)]),
                 Err(error) => visit.tell_unasked(&to, error),
             }
@@ -248,7 +259,7 @@ pub(super) fn ready<'v>(
     Ok(check_access(visit, authorization, client, step)?.map_or(Ok(browser), Err))
 }
 
-/// The response for a user whose session satisfies the request, but not the access rules.
+/// The response for a user whose session satisfies the request, but not the access rules or policies.
 fn check_access(
     visit: &Visit<'_>,
     authorization: &AuthorizationRequest,
@@ -263,20 +274,32 @@ fn check_access(
         resources: &authorization.resources,
         required: authorization.to.required_assurance(),
         has_signed_in: authorization.browser.is_some(),
+        used_from: visit.call.address(),
     };
+    let Some(obstacle) = admission.obstacle(visit, browser)? else { return Ok(None) };
     if !authorization.is_silent {
-        let sealed = || sealed_for_sign_in(visit, authorization.clone(), client);
-        return admission.check(visit, browser, || Ok(visit.at("sign-in", &[("r", &sealed()?)])));
+        if obstacle == Obstacle::OldSession && !admission.has_signed_in {
+            return go_to_sign_in(visit, authorization.clone(), client).map(Some);
+        }
+        let sealed = sealed_for_sign_in(visit, authorization.clone(), client)?;
+        return admission
+            .respond(visit, browser, obstacle, &visit.at("sign-in", &[("r", &sealed)]))
+            .map(Some);
     }
-    let error = match admission.obstacle(visit, browser)? {
-        None => return Ok(None),
-        Some(Obstacle::WeakSession(_)) => OAuthError(
+
+    let error = match obstacle {
+        Obstacle::WeakSession(_) => OAuthError(
             "login_required",
             "The user must sign in with a stronger factor: repeat the request without `prompt=none`.",
         ),
-        Some(Obstacle::NotAdmitted | Obstacle::NoFactor(_)) => {
+        Obstacle::OldSession => OAuthError(
+            "login_required",
+            "The user must sign in again: repeat the request without `prompt=none`.",
+        ),
+        Obstacle::NotAdmitted | Obstacle::NoFactor(_) => {
             OAuthError("access_denied", "An access rule denies this user.")
         }
+        Obstacle::DeniedByPolicy => OAuthError("access_denied", "An access policy denies this sign-in."),
     };
     visit.tell_unasked(&authorization.to, error).map(Some)
 }
@@ -290,7 +313,7 @@ fn go_to_sign_in(visit: &Visit<'_>, authorization: AuthorizationRequest, client:
     visit.go_to(&page, &[("r", &sealed_for_sign_in(visit, authorization, client)?)])
 }
 
-/// The request for the sign-in form, which then asks for the factor that the access rules require.
+/// The request for the sign-in form, which then asks for what the access rules and policies require.
 fn sealed_for_sign_in(
     visit: &Visit<'_>,
     mut authorization: AuthorizationRequest,
@@ -298,13 +321,37 @@ fn sealed_for_sign_in(
 ) -> Result<String, Problem> {
     let required =
         access::required_assurance(&visit.view, visit.account, &client.row.id, &authorization.resources)?;
-    let required = required.max(authorization.to.required_assurance());
+    let verdict = predict_verdict(visit, &authorization, client)?;
+    let required = required.max(authorization.to.required_assurance()).max(verdict.assurance);
     if required > Assurance::Password {
         authorization.acr = authorization.acr.max(Some(required));
     }
+    // What an identity provider just accepts must last until the code is redeemed.
+    let max_age = verdict.max_age.map(|age| age.seconds().saturating_sub(CODE_LIFETIME.seconds()));
+    authorization.max_age = authorization.max_age.into_iter().chain(max_age).min();
     // If the session that met the sign-in requirements is gone, the user must sign in again.
     authorization.wants_sign_in |= authorization.browser.take().is_some();
     Ok(visit.api.app.seal_authorization(visit.account, &authorization)?)
+}
+
+/// What the policies will require after the sign-in. A user who is not known yet counts as a member of no group.
+fn predict_verdict(
+    visit: &Visit<'_>,
+    authorization: &AuthorizationRequest,
+    client: &KnownClient,
+) -> Result<Verdict, Problem> {
+    let unknown = Principal::User(UserId::new(uuid::Uuid::nil()));
+    let who = visit.browser.as_ref().map_or(unknown, |browser| browser.session.principal);
+    let now = visit.api.app.now(&visit.view);
+    let circumstances = Circumstances {
+        assurance: Assurance::Password,
+        address: visit.call.address(),
+        authenticated: Authenticated::At(now),
+        now,
+    };
+
+    let usage = ClientCase::new(who, (&client.row.id, &authorization.resources), circumstances);
+    Ok(usage.verdict(&visit.view, visit.account)?)
 }
 
 /// The next step of a request, and the browser's session if it may continue the request.

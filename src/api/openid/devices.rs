@@ -116,6 +116,8 @@ fn check_access(
         required: crate::app::openid::assurance::Assurance::Password,
         // The URL does not tell, and a page is safe in both cases.
         has_signed_in: true,
+        // The address from which the device polls is judged again.
+        used_from: device.address.as_ref().and_then(|address| address.as_str().parse().ok()),
     };
     admission
         .check(visit, browser, || Ok(PendingRequest::device_step_up(Some(typed)).through(visit, "sign-in")))

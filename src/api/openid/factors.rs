@@ -327,7 +327,8 @@ pub(super) fn refuse(visit: &Visit<'_>, caller: &Caller, failure: Failure) -> An
     {
         return step_up::sign_in_again(visit, caller);
     }
-    let Some(refusal) = code_refusal(visit, &failure).filter(|_| is_too_new) else {
+    let is_denied = matches!(failure, Failure::Rejected(Rejection::DeniedByPolicy(_)));
+    let Some(refusal) = code_refusal(visit, &failure).filter(|_| is_too_new || is_denied) else {
         return Err(failure.into());
     };
     let (t, on) = (visit.texts, visit.at("factors", &[("ui_locales", visit.texts.tag)]));
@@ -383,7 +384,7 @@ async fn add_passkey(visit: &Visit<'_>, caller: &Caller, step: Step) -> Answer {
             Err(failure) => return Err(failure.into()),
         }
     }
-    let request = match app.new_passkey(caller, is_security_key, call.context.deadline).await {
+    let request = match app.new_passkey(caller, is_security_key, &call.request_once()).await {
         Ok(request) => passkeys::for_script(&request).to_string(),
         Err(failure) => return refuse(visit, caller, failure),
     };

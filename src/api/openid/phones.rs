@@ -56,7 +56,7 @@ pub(super) async fn add(visit: &Visit<'_>, caller: &Caller, waiting: Option<Fact
     };
     let mut current = pages(waiting)?;
     let failure = match (current.submission(), waiting) {
-        (Submission::Number(refusal), _) => match app.check_may_add_phone(caller, request.deadline).await {
+        (Submission::Number(refusal), _) => match app.check_may_add_phone(caller, &request).await {
             Ok(()) => return current.ask_for_number(refusal.as_ref()),
             Err(failure) => return refuse(visit, caller, failure),
         },

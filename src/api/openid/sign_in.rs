@@ -371,6 +371,9 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
         Failure::Rejected(Rejection::LimitReached { .. }) => {
             refuse(StatusCode::TOO_MANY_REQUESTS, t.limit_reached, None)
         }
+        Failure::Rejected(Rejection::DeniedByPolicy(_)) => {
+            refuse(StatusCode::FORBIDDEN, t.not_from_here, None)
+        }
         Failure::Rejected(Rejection::AddressChanged { until }) => {
             refuse(StatusCode::FORBIDDEN, &fill(t.address_too_new, &[("date", &day(*until))]), None)
         }

@@ -12,6 +12,7 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use super::factors::{person, without_factor};
+use super::openid::assurance::Assurance;
 use super::sign_in::Opening;
 use super::terms::Terms;
 use super::tokens::Tokens;
@@ -206,9 +207,10 @@ impl App {
         &self,
         caller: &Caller,
         is_security_key: bool,
-        deadline: Instant,
+        request: &Request,
     ) -> Result<PasskeyRequest, Failure> {
         let (account, user) = (caller.account(), person(caller)?);
+        let deadline = request.deadline;
         self.needs_level(level::FACTORS, deadline).await?;
         let view = self.view(Consistency::Linearizable, deadline).await?;
         let added_at = self.now(&view).plus(MADE_WITHIN);
@@ -219,6 +221,8 @@ impl App {
         if !self.is_new(&view, caller)? {
             return Err(Failure::SignInAgain);
         }
+        let gives = Assurance::of_passkey(is_security_key);
+        factor::check_policies(&view, account, (user, caller.session()), request.address, gives, added_at)?;
         step_up?;
         factor::check_room(&view, account, user)?;
         let owner = PasskeyUserHandle { account, user };

@@ -243,6 +243,9 @@ pub struct ForwardAuth {
     /// Whether CORS preflight requests pass without an identity.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_preflight: Option<bool>,
+    /// Whether access policies judge the IP address of each request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sends_address: Option<bool>,
 }
 
 /// A read-only LDAP tree of an application's users and groups.

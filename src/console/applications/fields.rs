@@ -42,6 +42,7 @@ pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32, is_fapi:
     fields.retain(|_| tab != Tab::ApiAccess || level >= level::CLIENT_OPTIONS);
     fields.retain(|_| tab != Tab::Compatibility || level >= level::IMPORTS);
     fields.retain(|field| field.name != proxy::ALLOW_PREFLIGHT.name || level >= level::GUARDS);
+    fields.retain(|field| field.name != proxy::SENDS_ADDRESS.name || level >= level::ACCESS_POLICIES);
     fields.retain(|field| field.name != PROFILE.name || level >= level::CLIENT_PROFILES);
 
     if is_fapi {

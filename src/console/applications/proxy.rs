@@ -39,9 +39,16 @@ pub(super) const ALLOW_PREFLIGHT: Field = Field::new(
     FLAG,
     "For pages on other origins that call the application. Anybody can then send it OPTIONS requests, without an identity.",
 );
+pub(super) const SENDS_ADDRESS: Field = Field::new(
+    "sends_address",
+    "Check the IP address of each request",
+    FLAG,
+    "For access policies. The proxy must overwrite X-Forwarded-For, and be a trusted proxy of the nodes.",
+);
 
 /// The members of `proxy`.
-pub(super) const FIELDS: [Field; 4] = [ORIGINS, PUBLIC_PATHS, SESSION_SECONDS, ALLOW_PREFLIGHT];
+pub(super) const FIELDS: [Field; 5] =
+    [ORIGINS, PUBLIC_PATHS, SESSION_SECONDS, ALLOW_PREFLIGHT, SENDS_ADDRESS];
 
 /// The configuration of one proxy, filled in.
 #[derive(Template)]

@@ -58,7 +58,8 @@ impl Rule for AccessPolicyCommand {
             Self::SetPolicy(AccessPolicy { name, .. }) | Self::DeletePolicy(name) => {
                 vec![Effect::Changes(Audited::AccessPolicy(name))]
             }
-            Self::Suspend => vec![],
+            // It only loosens, and must not wait for a sweep: it is the way back in.
+            Self::Suspend => vec![Effect::RunsOwnGuards],
         }
     }
 

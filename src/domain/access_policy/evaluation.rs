@@ -93,6 +93,11 @@ pub enum Outcome {
 }
 
 impl Circumstances {
+    /// Those of an LDAP bind, whose peer is the application and not the user.
+    pub const fn of_bind(assurance: Assurance, now: Timestamp) -> Self {
+        Self { assurance, address: None, authenticated: Authenticated::NotApplicable, now }
+    }
+
     /// Those of a session of any kind that is used from `address`.
     pub fn of_session(
         rows: &dyn Read,
@@ -214,6 +219,27 @@ impl Case<'_> {
     const fn is_of_user(&self) -> bool {
         matches!(self.who, Principal::User(_))
     }
+}
+
+/// The enforced policy that requires the most MFA of a user at this address, for any target, and what it requires.
+pub(crate) fn find_mfa_policy(
+    rows: &dyn Read,
+    account: AccountId,
+    who: Principal,
+    address: Option<IpAddr>,
+) -> Result<Option<(PolicyName, Assurance)>, Rejection> {
+    let circumstances =
+        Circumstances { address, ..Circumstances::of_bind(Assurance::Password, Timestamp(0)) };
+    let case = Case { who, target: Target::Administration, circumstances };
+    let judge = Judge::new(rows, account, &case)?;
+
+    let head = &judge.head;
+    let with_target = head.administration | head.all_applications | head.with_clients;
+    let requiring = head.enforced & with_target & (head.two_factors | head.passkey);
+    let applicable = judge.keep_unexempted(judge.keep_outside(requiring)?)?;
+
+    let required = judge.required_assurance(applicable);
+    Ok(judge.find_worst(applicable)?.map(|violation| (violation.policy, required)))
 }
 
 /// Narrows a set of policies in steps. A step reads rows only if they matter to a policy that is left.

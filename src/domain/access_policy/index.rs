@@ -92,6 +92,23 @@ pub fn has_any(rows: &dyn Read, account: AccountId) -> bool {
     tables::ACCESS_POLICY_INDEX.has(rows, account, HEAD)
 }
 
+pub(crate) fn has_enforced(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+    // Guards also run during a restore, in which `read_head` fails.
+    let bytes = read(rows, account, HEAD)?;
+    Ok(!bytes.is_empty() && from_bytes::<Head<'_>>(bytes)?.enforced != 0)
+}
+
+/// How many cases one request may evaluate. Its read budget charges the whole size of these rows for each of them.
+pub(super) fn count_affordable_cases(rows: &dyn Read, account: AccountId) -> Result<usize, Rejection> {
+    const MAX_BYTES: usize = 512 << 20;
+
+    let mut bytes = 1;
+    for key in [HEAD, ADDRESSES, CLIENTS, GROUPS] {
+        bytes += read(rows, account, key)?.len();
+    }
+    Ok(MAX_BYTES / bytes)
+}
+
 /// Whether any policy names the client.
 pub(crate) fn lists_client(rows: &dyn Read, account: AccountId, id: &ClientId) -> Result<bool, Rejection> {
     Ok(select_listing(rows, account, id)? != 0)

@@ -3,13 +3,16 @@
 //! A session, an app password and a bound password each have a state of their own, such as an expiry. All else that they depend on
 //! is here. Where one of them is exempt from a rule, an arm says so.
 
+use crate::access_policy::Authenticated;
+use crate::access_policy::sessions::{self as policy_sessions, Addresses};
 use crate::factor::required::{self, Way};
 use crate::federation::exclusive;
 use crate::federation::sessions::{self as provider_sessions, Via};
 use crate::ldap::app_password::{self, AppPassword};
-use crate::openid::access::{self, Denial};
+use crate::openid::access::Denial;
 use crate::openid::assurance::Assurance;
 use crate::openid::client::ClientId;
+use crate::openid::client_case::ClientCase;
 use crate::openid::federated::{self, CredentialRef};
 use crate::openid::logout::{TargetKey, Terms};
 use crate::openid::session::{self as client_session, ClientSession};
@@ -24,8 +27,10 @@ pub struct Basis<'a> {
     via: Option<Via>,
     /// With which the client has opened a session for itself.
     federated: Option<CredentialRef>,
-    /// Read only if there is a client.
+    /// Read only if there is a client, like the next two.
     assurance: Assurance,
+    addresses: Addresses,
+    authenticated: Authenticated,
     /// With the resources that its tokens are for.
     client: Option<(&'a ClientId, &'a [Label])>,
 }
@@ -62,7 +67,16 @@ impl<'a> Basis<'a> {
         let (principal, via) = (session.principal, session.method.via());
         let federated =
             if let Method::Workload(credential) = session.method { Some(credential) } else { None };
-        Self { principal, form: Form::Session, via, federated, assurance: Assurance::Password, client: None }
+        Self {
+            principal,
+            form: Form::Session,
+            via,
+            federated,
+            assurance: Assurance::Password,
+            addresses: [None; 2],
+            authenticated: Authenticated::NotApplicable,
+            client: None,
+        }
     }
 
     /// A browser's session, for a new sign-in to an application.
@@ -75,9 +89,16 @@ impl<'a> Basis<'a> {
         account: AccountId,
         session: &Session,
         own: &'a ClientSession,
+        addresses: Addresses,
     ) -> Result<Self, Rejection> {
         let assurance = Assurance::of(&client_session::factors(rows, account, session.id)?);
-        Ok(Self { assurance, client: Some((&own.client, &own.resources)), ..Self::of_session(session) })
+        Ok(Self {
+            assurance,
+            addresses,
+            authenticated: Authenticated::At(own.authenticated_at),
+            client: Some((&own.client, &own.resources)),
+            ..Self::of_session(session)
+        })
     }
 
     /// The session that an application keeps itself.
@@ -88,12 +109,15 @@ impl<'a> Basis<'a> {
         terms: &'a Terms,
     ) -> Result<Self, Rejection> {
         let factors = provider_sessions::trusted_factors(rows, account, terms.via, terms.factors.clone())?;
+        let sign_in = policy_sessions::terms_of_target(rows, account, key)?;
         Ok(Self {
             principal: Principal::User(key.user),
             form: Form::Session,
             via: terms.via,
             federated: None,
             assurance: Assurance::of(&factors),
+            addresses: sign_in.addresses,
+            authenticated: Authenticated::At(sign_in.authenticated_at),
             client: Some((&key.client, &terms.resources)),
         })
     }
@@ -112,6 +136,8 @@ impl<'a> Basis<'a> {
             via: password.via,
             federated: None,
             assurance: password.current_assurance(rows, account, user)?,
+            addresses: [None; 2],
+            authenticated: Authenticated::NotApplicable,
             client: Some((&password.client, &[])),
         })
     }
@@ -123,6 +149,8 @@ impl<'a> Basis<'a> {
             via: None,
             federated: None,
             assurance: Assurance::Password,
+            addresses: [None; 2],
+            authenticated: Authenticated::NotApplicable,
             client: Some((client, &[])),
         }
     }
@@ -160,10 +188,12 @@ impl<'a> Basis<'a> {
             return Ok(Some(Lapse::Ended));
         }
 
-        if let Some(client) = self.client
-            && let Some(denial) = access::denial(rows, account, &self.principal, client, self.assurance)?
-        {
-            return Ok(Some(Lapse::Denied(denial)));
+        if let Some((client, resources)) = self.client {
+            let Self { principal: who, assurance, addresses, authenticated, .. } = *self;
+            let case = ClientCase { who, client, resources, assurance, addresses, authenticated, now };
+            if let Some(denial) = case.denial(rows, account)? {
+                return Ok(Some(Lapse::Denied(denial)));
+            }
         }
 
         let Principal::User(user) = self.principal else { return Ok(None) };

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Factor, FactorKind, check_new, delete, existing, first, list, put_new, recent, save, step_up};
 use crate::mail::outbox::{Notice, notify};
+use crate::openid::assurance::Assurance;
 use crate::openid::session as proofs;
 use crate::sign_in::{Kind, check_allowed};
 use crate::{Context, FactorId, Label, Lifetime, Noun, Rejection, Reply, Timestamp, UserId};
@@ -58,7 +59,7 @@ pub(super) fn add(
     secret: &TotpSecret,
 ) -> Result<Reply, Rejection> {
     check_room(context, user, id)?;
-    first::check_caller(context, user)?;
+    first::check_caller(context, user, Assurance::TwoFactors)?;
     forget_waiting(context, user)?;
     step_up::record_added(context, id)?;
     let confirm_until = Some(context.at.plus(CONFIRM_WITHIN));

@@ -7,6 +7,12 @@
 //! # Why a first factor cannot be added soon after a change of the address
 //! An attacker with an open session could change the user's address and receive the code there. So the user needs a passkey, or
 //! must wait a few days, in which the owner can restore the former address.
+//!
+//! # Why access policies ask for more
+//! Where a policy requires MFA, a new factor is all that a stolen password lacks. So the code is required of every user there, and
+//! only at an address that the password alone cannot have chosen.
+
+use core::net::IpAddr;
 
 use super::provider_mfa;
 use super::recent::{RECENT_FOR, has_verified_factor, is_recent};
@@ -15,15 +21,18 @@ use super::{
     Factor, FactorKind, Phone, Totp, apps, attempts, check_new, has_any, is_first_step_expired, is_on,
     passkeys, phones, save, step_up, usable,
 };
+use crate::access_policy::{PolicyName, find_mfa_policy};
 use crate::credential::origin::non_operators;
 use crate::credential::{self, Bounds, Cause};
 use crate::federation::Denial;
 use crate::mail::outbox::{Notice, notify};
+use crate::openid::assurance::Assurance;
 use crate::openid::session as proofs;
+use crate::rows::tables;
 use crate::session::{self, First, NewFactor, NewKind};
 use crate::sign_in::{Kind, check_allowed};
 use crate::user::{self, User};
-use crate::{AccountId, Context, Read, Rejection, SessionId, Timestamp, UserId, mail, sms};
+use crate::{AccountId, Context, Principal, Read, Rejection, SessionId, Timestamp, UserId, mail, sms};
 
 /// Whether the user of a session has signed in within 10 minutes. A browser that was left open must not add a way to sign in.
 pub fn is_new_sign_in(
@@ -60,16 +69,73 @@ pub fn check_address(
     }
     let found = user::existing(rows, account, user)?;
     let Some(confirmed) = mail::confirmed_email(rows, account, &found)? else { return Ok(()) };
-    let is_typed = confirmed.session == Some(session) && now <= confirmed.at.plus(RECENT_FOR);
-    if is_typed { Ok(()) } else { Err(Rejection::AddressUnproven) }
+    if is_typed_in(&confirmed, session, now) { Ok(()) } else { Err(Rejection::AddressUnproven) }
 }
 
-/// The same for the caller of a command.
-pub(super) fn check_caller(context: &Context<'_>, user: UserId) -> Result<(), Rejection> {
-    match context.caller.session() {
-        Some(own) => check_address(context.rows, context.account, user, own, context.at),
-        None => Ok(()),
+/// Refuses a new factor that `gives` an assurance, where a policy requires more than this session has proved.
+///
+/// # Errors
+/// [`Rejection::AddressUnproven`] if a code from a mail would do, otherwise [`Rejection::DeniedByPolicy`].
+pub fn check_policies(
+    rows: &dyn Read,
+    account: AccountId,
+    (user, session): (UserId, SessionId),
+    address: Option<IpAddr>,
+    gives: Assurance,
+    now: Timestamp,
+) -> Result<(), Rejection> {
+    let Some((policy, required)) = find_mfa_policy(rows, account, Principal::User(user), address)? else {
+        return Ok(());
+    };
+    if has_reached(rows, account, session, required.min(gives))? {
+        return Ok(());
     }
+
+    let found = user::existing(rows, account, user)?;
+    check_mailbox(rows, account, &found, policy, now)?;
+    let confirmed = mail::confirmed_email(rows, account, &found)?;
+    if confirmed.is_some_and(|one| is_typed_in(&one, session, now)) {
+        Ok(())
+    } else {
+        Err(Rejection::AddressUnproven)
+    }
+}
+
+/// Both checks for the caller of a command.
+pub(super) fn check_caller(context: &Context<'_>, user: UserId, gives: Assurance) -> Result<(), Rejection> {
+    let Some(own) = context.caller.session() else { return Ok(()) };
+    check_policies(context.rows, context.account, (user, own), context.address, gives, context.at)?;
+    check_address(context.rows, context.account, user, own, context.at)
+}
+
+pub(super) fn has_reached(
+    rows: &dyn Read,
+    account: AccountId,
+    session: SessionId,
+    level: Assurance,
+) -> Result<bool, Rejection> {
+    Ok(Assurance::of(&proofs::factors(rows, account, session)?) >= level)
+}
+
+fn is_typed_in(confirmed: &mail::ConfirmedEmail, session: SessionId, now: Timestamp) -> bool {
+    confirmed.session == Some(session) && now <= confirmed.at.plus(RECENT_FOR)
+}
+
+/// Refuses a user who cannot get a code that proves anything.
+fn check_mailbox(
+    rows: &dyn Read,
+    account: AccountId,
+    user: &User,
+    policy: PolicyName,
+    now: Timestamp,
+) -> Result<(), Rejection> {
+    if user.email.is_none()
+        || !mail::is_configured(rows)?
+        || !step_up::is_address_trusted(rows, account, user)?
+    {
+        return Err(Rejection::DeniedByPolicy(policy));
+    }
+    mail::check_former(rows, account, user.id, now)
 }
 
 /// Whether this sign-in needs a code from a mail before its user adds a first factor.
@@ -78,12 +144,21 @@ pub fn takes_mail_code(
     account: AccountId,
     user: &User,
     (first, proven_at): (First, Timestamp),
+    address: Option<IpAddr>,
     now: Timestamp,
 ) -> Result<bool, Rejection> {
     if provider_mfa::protects(rows, account, user.id)?
         && !step_up::accepts_email_code(rows, account, user.id, now)?
     {
         return Err(Denial::ProviderMfaNeeded.into());
+    }
+    if let Some((policy, _)) = find_mfa_policy(rows, account, Principal::User(user.id), address)? {
+        check_mailbox(rows, account, user, policy, now)?;
+        // After a change of the address, the first step may have proved another mailbox.
+        let may_have_changed = tables::TRUSTED_EMAIL.has(rows, account, user.id.uuid().as_bytes());
+        if may_have_changed || !mail::is_confirmed(rows, account, user)? {
+            return Ok(true);
+        }
     }
     if !mail::is_configured(rows)? {
         return Ok(false);
@@ -130,7 +205,7 @@ pub(crate) fn enrol(
         return Err(Rejection::BadCredentials);
     }
     check_new(context, whose, new.factor)?;
-    if takes_mail_code(context.rows, account, user, (new.first, new.proven_at), at)? {
+    if takes_mail_code(context.rows, account, user, (new.first, new.proven_at), context.address, at)? {
         mail::sign_in::use_any_code(context, whose, new.mail.ok_or(Rejection::AddressUnproven)?)?;
     }
     if matches!(new.first, First::Provider | First::Ldap) {

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{FactorKind, check_new, first, has_any, list, put_new, recent, step_up};
 use crate::mail::outbox::{Notice, notify};
+use crate::openid::assurance::Assurance;
 use crate::openid::session as proofs;
 use crate::session::UsedPasskey;
 use crate::sign_in::passkeys_enable_mfa;
@@ -85,7 +86,7 @@ pub(super) fn add(
 ) -> Result<Reply, Rejection> {
     check_new(context, user, id)?;
     must_be_new(context, user, passkey)?;
-    first::check_caller(context, user)?;
+    first::check_caller(context, user, Assurance::of_passkey(passkey.is_security_key))?;
     step_up::protect(context, user)?;
     step_up::record_added(context, id)?;
     if passkey.is_security_key

@@ -13,6 +13,7 @@ use super::{
     Factor, FactorKind, apps, check_new, existing, failed_attempts, first, is_first_step_expired, list,
     put_new, step_up, usable,
 };
+use crate::openid::assurance::Assurance;
 use crate::openid::session as proofs;
 use crate::sign_in::{Kind, allows, check_allowed};
 use crate::sms::code::{self, NewCode};
@@ -85,7 +86,7 @@ pub(super) fn add(
             limit: MAX_PHONES as u64,
         });
     }
-    first::check_caller(context, user)?;
+    first::check_caller(context, user, Assurance::TwoFactors)?;
     apps::forget_waiting(context, user)?;
     step_up::record_added(context, code.factor)?;
     code::issue(context, user, code)?;

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::recent::has_verified_factor;
 use super::{apps, first, has_any, is_on};
 use super::{provider_mfa, recent};
+use crate::access_policy::find_mfa_policy;
 use crate::address::is_same;
 use crate::authority::Caller;
 use crate::mail::ItemId;
@@ -102,12 +103,26 @@ pub(crate) fn is_address_trusted(
 }
 
 /// Whether the user has more than the password: a factor, or MFA at a provider.
-pub(crate) fn has_more_than_password(
-    rows: &dyn Read,
-    account: AccountId,
-    user: UserId,
-) -> Result<bool, Rejection> {
+fn has_more_than_password(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
     Ok(has_any(rows, account, user)? || provider_mfa::was_used(rows, account, user))
+}
+
+/// Whether it matters who chooses the user's address: the user has more than the password, or a policy requires that somewhere.
+pub(crate) fn is_address_guarded(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
+    Ok(has_more_than_password(rows, account, id)?
+        || (find_mfa_policy(rows, account, Principal::User(id), None)?.is_some()
+            && user::existing(rows, account, id).is_ok()))
+}
+
+/// Whether an address that the user chooses in this session is trusted.
+fn may_choose_address(context: &Context<'_>, id: UserId, session: SessionId) -> Result<bool, Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    let is_verified = has_verified_factor(rows, account, session, context.at)?;
+
+    Ok(match find_mfa_policy(rows, account, Principal::User(id), context.address)? {
+        Some((_, required)) => is_verified && first::has_reached(rows, account, session, required)?,
+        None => is_verified || !has_more_than_password(rows, account, id)?,
+    })
 }
 
 /// Whether another address was requested for a user with a factor after the sign-in of this session. If that sign-in used an
@@ -154,13 +169,13 @@ pub(crate) fn trust_address(
 
 fn requested(context: &mut Context<'_>, id: UserId, email: &Email, is_link: bool) -> Result<(), Rejection> {
     let (account, key) = (context.account, id.uuid().as_bytes());
-    if !has_more_than_password(context.rows, account, id)? {
+    if !is_address_guarded(context.rows, account, id)? {
         return Ok(());
     }
     let present = user::existing(context.rows, account, id)?.email;
     let is_trusted = match context.caller {
         Caller::SignedIn { principal, session, .. } if *principal == Principal::User(id) => {
-            has_verified_factor(context.rows, account, *session, context.at)?
+            may_choose_address(context, id, *session)?
         }
         // An application requests links for its users, who may have given it only the password.
         Caller::SignedIn { principal: Principal::Service(_), .. } => !is_link,
@@ -227,12 +242,18 @@ pub(super) fn protect(context: &mut Context<'_>, user: UserId) -> Result<(), Rej
         return Ok(());
     }
     apps::forget_waiting(context, user)?;
-    let email = user::existing(context.rows, context.account, user)?.email;
+    let found = user::existing(context.rows, context.account, user)?;
+    // A factor that the owner adds in the office must not vouch for an address that was chosen outside.
+    if find_mfa_policy(context.rows, context.account, Principal::User(user), None)?.is_some()
+        && !is_address_trusted(context.rows, context.account, &found)?
+    {
+        return Ok(());
+    }
     tables::TRUSTED_EMAIL.put(
         context.rows,
         context.account,
         user.uuid().as_bytes(),
-        &TrustedEmail::only(email),
+        &TrustedEmail::only(found.email),
     )
 }
 

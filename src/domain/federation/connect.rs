@@ -4,6 +4,7 @@ use super::assertion::Assertion;
 use super::link::{self, Denial};
 use super::provider::{LinkPolicy, Provider};
 use super::{exclusive, identity, sign_in};
+use crate::openid::assurance::Assurance;
 use crate::openid::session::authenticated_at;
 use crate::session::{self, Grant, Method, NewRefresh, Opening, Session};
 use crate::{
@@ -58,7 +59,7 @@ fn check_confirm(
     let user = user::existing(rows, account, id)?;
     let replaces_code = assertion.verifies_address_of(provider, &user)
         && (factor::is_address_trusted(rows, account, &user)?
-            || !factor::has_more_than_password(rows, account, id)?)
+            || !factor::is_address_guarded(rows, account, id)?)
         && mail::check_former(rows, account, id, now).is_ok();
     if replaces_code {
         check_sign_in(rows, account, id, session, now)?;
@@ -131,6 +132,13 @@ fn add(
         && !assertion.verifies_address_of(provider, &user)
     {
         return Err(Denial::DomainNotAllowed.into());
+    }
+
+    // The provider's MFA would satisfy a policy, as a new factor does.
+    let replaces_code =
+        assertion.verifies_address_of(provider, &user) && factor::is_address_trusted(rows, account, &user)?;
+    if let Some(own) = context.caller.session().filter(|_| provider.trusts_mfa && !replaces_code) {
+        factor::check_policies(rows, account, (id, own), context.address, Assurance::TwoFactors, context.at)?;
     }
 
     let is_used = session::find(rows, account, attempt)?.is_some();

@@ -177,7 +177,7 @@ fn by_email(
 /// Whether the password alone has chosen the address of a user who has more. A link by it would get past the user's factors.
 fn may_be_intruders_address(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
     Ok(level::of(rows)? >= level::GUARDS
-        && factor::has_more_than_password(rows, account, user.id)?
+        && factor::is_address_guarded(rows, account, user.id)?
         && !factor::is_address_trusted(rows, account, user)?)
 }
 

@@ -12,7 +12,7 @@ use crate::{AccountId, RawRow, Read, Rejection, Rows, UserId, level};
 
 /// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
 /// are applied to the current sessions.
-const WATCHED: [u8; 29] = [
+const WATCHED: [u8; 32] = [
     tables::USER.tag(),
     tables::DELETION.tag(),
     tables::END_DATE.tag(),
@@ -42,6 +42,9 @@ const WATCHED: [u8; 29] = [
     tables::CONSENT.tag(),
     tables::USER_LINK.tag(),
     tables::USER_OFFBOARDING.tag(),
+    tables::NETWORK.tag(),
+    tables::ACCESS_POLICY.tag(),
+    tables::ACCESS_POLICY_INDEX.tag(),
 ];
 
 /// Those from [`level::CREDENTIAL_REVIEWS`] on, like the operators. A further table changes when all guards run, and what they see.

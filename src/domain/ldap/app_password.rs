@@ -8,6 +8,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::access_policy::{Circumstances, Unmet, Violation};
 use crate::credential::Revocation;
 use crate::factor::required::{self, Way};
 use crate::federation::{Via, exclusive, sessions};
@@ -192,10 +193,20 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewAppPassword) -> Result<
     let session = context.caller.session().ok_or(Rejection::Unauthenticated)?;
     let shown = factors(rows, account, session)?;
     let assurance = Assurance::of(&shown);
-    match access::denial(rows, account, &Principal::User(user), (&client, &[]), assurance)? {
+    let circumstances = Circumstances::of_bind(assurance, context.at);
+    match access::denial(rows, account, &Principal::User(user), (&client, &[]), circumstances)? {
         Some(Denial::NotAdmitted(_)) => return Err(unknown()),
-        Some(Denial::Assurance(_, required)) => {
+        Some(
+            Denial::Assurance(_, required)
+            | Denial::Policy(_, Violation { unmet: Unmet::Assurance(required), .. }),
+        ) => {
             return Err(Rejection::Forbidden(format!("a sign-in with the assurance `{}`", required.name())));
+        }
+        Some(Denial::Policy(..)) => {
+            return Err(Rejection::invalid(
+                "client",
+                "an access policy denies LDAP binds to this application",
+            ));
         }
         None => {}
     }

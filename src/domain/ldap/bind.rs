@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::access_policy::Circumstances;
 use crate::credential::Basis;
 use crate::federation::{exclusive, identity, provider};
 use crate::offboarding::uses::{self, Way};
@@ -81,10 +82,11 @@ pub(super) fn decide(context: &mut Context<'_>, bind: &PasswordBind) -> Result<R
         Ok(principal) => principal,
         Err(reply) => return Ok(reply),
     };
+    let circumstances = Circumstances::of_bind(Assurance::Password, context.at);
     // Only now, because a provider may just have changed the user's groups.
     let is_admitted = principal == Principal::User(bind.user)
         && super::of(context.rows, context.account, &bind.client)?.is_some()
-        && access::admits_at(context.rows, context.account, &principal, &bind.client, Assurance::Password)?;
+        && access::admits_at(context.rows, context.account, &principal, &bind.client, circumstances)?;
     if !is_admitted {
         return Ok(Reply::SignInRefused { locked_until: None });
     }

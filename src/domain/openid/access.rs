@@ -1,8 +1,10 @@
 //! Access rules: who may use an application, and with which assurance.
 //!
-//! [`denial`] decides at the sign-in and again at each use of a session. So leaving a group invalidates tokens and cookies at once,
+//! [`denial`] also asks the [access policies](crate::access_policy).
+//! It decides at the sign-in and again at each use of a session. So leaving a group invalidates tokens and cookies at once,
 //! on every node. The root user is no exception.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
@@ -11,10 +13,12 @@ use super::assurance::Assurance;
 use super::client::{self, Client, ClientId};
 use super::keycloak;
 use super::resource::{self, ResourceOwner};
+use crate::access_policy::{Case, Circumstances, Target, Unmet, Violation};
 use crate::group::nested;
 use crate::rows::tables;
 use crate::{
-    AccountId, GroupId, Label, Principal, Read, Rejection, RoleName, Stored, UserId, effective, membership,
+    AccountId, GroupId, Label, Lifetime, Principal, Read, Rejection, RoleName, Stored, UserId, effective,
+    membership,
 };
 
 /// One match admits. Empty lists admit nobody; a client without a rule admits everyone.
@@ -53,6 +57,7 @@ pub enum Denial {
     NotAdmitted(ClientId),
     /// The principal is admitted everywhere, but the session is too weak.
     Assurance(ClientId, Assurance),
+    Policy(ClientId, Violation),
 }
 
 /// A principal for which any number of rules are tried. Its groups and their roles are read at most once.
@@ -62,6 +67,21 @@ pub struct Applicant<'r> {
     who: Principal,
     groups: Option<nested::Reached>,
     group_roles: Option<BTreeSet<RoleName>>,
+}
+
+impl Denial {
+    /// What the principal lacks.
+    pub const fn unmet(&self) -> Unmet {
+        match self {
+            Self::NotAdmitted(_) => Unmet::Deny,
+            Self::Assurance(_, required) => Unmet::Assurance(*required),
+            Self::Policy(_, violation) => violation.unmet,
+        }
+    }
+
+    pub(super) const fn rank(&self) -> (u8, Reverse<Assurance>, Lifetime) {
+        self.unmet().rank()
+    }
 }
 
 impl<'r> Applicant<'r> {
@@ -159,17 +179,34 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
     Ok(tables::CLIENT_ACCESS.get(rows, account, client.as_str().as_bytes())?.map(|row| row.value))
 }
 
-/// Whether the rule of one client, if it has any, admits a session that has `reached` this assurance.
+/// Whether the rule and the policies of one client admit a principal.
 pub fn admits_at(
     rows: &dyn Read,
     account: AccountId,
     who: &Principal,
     client: &ClientId,
-    reached: Assurance,
+    circumstances: Circumstances,
 ) -> Result<bool, Rejection> {
-    let Some(rule) = of(rows, account, client)? else { return Ok(true) };
-    let is_sure = rule.assurance <= reached || !matches!(who, Principal::User(_));
-    Ok(is_sure && rule.admits(rows, account, who)?.is_some())
+    let case = Case { who: *who, target: Target::Application(client), circumstances };
+    Ok(denial_at(rows, account, who, client, circumstances.assurance)?.is_none()
+        && case.find_violation(rows, account)?.is_none())
+}
+
+/// Applies the rule of one client. A service account has no factors to show.
+pub(crate) fn denial_at(
+    rows: &dyn Read,
+    account: AccountId,
+    who: &Principal,
+    client: &ClientId,
+    reached: Assurance,
+) -> Result<Option<Denial>, Rejection> {
+    let Some(rule) = of(rows, account, client)? else { return Ok(None) };
+    if rule.admits(rows, account, who)?.is_none() {
+        return Ok(Some(Denial::NotAdmitted(client.clone())));
+    }
+
+    let is_weak = matches!(who, Principal::User(_)) && reached < rule.assurance;
+    Ok(is_weak.then(|| Denial::Assurance(client.clone(), rule.assurance)))
 }
 
 /// The enabled clients that admit a user, ordered by name.
@@ -223,29 +260,64 @@ fn apis_of(
     Ok(apis)
 }
 
-/// Applies the rules of `client` and of all clients in the audience of its tokens. `reached` is the assurance of the session.
-///
-/// A service account that acts through its own client needs no admission there, and has no factors to show.
+/// The client, and then the others in the audience of its tokens.
+pub fn list_guarding(
+    rows: &dyn Read,
+    account: AccountId,
+    (client, resources): (&ClientId, &[Label]),
+) -> Result<Vec<ClientId>, Rejection> {
+    let mut guarding = apis_of(rows, account, client, resources)?;
+    guarding.insert(0, client.clone());
+    Ok(distinct(&guarding))
+}
+
+/// Applies the rules and the enforced policies of `client`, and of all clients in the audience of its tokens. Of several denials, it
+/// returns the gravest.
 pub fn denial(
+    rows: &dyn Read,
+    account: AccountId,
+    who: &Principal,
+    (client, resources): (&ClientId, &[Label]),
+    circumstances: Circumstances,
+) -> Result<Option<Denial>, Rejection> {
+    let apis = apis_of(rows, account, client, resources)?;
+    let mut gravest = apply_rules(rows, account, who, (client, &apis), circumstances.assurance)?;
+
+    for id in std::iter::once(client).chain(apis.iter().filter(|api| *api != client)) {
+        let case = Case { who: *who, target: Target::Application(id), circumstances };
+        let found =
+            case.find_violation(rows, account)?.map(|violation| Denial::Policy(id.clone(), violation));
+        gravest = gravest.into_iter().chain(found).min_by_key(Denial::rank);
+    }
+    Ok(gravest)
+}
+
+/// The same without the policies. No way in may decide by it.
+pub fn denial_by_rules(
     rows: &dyn Read,
     account: AccountId,
     who: &Principal,
     (client, resources): (&ClientId, &[Label]),
     reached: Assurance,
 ) -> Result<Option<Denial>, Rejection> {
-    let is_user = matches!(who, Principal::User(_));
     let apis = apis_of(rows, account, client, resources)?;
-    let others = apis.iter().filter(|api| *api != client);
-    let (mut required, mut denial) = (reached, None);
-    for id in is_user.then_some(client).into_iter().chain(others) {
-        let Some(access) = of(rows, account, id)? else { continue };
-        if access.admits(rows, account, who)?.is_none() {
-            return Ok(Some(Denial::NotAdmitted(id.clone())));
-        }
-        if is_user && access.assurance > required {
-            required = access.assurance;
-            denial = Some(Denial::Assurance(id.clone(), required));
-        }
+    apply_rules(rows, account, who, (client, &apis), reached)
+}
+
+/// A service account that acts through its own client needs no admission there.
+fn apply_rules(
+    rows: &dyn Read,
+    account: AccountId,
+    who: &Principal,
+    (client, apis): (&ClientId, &[ClientId]),
+    reached: Assurance,
+) -> Result<Option<Denial>, Rejection> {
+    let own = matches!(who, Principal::User(_)).then_some(client);
+
+    let mut denial: Option<Denial> = None;
+    for id in own.into_iter().chain(apis.iter().filter(|api| *api != client)) {
+        let found = denial_at(rows, account, who, id, reached)?;
+        denial = denial.into_iter().chain(found).min_by_key(Denial::rank);
     }
     Ok(denial)
 }

@@ -182,6 +182,10 @@ pub enum ClientSetting {
 
 /// The feature level that these settings require.
 pub fn level_of(settings: &[ClientSetting]) -> u32 {
+    if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::SendsAddress(_))))
+    {
+        return level::ACCESS_POLICIES;
+    }
     if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::Profile(_)))) {
         return level::CLIENT_PROFILES;
     }

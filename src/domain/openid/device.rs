@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::client::{self, ClientId};
 use super::session::authenticated_at;
 use super::{api_access, signed_in};
+use crate::access_policy::sessions::note_approval;
 use crate::rows::tables;
 use crate::session::TokenProfile;
 use crate::{
@@ -129,6 +130,9 @@ pub(super) fn decide(
         && !is_recent_sign_in(authenticated_at(context.rows, context.account, &session)?, context.at)
     {
         return Err(Rejection::ProofTooOld);
+    }
+    if is_allowed {
+        note_approval(context, browser, &request.client, request.asked_at.plus(DEVICE_LIFETIME))?;
     }
     request.answer = if is_allowed { DeviceAnswer::Allowed { browser } } else { DeviceAnswer::Refused };
     tables::DEVICE.put(context.rows, context.account, code.as_bytes(), &request)?;

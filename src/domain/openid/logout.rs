@@ -19,6 +19,7 @@ use super::client::{self, ClientId};
 use super::expiry::{self, Expires};
 use super::session::Factor;
 use super::{notice, session as client_session};
+use crate::access_policy::sessions::forget_target;
 use crate::authority::Caller;
 use crate::federation::Via;
 use crate::leader_work::{self, Work};
@@ -98,7 +99,7 @@ pub struct Sweep {
 pub const KEPT: Lifetime = Lifetime::from_secs(30 * 86_400);
 
 impl TargetKey {
-    fn bytes(&self) -> Vec<u8> {
+    pub(crate) fn bytes(&self) -> Vec<u8> {
         [self.user.uuid().as_bytes(), self.browser.uuid().as_bytes(), self.client.as_str().as_bytes()]
             .concat()
     }
@@ -347,6 +348,7 @@ fn queue(
         )?;
     } else {
         expiry::delete(context, &tables::LOGOUT_TARGET, &key.bytes())?;
+        forget_target(context, &key)?;
     }
     if is_wanted {
         let logout = Logout { revision: sweep.revision, target: key };

@@ -12,6 +12,7 @@ pub mod assurance;
 pub mod brand;
 pub mod cli_client;
 pub mod client;
+pub mod client_case;
 pub mod consent;
 pub mod cutoff;
 pub mod device;

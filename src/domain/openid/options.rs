@@ -34,6 +34,8 @@ pub struct Options {
     pub proxy: Option<Proxy>,
     /// See [`proxy::allows_preflights`]. It is removed with `proxy`.
     pub allows_preflights: bool,
+    /// See [`proxy::sends_address`]. It is removed with `proxy`.
+    pub sends_address: bool,
     pub ldap: Option<Ldap>,
     pub claims: Vec<Mapping>,
     pub api_access: Option<ApiAccess>,
@@ -103,6 +105,7 @@ pub enum ClientOption {
     /// It also enables the format.
     KeycloakExtra(ExtraSetting),
     Profile(Option<SecurityProfile>),
+    SendsAddress(bool),
 }
 
 impl Options {
@@ -117,6 +120,7 @@ impl Options {
         }
         options.api_access = options.api_access.filter(|access| *access != ApiAccess::default());
         options.allows_preflights &= options.proxy.is_some();
+        options.sends_address &= options.proxy.is_some();
         if options.keycloak.is_none() {
             options.keycloak_extras = KeycloakExtras::default();
         }
@@ -151,6 +155,7 @@ impl Options {
             ClientOption::Keycloak(setting) => self.keycloak.get_or_insert_default().set(setting),
             ClientOption::Profile(profile) => self.profile = profile,
             ClientOption::AllowsPreflights(does) => self.allows_preflights = does,
+            ClientOption::SendsAddress(does) => self.sends_address = does,
             ClientOption::KeycloakExtra(setting) => {
                 self.keycloak.get_or_insert_default();
                 self.keycloak_extras.set(setting);
@@ -200,6 +205,7 @@ impl Options {
             || self.saml.as_ref().is_some_and(|saml| saml.is_wider_than(&saml_before))
             || self.proxy.as_ref().is_some_and(|proxy| proxy.is_wider_than(&proxy_before))
             || (self.allows_preflights && !before.allows_preflights)
+            || (self.proxy.is_some() && !self.sends_address && before.sends_address)
             || (self.ldap.is_some() && before.ldap.is_none())
             || (self.profile.is_none() && before.profile.is_some())
             || self.shared_groups != before.shared_groups
@@ -313,6 +319,7 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         saml: saml::of(rows, account, client)?,
         proxy: proxy::of(rows, account, client)?,
         allows_preflights: proxy::allows_preflights(rows, account, client),
+        sends_address: proxy::sends_address(rows, account, client),
         ldap: ldap::of(rows, account, client)?,
         claims: mapping::of(rows, account, client)?,
         api_access: api_access::of(rows, account, client)?,
@@ -535,6 +542,7 @@ pub(super) fn store(
         saml,
         proxy,
         allows_preflights,
+        sends_address,
         ldap,
         claims,
         api_access,
@@ -557,6 +565,7 @@ pub(super) fn store(
     tables::CLIENT_LAUNCHER.set(rows, account, key, unless_default(launcher))?;
     tables::CLIENT_PROXY.set(rows, account, key, proxy.as_ref())?;
     tables::CLIENT_PREFLIGHTS.set(rows, account, key, allows_preflights.then_some(&()))?;
+    tables::CLIENT_SENDS_ADDRESS.set(rows, account, key, sends_address.then_some(&()))?;
     tables::CLIENT_PROFILE.set(rows, account, key, profile.as_ref())?;
     tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
     tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;

@@ -74,6 +74,11 @@ pub fn allows_preflights(rows: &dyn Read, account: AccountId, client: &ClientId)
     tables::CLIENT_PREFLIGHTS.has(rows, account, client.as_str().as_bytes())
 }
 
+/// Whether the proxy tells the address of each request, so that access policies can judge it.
+pub fn sends_address(rows: &dyn Read, account: AccountId, client: &ClientId) -> bool {
+    tables::CLIENT_SENDS_ADDRESS.has(rows, account, client.as_str().as_bytes())
+}
+
 /// Whether a cookie for this origin is still valid, if its session is live.
 ///
 /// # Errors

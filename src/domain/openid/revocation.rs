@@ -15,6 +15,7 @@
 mod impact;
 mod lapsed;
 mod listed;
+mod policies;
 
 pub(crate) use listed::ListedReview;
 

@@ -11,11 +11,14 @@ use serde::{Deserialize, Serialize};
 
 use super::assurance::Assurance;
 use super::client::{self, Client, ClientId};
+use super::client_case::ClientCase;
 use super::logout::Terms;
 use super::logout::{self, TargetKey};
 use super::notice::{self, NoticeKey};
 use super::redirect::RedirectUri;
-use super::{access, api_access, consent, cutoff, profile, proxy};
+use super::{api_access, consent, cutoff, profile, proxy};
+use crate::access_policy::Authenticated;
+use crate::access_policy::sessions::{self as policy_sessions, Addresses, SessionTerms};
 use crate::credential::{Basis, Lapse};
 use crate::federation::sessions;
 use crate::offboarding::uses::{self, Way};
@@ -240,7 +243,9 @@ pub(crate) fn lapse(
     let Some(own) = find(rows, account, session.id)? else { return Ok(Some(Lapse::Ended)) };
     let is_idle =
         super::idle::deadline(rows, account, &own.client, session)?.is_some_and(|deadline| deadline <= now);
-    if is_idle || cutoff::of(rows, account, &own.client)?.has_ended(session) {
+    let terms = policy_sessions::terms_of(rows, account, session.id)?;
+    let is_too_old = terms.ends_at.is_some_and(|end| end <= now);
+    if is_idle || is_too_old || cutoff::of(rows, account, &own.client)?.has_ended(session) {
         return Ok(Some(Lapse::Ended));
     }
 
@@ -252,7 +257,9 @@ pub(crate) fn lapse(
     }
 
     match check_client(rows, account, session, &own) {
-        Ok(()) => Basis::of_client_session(rows, account, session, &own)?.lapse(rows, account, now),
+        Ok(()) => {
+            Basis::of_client_session(rows, account, session, &own, terms.addresses)?.lapse(rows, account, now)
+        }
         Err(Rejection::BadCredentials) => Ok(Some(Lapse::ClientChanged)),
         Err(other) => Err(other),
     }
@@ -284,19 +291,28 @@ fn check_client(
     }
 }
 
-/// Applies the access rules to a session, with the factors of the session `proven_in`.
+/// Applies the access rules and policies to a new session, with the factors of the session `proven_in`. Returns what they must
+/// know about it later.
 fn check_access(
-    rows: &dyn Read,
-    account: AccountId,
-    principal: &Principal,
+    context: &Context<'_>,
+    who: Principal,
     own: &ClientSession,
     proven_in: SessionId,
-) -> Result<(), Rejection> {
-    let reached = Assurance::of(&factors(rows, account, proven_in)?);
-    match access::denial(rows, account, principal, (&own.client, &own.resources), reached)? {
-        Some(_) => Err(Rejection::BadCredentials),
-        None => Ok(()),
+    addresses: Addresses,
+) -> Result<SessionTerms, Rejection> {
+    let case = ClientCase {
+        who,
+        client: &own.client,
+        resources: &own.resources,
+        assurance: Assurance::of(&factors(context.rows, context.account, proven_in)?),
+        addresses,
+        authenticated: Authenticated::At(own.authenticated_at),
+        now: context.at,
+    };
+    if case.denial(context.rows, context.account)?.is_some() {
+        return Err(Rejection::BadCredentials);
     }
+    Ok(SessionTerms { addresses, ends_at: case.verdict(context.rows, context.account)?.ends_at })
 }
 
 /// Checks the consent of the user. Clients that were not created by an administrator always need one.
@@ -360,7 +376,8 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
         is_delegated: false,
     };
     check_consent(context.rows, context.account, browser.session.principal, client.as_ref(), &own)?;
-    check_access(context.rows, context.account, &browser.session.principal, &own, code.browser)?;
+    let addresses = policy_sessions::addresses_of_code(context, code)?;
+    let session_terms = check_access(context, browser.session.principal, &own, code.browser, addresses)?;
     let not_after = if own.is_offline() {
         Timestamp(u64::MAX)
     } else {
@@ -378,6 +395,7 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
         profile::consume_request(context, code)?;
     }
     put(context, code.session, &own)?;
+    policy_sessions::store(context, code.session, &session_terms)?;
     api_access::mark(context, code.session, &own)?;
     hand_down_proof(context, code.browser, code.session)?;
     if client.is_some_and(|client| client.notice_uri.is_some()) {
@@ -388,6 +406,7 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
             let factors = factors(context.rows, context.account, code.browser)?;
             let terms = Terms { factors, via: opening.method.via(), resources: code.resources.clone() };
             logout::track(context, &key, code.lifetime, own.is_offline(), Some(terms))?;
+            policy_sessions::note_target(context, &key, addresses, own.authenticated_at)?;
         }
     }
     let way = way_of(context.rows, context.account, code)?;
@@ -441,13 +460,14 @@ pub(super) fn open_program_as(
         key: program.key.clone(),
         is_delegated: program.subject.is_some(),
     };
-    check_access(
-        context.rows,
-        context.account,
-        &principal,
-        &own,
-        program.subject.unwrap_or(program.session),
-    )?;
+    let addresses = match program.subject {
+        Some(subject) => policy_sessions::terms_of(context.rows, context.account, subject)?.addresses,
+        None => policy_sessions::addresses_of_service(context),
+    };
+    let terms =
+        check_access(context, principal, &own, program.subject.unwrap_or(program.session), addresses)?;
+
+    policy_sessions::store(context, program.session, &terms)?;
     put(context, program.session, &own)?;
     api_access::mark(context, program.session, &own)?;
     if let Some(subject) = program.subject {

@@ -9,6 +9,8 @@ mod leases;
 mod logouts;
 mod offboarding;
 mod optimistic;
+mod policies;
+mod policy_factors;
 mod revocations;
 mod saml;
 mod session_limits;

@@ -4,6 +4,8 @@ mod checks;
 
 use super::void::Void;
 use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, RestoreRule, Table, from_bytes};
+use crate::access_policy::report::LastSeen;
+use crate::access_policy::sessions::{SessionTerms, SignInTerms};
 use crate::access_policy::{Network, PolicyRow};
 use crate::account::Account;
 use crate::alert::AlertSettings;
@@ -193,6 +195,14 @@ tables! {
     ACCESS_POLICY: PolicyRow = 0x08, since ACCESS_POLICIES, restore KeepCurrent, times shift;
     /// Derived from these two: see [`crate::access_policy::index`].
     ACCESS_POLICY_INDEX: Vec<u8> = 0x09, since ACCESS_POLICIES, restore KeepCurrent, times none;
+    /// By the ID of an application's session.
+    SESSION_TERMS: SessionTerms = 0x0a, since ACCESS_POLICIES, restore Never, times dropped, exempt opens_or_prunes;
+    /// By the keys in `access_policy/sessions.rs`.
+    SIGN_IN_TERMS: SignInTerms = 0x0b, since ACCESS_POLICIES, restore OnlyCurrent, times dropped, exempt always;
+    /// By policy name, NUL, list, entry.
+    POLICY_REPORT: LastSeen = 0x0c, since ACCESS_POLICIES, restore OnlyCurrent, times dropped, exempt always;
+    /// By client id.
+    CLIENT_SENDS_ADDRESS: () = 0x0d, since ACCESS_POLICIES, restore FromBackup, times none;
     /// By user id.
     USER: User = 0x10, since FIRST, restore FromBackup, times shift, check is_user;
     /// By folded name.

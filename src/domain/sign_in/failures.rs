@@ -5,6 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::access_policy::report::{DENIED, REPORTED};
 use crate::audit::AuditRecord;
 use crate::openid::expiry::{self, Expires};
 use crate::rows::tables;
@@ -39,8 +40,16 @@ pub const LDAP_BIND: &str = "ldap.bind";
 pub const WRONG_CODE: &str = "factor.refuse";
 /// The user and the cause of a failure whose own record names neither.
 pub const SIGN_IN_DENIED: &str = "session.deny";
-const EVENTS: [&str; 6] =
-    [ACCESS_DENIED, LDAP_BIND, WRONG_CODE, SIGN_IN_DENIED, "session.open", "session.refuse"];
+const EVENTS: [&str; 8] = [
+    ACCESS_DENIED,
+    LDAP_BIND,
+    WRONG_CODE,
+    SIGN_IN_DENIED,
+    "session.open",
+    "session.refuse",
+    DENIED,
+    REPORTED,
+];
 
 /// Each event has its own limit, so that a stranger's wrong passwords do not push out the denials.
 pub const MAX_PER_EVENT: usize = 10;
@@ -124,10 +133,11 @@ pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Reje
 
 /// The user whose sign-in has failed. A bind has a record of its own, which also names the application.
 fn user_of(record: &AuditRecord) -> Option<UserId> {
-    if record.success || !EVENTS.contains(&record.action.as_str()) || ldap::bind::is_bind(&record.origin) {
+    let has_passed = record.success && record.action != REPORTED;
+    if has_passed || !EVENTS.contains(&record.action.as_str()) || ldap::bind::is_bind(&record.origin) {
         return None;
     }
-    if record.action != ACCESS_DENIED {
+    if !matches!(record.action.as_str(), ACCESS_DENIED | DENIED | REPORTED) {
         return named_in(&record.target, "user")?.parse().ok();
     }
     if let Actor::SignedIn { principal: Principal::User(user), .. } = record.by { Some(user) } else { None }

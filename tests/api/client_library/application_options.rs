@@ -9,7 +9,7 @@ pub(super) async fn call_all(account: &Account) {
         "access": {"everyone": true, "groups": [], "roles": [], "users": [], "assurance": "aal2"},
         "shared_groups": "all",
         "launcher": {"hidden": false, "description": "Team notes"},
-        "proxy": {"origins": ["https://wiki.stories.test"], "public_paths": ["/health"], "session_seconds": 600, "allow_preflight": true},
+        "proxy": {"origins": ["https://wiki.stories.test"], "public_paths": ["/health"], "session_seconds": 600, "allow_preflight": true, "sends_address": true},
         "claims": [{"name": "team", "value": "blue", "list": false, "in": ["id_token"]}],
         "api_access": {"service": false, "user": []},
         "always_scopes": ["email"],

@@ -11,6 +11,7 @@ core.register_action("conclave", { "http-req" }, function(txn, url)
     ["x-forwarded-proto"] = { txn.sf:ssl_fc() == "1" and "https" or "http" },
     ["x-forwarded-host"] = { txn.sf:req_fhdr("host") },
     ["x-forwarded-uri"] = { txn.sf:pathq() },
+    ["x-forwarded-for"] = { txn.sf:src() },
   }
   for name, values in pairs(txn.http:req_get_headers()) do
     if FORWARDED[name] or name:find("^remote") then

@@ -4,13 +4,13 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{each, invalid, label, texts};
-use crate::domain::openid::options::ClientOption;
+use crate::domain::openid::options::{ClientOption, Options};
 use crate::domain::openid::proxy::{Proxy, ProxyChanges, parse_origin};
 use crate::domain::{Label, Lifetime, Read, level};
 use crate::http::path::is_canonical;
 use crate::http::problem::Problem;
 
-/// Forward auth for an application behind a reverse proxy. A response has all members, but `allow_preflight` only if it is true.
+/// Forward auth for an application behind a reverse proxy. A response has all members, but the two flags only if they are true.
 #[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = ClientProxy)]
 #[serde(deny_unknown_fields)]
@@ -24,24 +24,31 @@ pub(in crate::native) struct ProxyBody {
     /// Whether CORS preflight requests reach the application without a sign-in, and without an identity. Default: false.
     #[serde(skip_serializing_if = "Option::is_none")]
     allow_preflight: Option<bool>,
+    /// Whether access policies judge the IP address of each request, and not only that of the sign-in. The proxy must overwrite
+    /// `X-Forwarded-For`, and be in `trusted_proxies`. Default: false.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sends_address: Option<bool>,
 }
 
 const MAX_SESSION_SECS: u64 = 30 * 86_400;
 
 impl ProxyBody {
-    pub(super) fn new(proxy: &Proxy, allows_preflights: bool) -> Self {
+    pub(super) fn new(proxy: &Proxy, options: &Options) -> Self {
         Self {
             origins: Some(texts(&proxy.origins)),
             public_paths: Some(texts(&proxy.public_paths)),
             session_seconds: Some(proxy.session.seconds()),
-            allow_preflight: allows_preflights.then_some(true),
+            allow_preflight: options.allows_preflights.then_some(true),
+            sends_address: options.sends_address.then_some(true),
         }
     }
 
     /// During a rolling upgrade, a request with the default must not wait for the new level.
-    pub(super) fn preflight_option(&self, rows: &dyn Read) -> Result<Option<ClientOption>, Problem> {
-        let is_known = level::of(rows)? >= level::GUARDS;
-        Ok(self.allow_preflight.filter(|allows| *allows || is_known).map(ClientOption::AllowsPreflights))
+    pub(super) fn flag_options(&self, rows: &dyn Read) -> Result<[Option<ClientOption>; 2], Problem> {
+        let current = level::of(rows)?;
+        let preflight = self.allow_preflight.filter(|allows| *allows || current >= level::GUARDS);
+        let address = self.sends_address.filter(|sends| *sends || current >= level::ACCESS_POLICIES);
+        Ok([preflight.map(ClientOption::AllowsPreflights), address.map(ClientOption::SendsAddress)])
     }
 
     pub(super) fn changes(self) -> Result<ProxyChanges, Problem> {

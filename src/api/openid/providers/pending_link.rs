@@ -109,7 +109,10 @@ pub(in crate::openid) async fn confirm(visit: &Visit<'_>) -> Result<Option<Faile
     let lacks_proof = matches!(
         failure,
         Failure::Rejected(
-            Rejection::ProofTooOld | Rejection::AddressUnproven | Rejection::AddressChanged { .. }
+            Rejection::ProofTooOld
+                | Rejection::AddressUnproven
+                | Rejection::AddressChanged { .. }
+                | Rejection::DeniedByPolicy(_)
         )
     );
     let is_not_allowed = failure == Failure::Rejected(Denial::DomainNotAllowed.into());

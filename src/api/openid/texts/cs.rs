@@ -217,6 +217,9 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Hledání neodpovídá žádná aplikace.",
     no_access: "Nemáte přístup k aplikaci {app}",
     no_access_hint: "Požádejte správce o přístup, nebo použijte jiný účet.",
+    denied_by_policy: "Zásady vaší organizace tento přístup nepovolují.",
+    your_address: "Vaše IP adresa: {address}",
+    not_from_here: "Odsud to nelze nastavit. Použijte síť své organizace, nebo se obraťte na správce.",
     needs_factor: "{app} vyžaduje dvoufázové ověření",
     needs_passkey: "{app} vyžaduje přístupový klíč",
 

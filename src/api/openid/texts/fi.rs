@@ -217,6 +217,9 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Mikään sovellus ei vastaa hakua.",
     no_access: "Sinulla ei ole pääsyä sovellukseen {app}",
     no_access_hint: "Pyydä käyttöoikeutta ylläpitäjältä tai käytä toista tiliä.",
+    denied_by_policy: "Organisaatiosi käytäntö ei salli tätä pääsyä.",
+    your_address: "IP-osoitteesi: {address}",
+    not_from_here: "Et voi ottaa tätä käyttöön täältä. Käytä organisaatiosi verkkoa tai ota yhteyttä ylläpitäjään.",
     needs_factor: "{app} edellyttää kaksivaiheista vahvistusta",
     needs_passkey: "{app} edellyttää pääsyavainta",
 

@@ -217,6 +217,9 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Aucune application ne correspond à votre recherche.",
     no_access: "Vous n’avez pas accès à {app}",
     no_access_hint: "Demandez l’accès à un administrateur ou utilisez un autre compte.",
+    denied_by_policy: "Une règle de votre organisation n’autorise pas cet accès.",
+    your_address: "Votre adresse IP est {address}.",
+    not_from_here: "Vous ne pouvez pas effectuer cette configuration d’ici. Utilisez le réseau de votre organisation ou contactez un administrateur.",
     needs_factor: "{app} exige la validation en deux étapes",
     needs_passkey: "{app} exige une clé d’accès",
 

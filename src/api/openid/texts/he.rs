@@ -217,6 +217,9 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "אין אפליקציות שתואמות לחיפוש.",
     no_access: "אין לך גישה אל {app}",
     no_access_hint: "אפשר לבקש גישה ממנהל המערכת, או להשתמש בחשבון אחר.",
+    denied_by_policy: "מדיניות הארגון שלך אינה מאפשרת את הגישה הזו.",
+    your_address: "כתובת IP: {address}",
+    not_from_here: "אי אפשר להגדיר זאת מכאן. יש להשתמש ברשת של הארגון, או לפנות למנהל המערכת.",
     needs_factor: "לכניסה אל {app} נדרש אימות דו-שלבי",
     needs_passkey: "לכניסה אל {app} נדרש מפתח גישה",
 

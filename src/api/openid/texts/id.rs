@@ -217,6 +217,9 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Tidak ada aplikasi yang cocok dengan pencarian Anda.",
     no_access: "Anda tidak memiliki akses ke {app}",
     no_access_hint: "Minta akses kepada administrator, atau gunakan akun lain.",
+    denied_by_policy: "Kebijakan organisasi Anda tidak mengizinkan akses ini.",
+    your_address: "Alamat IP Anda: {address}",
+    not_from_here: "Anda tidak dapat menyiapkannya dari sini. Gunakan jaringan organisasi Anda, atau hubungi administrator.",
     needs_factor: "{app} memerlukan verifikasi dua langkah",
     needs_passkey: "{app} memerlukan kunci sandi",
 

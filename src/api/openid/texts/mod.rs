@@ -259,6 +259,9 @@ pub struct Texts {
     pub no_match: &'static str,
     pub no_access: &'static str,
     pub(crate) no_access_hint: &'static str,
+    pub denied_by_policy: &'static str,
+    pub your_address: &'static str,
+    pub not_from_here: &'static str,
     pub needs_factor: &'static str,
     pub needs_passkey: &'static str,
 

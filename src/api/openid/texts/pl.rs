@@ -217,6 +217,9 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Żadna aplikacja nie pasuje do wyszukiwania.",
     no_access: "Nie masz dostępu do aplikacji {app}",
     no_access_hint: "Poproś administratora o dostęp lub użyj innego konta.",
+    denied_by_policy: "Zasady Twojej organizacji nie zezwalają na ten dostęp.",
+    your_address: "Twój adres IP: {address}",
+    not_from_here: "Nie można tego skonfigurować z tego miejsca. Użyj sieci organizacji lub skontaktuj się z administratorem.",
     needs_factor: "{app} wymaga weryfikacji dwuetapowej",
     needs_passkey: "{app} wymaga klucza dostępu",
 

@@ -217,6 +217,9 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Nenhum aplicativo corresponde à pesquisa.",
     no_access: "Você não tem acesso a {app}",
     no_access_hint: "Peça acesso a um administrador ou use outra conta.",
+    denied_by_policy: "Uma política da sua organização não permite este acesso.",
+    your_address: "Seu endereço IP: {address}",
+    not_from_here: "Não é possível configurar isto daqui. Use a rede da sua organização ou fale com um administrador.",
     needs_factor: "{app} exige a verificação em duas etapas",
     needs_passkey: "{app} exige uma chave de acesso",
 

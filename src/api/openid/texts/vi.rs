@@ -217,6 +217,9 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Không có ứng dụng nào khớp với tìm kiếm.",
     no_access: "Bạn không có quyền truy cập {app}",
     no_access_hint: "Hãy đề nghị quản trị viên cấp quyền, hoặc sử dụng tài khoản khác.",
+    denied_by_policy: "Chính sách của tổ chức không cho phép lượt truy cập này.",
+    your_address: "Địa chỉ IP của bạn: {address}",
+    not_from_here: "Bạn không thể thiết lập mục này từ đây. Hãy dùng mạng của tổ chức hoặc liên hệ quản trị viên.",
     needs_factor: "{app} yêu cầu xác minh hai bước",
     needs_passkey: "{app} yêu cầu khóa truy cập",
 

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use conclave_cluster::state::View;
-use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{Flow, person, without_factor};
 use crate::app::mail::sms_text;
+use crate::app::openid::assurance::Assurance;
 use crate::app::sign_in::REFUSAL;
 use crate::app::sms::Message;
 use crate::app::tokens::Tokens;
@@ -34,15 +34,21 @@ pub enum Recipient {
 
 impl App {
     /// Rejects a caller who must prove more before adding a phone, so that a page can ask for that before the number.
-    pub async fn check_may_add_phone(&self, caller: &Caller, deadline: Instant) -> Result<(), Failure> {
-        let view = self.view(Consistency::Linearizable, deadline).await?;
+    pub async fn check_may_add_phone(&self, caller: &Caller, request: &Request) -> Result<(), Failure> {
+        let view = self.view(Consistency::Linearizable, request.deadline).await?;
         self.must_be_fresh(&view, caller)?;
-        Ok(factor::check_own_change(
+
+        let account = caller.account();
+        let user = person(caller)?;
+        let now = self.now(&view);
+        factor::check_own_change(&view, account, user, caller.session(), now)?;
+        Ok(factor::check_policies(
             &view,
-            caller.account(),
-            person(caller)?,
-            caller.session(),
-            self.now(&view),
+            account,
+            (user, caller.session()),
+            request.address,
+            Assurance::TwoFactors,
+            now,
         )?)
     }
 
@@ -135,8 +141,14 @@ impl App {
             }
             Recipient::New(number) => {
                 let owner = without_factor(&view, account, &flow)?;
-                if factor::takes_mail_code(&view, account, &owner, (*first, *proven_at), now)?
-                    && flow.mail.is_none_or(|mail| !mail.is_typed)
+                if factor::takes_mail_code(
+                    &view,
+                    account,
+                    &owner,
+                    (*first, *proven_at),
+                    request.address,
+                    now,
+                )? && flow.mail.is_none_or(|mail| !mail.is_typed)
                 {
                     return Err(Rejection::Unauthenticated.into());
                 }

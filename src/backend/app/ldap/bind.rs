@@ -18,6 +18,7 @@ use crate::app::sign_in_failures::detail;
 use crate::app::{App, Done, Failure, Request};
 use crate::auth::password::Password;
 use crate::auth::token;
+use crate::domain::access_policy::{self, Circumstances, Violation};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::credential::Basis;
 use crate::domain::ldap::LdapCommand;
@@ -26,6 +27,7 @@ use crate::domain::ldap::bind::{self, PasswordBind, PasswordState};
 use crate::domain::lockout::{RefusedSignIn, Why};
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::client::{ClientId, ClientType};
+use crate::domain::openid::client_case::ClientCase;
 use crate::domain::openid::imported;
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId};
 use crate::domain::session::Proof;
@@ -33,7 +35,7 @@ use crate::domain::sign_in::failures;
 use crate::domain::user::UserStatus;
 use crate::domain::{
     AccountId, Action, Actor, AppPasswordId, Command, Origin, Principal, Rejection, Reply, SecretHash,
-    UserId, end_date, level, user,
+    SessionId, UserId, end_date, level, user,
 };
 use crate::leader::Gate;
 use crate::replica::Consistency;
@@ -101,6 +103,11 @@ impl App {
         let password = str::from_utf8(password).unwrap_or_default();
         let random = tree.as_ref().map(|tree| target.random_credential(tree, &token::hash(password)));
         let request = Request::once(deadline, bind::origin(&peer.to_string()));
+        let usage = tree.as_ref().map(|tree| target.find_case(tree, password)).transpose()?.flatten();
+        let by_policies =
+            tree.as_ref().zip(usage).map(|(tree, usage)| usage.verdict(&tree.rows, tree.account));
+        let violation = by_policies.transpose()?.and_then(|verdict| verdict.violation);
+
         let verdict = match random.transpose()?.flatten() {
             Some(credential) => Ok(credential),
             None if self.ldap.throttle.is_blocked(peer) => {
@@ -110,10 +117,18 @@ impl App {
                     "Too many failed binds from this IP address. Try again later.",
                 ));
             }
+            // The password is not compared, so that a denied user is not locked out either.
+            None if violation.is_some() => {
+                self.try_own_password(named, tree.as_ref(), &Target::Nobody, (dn, password), &request).await?
+            }
             None => self.try_own_password(named, tree.as_ref(), &target, (dn, password), &request).await?,
         };
         if let Some(tree) = &tree {
-            self.record_bind(tree, &target, &verdict, peer);
+            self.record_bind(tree, &target, &verdict, violation.as_ref(), peer);
+            if let Some(usage) = usage.filter(|_| verdict.is_ok()) {
+                let no_session = SessionId::new(uuid::Uuid::nil());
+                self.record_decision(&tree.rows, tree.account, &usage, no_session, &origin_of(peer), None);
+            }
         }
         let (Ok(credential), Some(tree)) = (verdict, tree) else {
             self.count_failure(peer, request).await;
@@ -167,7 +182,14 @@ impl App {
     }
 
     /// The record never has the DN: a user may have typed a password in place of the name.
-    fn record_bind(&self, tree: &Tree, target: &Target, verdict: &Verdict, peer: IpAddr) {
+    fn record_bind(
+        &self,
+        tree: &Tree,
+        target: &Target,
+        verdict: &Verdict,
+        violation: Option<&Violation>,
+        peer: IpAddr,
+    ) {
         let user = match target {
             Target::User(person) => format!(" user/{}", person.user.id),
             Target::Outsider(id, _) => format!(" user/{id}"),
@@ -177,12 +199,14 @@ impl App {
             Ok(Credential::Secret(_)) => "client secret".to_owned(),
             Ok(Credential::AppPassword(_, id)) => format!("app password {id}"),
             Ok(Credential::Password(..)) => "password".to_owned(),
-            Err(reason) => (*reason).to_owned(),
+            Err(reason) => {
+                violation.map_or_else(|| (*reason).to_owned(), |one| one.detail_at(None, &origin_of(peer)))
+            }
         };
         let observation = Observation {
             trail: Trail::Checks,
             by: Actor::Anonymous,
-            origin: Origin { address: Some(peer.to_string()), agent: None },
+            origin: origin_of(peer),
             action: BIND_EVENT.to_owned(),
             target: format!("client/{}{user}", tree.client),
             success: verdict.is_ok(),
@@ -227,6 +251,10 @@ impl Goal for UserBind<'_> {
     }
 }
 
+fn origin_of(peer: IpAddr) -> Origin {
+    Origin { address: Some(peer.to_string()), agent: None }
+}
+
 /// The reason, if the failure says something about the credential. Others are passed on.
 fn reason_of(failure: Failure) -> Result<&'static str, Failure> {
     if let Failure::Locked { .. } = failure {
@@ -262,6 +290,25 @@ impl Target {
             }
             Some(UserStatus::Active | UserStatus::Deleted) | None => Self::Nobody,
         })
+    }
+
+    /// What access policies judge, if there are any and a user binds with a password or a known app password.
+    fn find_case<'t>(&self, tree: &'t Tree, text: &str) -> Result<Option<ClientCase<'t>>, Rejection> {
+        let Self::User(person) = self else { return Ok(None) };
+        if !access_policy::has_any(&tree.rows, tree.account) {
+            return Ok(None);
+        }
+
+        let user = person.user.id;
+        let hash = token::hash(text);
+        let all = app_password::list(&tree.rows, tree.account, user)?;
+        let assurance = match all.iter().find(|one| token::is_same(&one.hash, &hash)) {
+            Some(found) => found.current_assurance(&tree.rows, tree.account, user)?,
+            None if token::is_app_password(text) => return Ok(None),
+            None => Assurance::Password,
+        };
+        let circumstances = Circumstances::of_bind(assurance, tree.now);
+        Ok(Some(ClientCase::new(Principal::User(user), (&tree.client, &[]), circumstances)))
     }
 
     /// The client secret or app password with this hash, if it is valid.

@@ -6,7 +6,6 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::assurance::Assurance;
 use super::clients::KnownClient;
 use super::keycloak::{self, Keycloak};
 use super::keys::AccountKeys;
@@ -23,10 +22,12 @@ use crate::app::{App, Failure, Request};
 use crate::auth::cache::TokenHash;
 use crate::auth::jws;
 use crate::auth::signer::ACCESS_TOKEN_TYP;
+use crate::domain::access_policy::sessions::terms_of;
 use crate::domain::openid::client::ClientId;
+use crate::domain::openid::client_case::ClientCase;
 use crate::domain::openid::mapping::Destination;
 use crate::domain::openid::session as client_session;
-use crate::domain::openid::{OpenIdCommand, access, legacy_id, requested_claims};
+use crate::domain::openid::{OpenIdCommand, legacy_id, requested_claims};
 use crate::domain::session::{self, Live, TokenProfile};
 use crate::domain::{AccountId, Action, Label, Permission, Principal, Rejection, SessionId, Timestamp};
 
@@ -135,7 +136,9 @@ impl App {
     ) -> Result<Value, Failure> {
         let inactive = json!({"active": false});
         if let Some(good) = self.openid_access(view, account, token)? {
-            if good.claims.client_id != client.name && !is_audience(view, account, client, &good)? {
+            if good.claims.client_id != client.name
+                && !is_audience(view, account, client, &good, self.now(view))?
+            {
                 return Ok(inactive);
             }
             let scope = match self.scopes_now(view, account, &good) {
@@ -176,9 +179,10 @@ impl App {
             let scopes: Vec<String> = own.scopes.iter().map(ToString::to_string).collect();
             let subject =
                 Subject { view, account, principal: &session.principal }.identify_at(&client.row.id)?;
+            let expires_at = terms_of(view, account, session.id)?.cap(session.expires_at);
             json!({
                 "active": true, "client_id": client.name, "sub": subject, "scope": scopes.join(" "),
-                "exp": self.ahead(view).date(session.expires_at).seconds(), "token_type": "refresh_token",
+                "exp": self.ahead(view).date(expires_at).seconds(), "token_type": "refresh_token",
             })
         } else {
             inactive
@@ -293,20 +297,22 @@ impl App {
 }
 
 /// Whether a token is for an API of the client. In the format of Keycloak, the audience may be the client's ID. Such an audience
-/// is not part of the session, so its access rule is applied here.
+/// is not part of the session, so its access rule and policies are applied here.
 fn is_audience(
     view: &View,
     account: AccountId,
     client: &KnownClient,
     good: &GoodToken,
+    now: Timestamp,
 ) -> Result<bool, Failure> {
     let names_resource = good.claims.aud.is_for(&client.row.resources);
     if !good.claims.is_of_keycloak() {
         return Ok(names_resource);
     }
-    let reached = Assurance::of(&client_session::factors(view, account, good.claims.sid)?);
+    let Some(own) = client_session::find(view, account, good.claims.sid)? else { return Ok(false) };
+    let usage = ClientCase::of_session(view, account, &good.live.session, &own, now)?;
     Ok((names_resource || good.claims.aud.contains(&client.name))
-        && access::admits_at(view, account, &good.live.session.principal, &client.row.id, reached)?)
+        && usage.is_admitted_at(view, account, &client.row.id)?)
 }
 
 /// The response of `userinfo` for an access token. It also has the mapped claims that were too large for their token.

@@ -1,16 +1,20 @@
-//! Access rules at the token endpoint, and the audit records of all denials.
+//! Access rules and policies at the token endpoint, and the audit records of all denials.
 
 use conclave_cluster::state::View;
 
 use super::assurance::Assurance;
 use super::clients::KnownClient;
+use super::device::Allowed;
 use super::request::OAuthError;
 use crate::app::sign_in_failures::detail;
 use crate::app::{App, Failure, Request};
+use crate::domain::access_policy::{self, Authenticated, Circumstances};
 use crate::domain::audit::{Observation, Trail};
-use crate::domain::openid::access::{self, Denial};
-use crate::domain::openid::client::ClientId;
-use crate::domain::openid::session::{Program, factors};
+use crate::domain::openid::access::Denial;
+use crate::domain::openid::client::{ClientId, ClientType};
+use crate::domain::openid::client_case::ClientCase;
+use crate::domain::openid::session::{ClientSession, Program};
+use crate::domain::session::Session;
 use crate::domain::sign_in::failures;
 use crate::domain::{AccountId, Actor, Origin, Principal, session};
 
@@ -30,6 +34,7 @@ impl App {
         let (client, reason) = match denial {
             Denial::NotAdmitted(client) => (client, detail::NOT_ADMITTED.to_owned()),
             Denial::Assurance(client, level) => (client, format!("requires {}", level.name())),
+            Denial::Policy(client, violation) => (client, violation.detail()),
         };
         let observation = Observation {
             trail: Trail::Checks,
@@ -59,19 +64,14 @@ impl App {
         program: &Program,
         request: &Request,
     ) -> Result<Option<OAuthError>, Failure> {
-        let principal = match program.subject {
-            Some(subject) => session::find(view, account, subject)?.map(|row| row.value.principal),
-            None => client.row.acts_as.map(Principal::Service),
-        };
-        let Some(principal) = principal else { return Ok(None) };
-        let session = program.subject.unwrap_or(program.session);
-        let reached = Assurance::of(&factors(view, account, session)?);
-        let requested = (&program.client, program.resources.as_slice());
-        let Some(denial) = access::denial(view, account, &principal, requested, reached)? else {
+        let Some(usage) = self.find_program_case(view, account, client, program, request)? else {
             return Ok(None);
         };
-        let by = Actor::SignedIn { principal, session };
-        self.record_denial(account, by, request.origin.clone(), &program.client, &denial);
+        let denial = usage.denial(view, account)?;
+        let session = program.subject.unwrap_or(program.session);
+        self.record_decision(view, account, &usage, session, &request.origin, denial.as_ref());
+
+        let Some(denial) = denial else { return Ok(None) };
         Ok(Some(match denial {
             Denial::NotAdmitted(id) if id == program.client => OAuthError(
                 "invalid_request",
@@ -86,6 +86,88 @@ impl App {
                 "An access rule requires stronger authentication than `subject_token` has: sign the user in with \
                  `acr_values`.",
             ),
+            Denial::Policy(id, _) if id != program.client => {
+                OAuthError("invalid_target", "An access policy of this `resource` denies the request.")
+            }
+            Denial::Policy(..) if program.subject.is_some() => {
+                OAuthError("invalid_request", "An access policy denies the sign-in of `subject_token`.")
+            }
+            Denial::Policy(..) => {
+                OAuthError("unauthorized_client", "An access policy denies this client at this IP address.")
+            }
         }))
+    }
+
+    fn find_program_case<'p>(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        program: &'p Program,
+        request: &Request,
+    ) -> Result<Option<ClientCase<'p>>, Failure> {
+        let now = self.now(view);
+        let requested = (&program.client, program.resources.as_slice());
+        let Some(subject) = program.subject else {
+            let circumstances = Circumstances {
+                assurance: Assurance::Password,
+                address: request.address,
+                authenticated: Authenticated::NotApplicable,
+                now,
+            };
+            return Ok(client
+                .row
+                .acts_as
+                .map(|id| ClientCase::new(Principal::Service(id), requested, circumstances)));
+        };
+
+        let Some(row) = session::find(view, account, subject)? else { return Ok(None) };
+        let circumstances = Circumstances::of_session(view, account, &row.value, None, now)?;
+        let addresses = access_policy::sessions::terms_of(view, account, subject)?.addresses;
+        Ok(Some(ClientCase { addresses, ..ClientCase::new(row.value.principal, requested, circumstances) }))
+    }
+
+    /// Whether a policy denies the refresh of a live session. A public client is where its user is, so its request counts.
+    pub(super) fn denies_refresh(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        (own, open): (&ClientSession, &Session),
+        request: &Request,
+    ) -> Result<bool, Failure> {
+        let now = self.now(view);
+        if !access_policy::has_any(view, account) || session::find_live(view, account, open.id, now).is_err()
+        {
+            return Ok(false);
+        }
+
+        let mut usage = ClientCase::of_session(view, account, open, own, now)?;
+        if client.row.client_type == ClientType::Public {
+            usage = usage.moved_to(request.address);
+        }
+        let denial = usage.denial(view, account)?;
+        self.record_decision(view, account, &usage, open.id, &request.origin, denial.as_ref());
+        Ok(denial.is_some())
+    }
+
+    /// Whether a policy denies an approved device at the address from which it polls.
+    pub(super) fn denies_device(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        allowed: &Allowed,
+        request: &Request,
+    ) -> Result<bool, Failure> {
+        let Some(browser) = session::find(view, account, allowed.browser)? else { return Ok(false) };
+        let circumstances =
+            Circumstances::of_session(view, account, &browser.value, request.address, self.now(view))?;
+        let requested = (&client.row.id, allowed.resources.as_slice());
+        let usage = ClientCase::new(browser.value.principal, requested, circumstances);
+
+        let denial = usage.denial(view, account)?.filter(|one| matches!(one, Denial::Policy(..)));
+        self.record_decision(view, account, &usage, allowed.browser, &request.origin, denial.as_ref());
+        Ok(denial.is_some())
     }
 }

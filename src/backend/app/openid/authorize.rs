@@ -3,6 +3,8 @@
 //! One pure function decides this from the request, the session of the browser, and the consent of its user. It runs again
 //! after each page, without the part of the request that the page has settled; otherwise the page would come back forever.
 
+use std::net::IpAddr;
+
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 
@@ -40,6 +42,9 @@ pub struct Code {
     pub issued_at: Timestamp,
     #[serde(deserialize_with = "sealed_value::appended")]
     pub demands: Option<Demands>,
+    /// The browser's, for access policies.
+    #[serde(deserialize_with = "sealed_value::appended")]
+    pub address: Option<IpAddr>,
 }
 
 /// A request as the pages carry it.
@@ -230,6 +235,7 @@ impl App {
         client: &KnownClient,
         authorization: AuthorizationRequest,
         browser: &Browser,
+        address: Option<IpAddr>,
     ) -> Result<Result<String, OAuthError>, Failure> {
         if authorization.demands.is_spent(view, account, client, self.now(view))? {
             return Ok(Err(SPENT));
@@ -257,6 +263,7 @@ impl App {
             resources,
             issued_at,
             demands,
+            address,
         };
         Ok(Ok(sealed_value::seal(self.sealing_key()?, Purpose::Code, account.as_str(), &code)?))
     }

@@ -101,6 +101,10 @@ const BAD_REFRESH: OAuthError = OAuthError(
     "invalid_grant",
     "The refresh token is expired or revoked, was already used, or was issued to another client.",
 );
+const DENIED_REFRESH: OAuthError = OAuthError(
+    "invalid_grant",
+    "An access policy denies this refresh at this IP address: sign the user in again.",
+);
 
 impl App {
     /// Issues tokens to an application. The rows must be linearizable. For a code, which `apply` judges, they may be leased.
@@ -275,6 +279,8 @@ impl App {
             key: sought.key,
             claims: demands.claims,
         };
+        // Policies judge the user's browser, and not the application's server.
+        let request = &request.clone().sent_from(code.address);
         self.open_allowed(view, account, client, allowed, answered, request).await
     }
 
@@ -325,8 +331,16 @@ impl App {
             Err(failure) => return Err(failure),
         };
         let refresh = token;
-        let given =
-            TokenInput { client, session: &session, nonce, refresh, narrower, scopes_omitted: false, key };
+        let given = TokenInput {
+            client,
+            session: &session,
+            nonce,
+            refresh,
+            narrower,
+            scopes_omitted: false,
+            key,
+            moved_to: None,
+        };
         self.openid_tokens(&done.view, account, given, done.at).map(Ok)
     }
 
@@ -358,6 +372,10 @@ impl App {
             self.report_if_used(view, account, &session, token, request).await?;
             return Ok(Err(NO_PROOF));
         }
+        if self.denies_refresh(view, account, client, (&own, &session), request)? {
+            self.report_if_used(view, account, &session, token, request).await?;
+            return Ok(Err(DENIED_REFRESH));
+        }
         let narrower = match narrower(&own.scopes, &own.resources, &sought) {
             Ok(narrower) => narrower,
             Err(error) => return Ok(Err(error)),
@@ -380,6 +398,7 @@ impl App {
                 narrower,
                 scopes_omitted: false,
                 key: sought.key,
+                moved_to: None,
             };
             return self.openid_tokens(view, account, given, now).map(Ok);
         }
@@ -404,6 +423,7 @@ impl App {
             narrower,
             scopes_omitted: false,
             key: sought.key,
+            moved_to: (client.row.client_type == ClientType::Public).then_some([request.address; 2]),
         };
         self.openid_tokens(&done.view, account, given, done.at).map(Ok)
     }
@@ -433,6 +453,9 @@ impl App {
             Polled::Allowed(allowed) => allowed,
             Polled::Not(error) => return Ok(Err(error)),
         };
+        if self.denies_device(view, account, client, &allowed, request)? {
+            return Ok(Err(OAuthError("access_denied", "An access policy denies this device.")));
+        }
         // A device that lost the response polls again, and must get the same one.
         let mut mint = self.repeatable(account, code)?;
         let refresh = may_refresh(client).then(|| mint.refresh_token()).transpose()?;

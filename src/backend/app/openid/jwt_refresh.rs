@@ -11,6 +11,7 @@ use serde_json::json;
 use super::token::{AccessClaims, TokenInput};
 use crate::app::{App, Failure};
 use crate::auth::token::REFRESH_TOKEN_PREFIX;
+use crate::domain::access_policy::sessions::terms_of;
 use crate::domain::openid::session::ClientSession;
 use crate::domain::openid::{idle, keycloak};
 use crate::domain::{AccountId, SessionId};
@@ -47,6 +48,7 @@ impl App {
 
         let session = given.session;
         let end = idle::deadline(view, account, &own.client, session)?.unwrap_or(session.expires_at);
+        let end = terms_of(view, account, session.id)?.cap(end);
         let exp = self.ahead(view).date(end.min(session.expires_at)).seconds();
         let claims = json!({
             "typ": "Refresh", "iss": access.iss, "sub": access.sub, "azp": access.client_id,

@@ -8,15 +8,14 @@ mod subject;
 use conclave_cluster::state::View;
 use serde_json::{Map, Value, json};
 
-use super::assurance::Assurance;
 use super::claims;
 use super::lists::{json_bytes, room_beside};
 use super::mapped::Subject;
 use super::request::SCOPES;
 use super::token::{AccessClaims, Audience};
 use crate::app::Failure;
-use crate::domain::openid::access;
 use crate::domain::openid::client::ClientId;
+use crate::domain::openid::client_case::ClientCase;
 use crate::domain::openid::keycloak::mapper::{ClaimPlace, MappedClaim, Mapper};
 use crate::domain::openid::keycloak::{self, KeycloakExtras, KeycloakFormat};
 use crate::domain::openid::mapping::{Destination, Source};
@@ -80,11 +79,11 @@ impl<'k> Keycloak<'k> {
     pub(super) fn shape_access_token(
         &self,
         token: &mut AccessClaims,
-        reached: Assurance,
+        usage: &ClientCase<'_>,
     ) -> Result<Vec<String>, Failure> {
         let Subject { view, account, principal } = self.subject;
         let roles = self.roles()?;
-        let audiences = self.list_admitting_audiences(&roles, reached)?;
+        let audiences = self.list_admitting_audiences(&roles, usage)?;
         match audiences.as_slice() {
             [] => {}
             [one] => token.aud = Audience::One(one.clone()),
@@ -195,8 +194,12 @@ impl<'k> Keycloak<'k> {
     }
 
     /// The rules of the fixed audiences have admitted the session. Those of the others are applied here.
-    fn list_admitting_audiences(&self, roles: &Roles, reached: Assurance) -> Result<Vec<String>, Rejection> {
-        let Subject { view, account, principal } = self.subject;
+    fn list_admitting_audiences(
+        &self,
+        roles: &Roles,
+        usage: &ClientCase<'_>,
+    ) -> Result<Vec<String>, Rejection> {
+        let Subject { view, account, .. } = self.subject;
         let mapped = self.mappers().filter_map(Mapper::audience).map(Label::as_str);
         let owners = roles.by_client.keys().map(String::as_str);
         let resolved = owners.filter(|api| self.format.resolves_audiences && *api != self.client.as_str());
@@ -208,7 +211,7 @@ impl<'k> Keycloak<'k> {
             }
             let mut is_added = !audiences.iter().any(|known| known == audience);
             for api in keycloak::clients_behind(view, account, audience)? {
-                is_added = is_added && access::admits_at(view, account, principal, &api, reached)?;
+                is_added = is_added && usage.is_admitted_at(view, account, &api)?;
             }
             audiences.extend(is_added.then(|| audience.to_owned()));
         }

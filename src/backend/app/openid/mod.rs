@@ -24,6 +24,7 @@ pub mod lists;
 pub(super) mod mapped;
 mod notices;
 mod optimistic;
+mod policy_records;
 pub mod preview;
 pub mod profile;
 mod programs;
@@ -67,6 +68,8 @@ pub(super) struct Memory {
     suspects: seen::Seen,
     /// Devices that have polled a moment ago.
     polls: seen::Seen,
+    /// Results of access policies that were recorded a moment ago.
+    policy_results: seen::Seen,
     /// Documents and key sets of clients.
     documents: documents::Documents,
     /// The key sets of clients that sign assertions. Separate, so that documents cannot take their room.

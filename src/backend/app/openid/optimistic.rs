@@ -70,6 +70,8 @@ impl App {
         // After a change of leader, an earlier copy of the command may have opened the session.
         let opened = session::find(&done.view, account, id)?.ok_or(Rejection::Unauthenticated)?;
         let view = done.view.as_of(opened.revision).unwrap_or(done.view);
+        self.report_session(&view, account, &opened.value, &request.origin)?;
+
         let key = key_proof.map(|proof| proof.key);
         let input = TokenInput::of_program(&client, &opened.value, key, scopes_omitted);
         self.openid_tokens(&view, account, input, opened.value.opened_at).map(Some)

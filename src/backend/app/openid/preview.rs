@@ -70,6 +70,7 @@ impl App {
             key: None,
             narrower: None,
             scopes_omitted: false,
+            moved_to: None,
         };
         let is_api_session = api_scope::is_granted(view, account, &client, &own.scopes)?;
         let mut draft = self.draft_tokens(view, account, &given, &own, is_api_session, now)?;

@@ -5,6 +5,8 @@
 //! challenge binds its code to a nonce cookie at the application's origin. No PKCE verifier gives such a challenge, so the token
 //! endpoint never accepts the code.
 
+use std::net::IpAddr;
+
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
@@ -19,12 +21,14 @@ use crate::app::tokens::opened;
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::sealed_value::{self, Purpose};
+use crate::domain::access_policy::{Case, Circumstances, Target, Unmet};
 use crate::domain::group::{self, nested};
 use crate::domain::openid::client::{self, Client, ClientId};
+use crate::domain::openid::client_case::ClientCase;
 use crate::domain::openid::options::{self, SharedGroups};
 use crate::domain::openid::proxy::{self, CALLBACK, Proxy};
 use crate::domain::openid::redirect::RedirectUri;
-use crate::domain::openid::session::{CODE_LIFETIME, Redemption};
+use crate::domain::openid::session::{self as client_session, CODE_LIFETIME, Redemption};
 use crate::domain::openid::{OpenIdCommand, access, legacy_id};
 use crate::domain::saml::application;
 use crate::domain::session::{self, NewRefresh, Session};
@@ -48,7 +52,7 @@ pub enum Visitor {
     Unknown,
     /// Shows a valid token, but the client does not admit its owner.
     Denied(Principal, SessionId),
-    Admitted(Principal),
+    Admitted(Principal, SessionId),
 }
 
 /// Why a proxy may not ask about an origin.
@@ -270,6 +274,8 @@ impl App {
             lifetime: site.settings.session,
             access: site.settings.session,
         }));
+        // Policies judge the address at which the hosted pages have seen the browser.
+        let request = &request.clone().sent_from(code.address);
         let done = self.execute_as_system_for(site.account, action, request).await;
         let session = match done.and_then(|done| opened(&done, site.account)) {
             Ok(session) => session.id,
@@ -319,9 +325,60 @@ impl App {
         let principal = good.live.session.principal;
         let rule = access::of(view, site.account, &site.client.id)?.unwrap_or_default();
         if rule.admits(view, site.account, &principal)?.is_some() {
-            return Ok(Visitor::Admitted(principal));
+            return Ok(Visitor::Admitted(principal, good.live.session.id));
         }
         Ok(Visitor::Denied(principal, good.live.session.id))
+    }
+
+    /// What a live session lacks for this request to the site. `address` counts only if the proxy is known to send it.
+    pub fn find_unmet_at_proxy(
+        &self,
+        view: &View,
+        site: &Site,
+        id: SessionId,
+        address: Option<IpAddr>,
+        origin: &Origin,
+    ) -> Result<Option<Unmet>, Failure> {
+        let account = site.account;
+        let open = session::find(view, account, id)?.ok_or(Rejection::Unauthenticated)?.value;
+        let own = client_session::find(view, account, id)?.ok_or(Rejection::Unauthenticated)?;
+        let mut usage = ClientCase::of_session(view, account, &open, &own, self.now(view))?;
+        if proxy::sends_address(view, account, &site.client.id) {
+            usage = usage.moved_to(address);
+        }
+
+        for case in usage.list_cases(std::slice::from_ref(&site.client.id)) {
+            if let Some(violation) = case.find_violation(view, account)? {
+                self.record_policy_denial(account, &case, id, origin, &violation);
+                return Ok(Some(violation.unmet));
+            }
+            self.report_policies(view, account, &case, id, origin);
+        }
+        Ok(None)
+    }
+
+    /// Whether the session of a code would be denied at the address that the proxy sends. Another sign-in would not help then.
+    pub fn denies_callback(
+        &self,
+        view: &View,
+        callback: &Callback,
+        address: Option<IpAddr>,
+        origin: &Origin,
+    ) -> Result<bool, Failure> {
+        let Callback { site, code } = callback;
+        let account = site.account;
+        if !proxy::sends_address(view, account, &site.client.id) {
+            return Ok(false);
+        }
+        let Some(browser) = session::find(view, account, code.browser)? else { return Ok(false) };
+
+        let circumstances =
+            Circumstances::of_session(view, account, &browser.value, address, code.issued_at)?;
+        let case =
+            Case { who: browser.value.principal, target: Target::Application(&code.client), circumstances };
+        let Some(violation) = case.find_violation(view, account)? else { return Ok(false) };
+        self.record_policy_denial(account, &case, code.browser, origin, &violation);
+        Ok(true)
     }
 
     /// Records a [`Visitor::Denied`] in the audit log.

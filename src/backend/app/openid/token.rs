@@ -24,7 +24,11 @@ use crate::app::{App, Failure, status_lists};
 use crate::auth::claims::{Status, dated_id, made_at};
 use crate::auth::mint::Mint;
 use crate::auth::signer::ACCESS_TOKEN_TYP;
+use crate::domain::access_policy::sessions::{self as policy_sessions, Addresses};
+use crate::domain::access_policy::{self, Authenticated};
+use crate::domain::openid::client_case::ClientCase;
 use crate::domain::openid::key::Algorithm;
+use crate::domain::openid::keycloak::clients_behind;
 use crate::domain::openid::keycloak::mapper::ClaimPlace;
 use crate::domain::openid::mapping::Destination;
 use crate::domain::openid::session::{self as client_session, ClientSession};
@@ -166,6 +170,8 @@ pub(super) struct TokenInput<'g> {
     pub(super) narrower: Option<Narrower>,
     /// Whether the session lacks scopes of its owner, because they do not fit into a token.
     pub(super) scopes_omitted: bool,
+    /// What access policies judge in place of the addresses of the session.
+    pub(super) moved_to: Option<Addresses>,
 }
 
 impl<'g> TokenInput<'g> {
@@ -176,7 +182,16 @@ impl<'g> TokenInput<'g> {
         key: Option<Label>,
         scopes_omitted: bool,
     ) -> Self {
-        Self { client, session, nonce: None, refresh: None, key, narrower: None, scopes_omitted }
+        Self {
+            client,
+            session,
+            nonce: None,
+            refresh: None,
+            key,
+            narrower: None,
+            scopes_omitted,
+            moved_to: None,
+        }
     }
 }
 
@@ -264,6 +279,17 @@ impl App {
         let ahead = self.ahead(view);
         let lists = Lists::read(view, account, &session.principal, &scope, &client.row, MAX_ROLES_IN_TOKEN)?;
         let shown = if is_user { Some(client_session::factors(view, account, session.id)?) } else { None };
+        let terms = policy_sessions::terms_of(view, account, session.id)?;
+        let usage = ClientCase {
+            who: session.principal,
+            client: &own.client,
+            resources: &own.resources,
+            assurance: shown.as_deref().map(Assurance::of).unwrap_or_default(),
+            addresses: given.moved_to.unwrap_or(terms.addresses),
+            authenticated: Authenticated::At(own.authenticated_at),
+            now: at,
+        };
+
         let mut access = AccessClaims {
             iss: issuer.clone(),
             sub: subject_of(view, account, client, session, own, &resources)?,
@@ -271,7 +297,7 @@ impl App {
             client_id: client.name.clone(),
             azp: Some(client.name.clone()),
             typ: None,
-            exp: ahead.date(expires_at).seconds(),
+            exp: ahead.date(terms.cap(expires_at)).seconds(),
             iat: ahead.date(at).seconds(),
             jti: dated_id(Mint::random().jti()?, LogTime(at.0)),
             sid: session.id,
@@ -291,15 +317,40 @@ impl App {
             mapped: Map::new(),
         };
         let omitted = if let Some(keycloak) = keycloak {
-            keycloak
-                .shape_access_token(&mut access, shown.as_deref().map(Assurance::of).unwrap_or_default())?
+            keycloak.shape_access_token(&mut access, &usage)?
         } else {
             lists.add_to_access_token(&mut access);
             subject.mapped_for_audience(&access)?.add_to_access_token(&mut access)
         };
+        if let Some(end) = find_policy_end(view, account, &usage, &access)? {
+            access.exp = access.exp.min(ahead.date(end).seconds());
+        }
+
         let has_id_token = has("openid") && is_user && !own.is_delegated;
         Ok(Draft { access, has_id_token, omitted, lists, resources })
     }
+}
+
+/// When a `max_age` ends the token. In Keycloak's format, it may have audiences that its session has not.
+fn find_policy_end(
+    view: &View,
+    account: AccountId,
+    usage: &ClientCase<'_>,
+    access: &AccessClaims,
+) -> Result<Option<Timestamp>, Rejection> {
+    if !access_policy::has_any(view, account) {
+        return Ok(None);
+    }
+    let audiences = match &access.aud {
+        Audience::One(one) => std::slice::from_ref(one),
+        Audience::Several(several) => several.as_slice(),
+    };
+
+    let mut targets = usage.list_targets(view, account)?;
+    for audience in audiences.iter().filter(|_| access.is_of_keycloak()) {
+        targets.extend(clients_behind(view, account, audience)?);
+    }
+    Ok(usage.verdict_at(view, account, &targets)?.ends_at)
 }
 
 /// The claims of the ID token beside the access token `signed`. Mapped claims get their room before the lists, because they may

@@ -14,6 +14,7 @@ use crate::app::permit::{ReadClients, ReadUsers};
 use crate::app::tokens::opened;
 use crate::app::{App, Failure, Permit, Request};
 use crate::auth::mint::Mint;
+use crate::domain::access_policy::sessions::terms_of;
 use crate::domain::group::nested;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::redirect::RedirectUri;
@@ -140,6 +141,7 @@ impl App {
         let (ahead, key) = (self.ahead(view), self.signing_key_of(view, application)?);
         let ends_at = session.opened_at.plus(application.settings.session).min(session.expires_at);
         let ends_at = end_date::cap(view, account, &session.principal, ends_at)?;
+        let ends_at = terms_of(view, account, session.id)?.cap(ends_at);
         let assertion = Assertion {
             id: &new_id()?,
             audience: application.audience().map_err(|_| Rejection::BadCredentials)?,

@@ -1,5 +1,6 @@
 //! Turns the detail of an audit record into a stable code and a sentence.
 
+use crate::domain::access_policy::report::{PolicyDetail, REPORTED};
 use crate::domain::lockout::Why;
 use crate::domain::sign_in::failures::WRONG_CODE;
 
@@ -48,6 +49,9 @@ const CAUSES: [(&str, &str, &str); 16] = [
 ];
 
 pub(super) fn of(event: &str, detail: &str, application: &str) -> (&'static str, String) {
+    if let Some(parsed) = PolicyDetail::parse(detail) {
+        return of_policy(event, parsed, application);
+    }
     if event == WRONG_CODE {
         let lockout = if detail.ends_with(detail::LOCKED) { " The user is locked out." } else { "" };
         return ("wrong_mfa_code", format!("Wrong MFA code.{lockout}"));
@@ -60,6 +64,25 @@ pub(super) fn of(event: &str, detail: &str, application: &str) -> (&'static str,
         Some((_, code, sentence)) => (code, sentence.replace("{}", application)),
         None if detail.is_empty() => ("other", "The sign-in failed.".to_owned()),
         None => ("other", format!("The sign-in failed ({detail}).")),
+    }
+}
+
+fn of_policy(event: &str, detail: PolicyDetail<'_>, application: &str) -> (&'static str, String) {
+    let PolicyDetail { policy, reason, address } = detail;
+    let target = if application.is_empty() { "administration" } else { application };
+    let effect = match reason {
+        "denies" => "denies access to".to_owned(),
+        "requires aal2" => "requires MFA for".to_owned(),
+        "requires phr" => "requires a passkey for".to_owned(),
+        other => format!("{other} for"),
+    };
+    let counted = address.map(|one| format!(" The IP address that counts is {one}.")).unwrap_or_default();
+
+    let sentence = format!("access policy {policy} {effect} {target}.{counted}");
+    if event == REPORTED {
+        ("policy_report", format!("Allowed for now. Once enforced, the {sentence}"))
+    } else {
+        ("denied_by_policy", format!("The {sentence}"))
     }
 }
 

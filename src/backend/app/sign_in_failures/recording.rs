@@ -7,9 +7,8 @@ use crate::app::{App, Request};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::directory::ldap;
 use crate::domain::federation::{Assertion, Denial, exclusive, identity};
-use crate::domain::openid::access;
-use crate::domain::openid::assurance::Assurance;
-use crate::domain::openid::session::{ClientSession, factors};
+use crate::domain::openid::client_case::ClientCase;
+use crate::domain::openid::session::ClientSession;
 use crate::domain::session::{self, Session};
 use crate::domain::sign_in::failures::SIGN_IN_DENIED;
 use crate::domain::{AccountId, Actor, Principal, Rejection, UserId, user};
@@ -53,15 +52,13 @@ impl App {
         }
 
         let Some(found) = user::find(view, account, user)? else { return Ok(()) };
-        let reached = Assurance::of(&factors(view, account, session.id)?);
-        let denial =
-            access::denial(view, account, &session.principal, (&own.client, &own.resources), reached)?;
+        let usage = ClientCase::of_session(view, account, session, own, now)?;
+        let denial = usage.denial(view, account)?;
 
         let reason = if !found.value.is_active() {
             detail::DISABLED
         } else if let Some(denial) = denial {
-            let by = Actor::SignedIn { principal: session.principal, session: session.id };
-            self.record_denial(account, by, request.origin.clone(), &own.client, &denial);
+            self.record_decision(view, account, &usage, session.id, &request.origin, Some(&denial));
             return Ok(());
         } else if session.expires_at <= now {
             detail::SESSION_EXPIRED

@@ -147,6 +147,7 @@ fn of_options(options: &Options) -> Facts {
         saml,
         proxy,
         allows_preflights,
+        sends_address,
         ldap,
         claims,
         api_access,
@@ -177,6 +178,7 @@ fn of_options(options: &Options) -> Facts {
         .with_flag("proxy", proxy.is_some())
         .with_section("proxy", proxy.as_ref().map(of_proxy))
         .with_flag("proxy.allow_preflight", *allows_preflights)
+        .with_flag("proxy.sends_address", *sends_address)
         .with_flag("ldap", ldap.is_some())
         .with_flag("ldap.posix", matches!(ldap, Some(ldap::Ldap { has_posix: true })))
         .with_section("api_access", api_access.as_ref().map(of_api_access))

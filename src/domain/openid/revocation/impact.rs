@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 use super::{Affected, has_rules};
+use crate::access_policy::index;
 use crate::binding::{BindingKey, Grantee};
 use crate::federation::Provider;
 use crate::federation::oauth::ANY_TENANT;
@@ -32,7 +33,12 @@ impl Impact {
     /// Gains matter only while a sweep runs.
     pub(super) fn of(diff: &Diff<'_>, is_sweeping: bool) -> Result<Self, Rejection> {
         let mut impact = Self::default();
-        if has_rules(diff.after, diff.account) || has_rules(&diff.before(), diff.account) {
+        let has_policies = index::has_enforced(diff.after, diff.account)?
+            || index::has_enforced(&diff.before(), diff.account)?;
+        if has_policies {
+            impact.add_policies(diff)?;
+        }
+        if has_policies || has_rules(diff.after, diff.account) || has_rules(&diff.before(), diff.account) {
             impact.add_members(diff, is_sweeping)?;
             impact.add_group_rights(diff)?;
             impact.add_hidden_ranges(diff)?;
@@ -141,7 +147,10 @@ impl Impact {
     fn add_audiences(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
         let is_guarded = |rows: &dyn Read, owner: Option<&ResourceOwner>| {
             let mut clients = owner.into_iter().flat_map(ResourceOwner::clients);
-            clients.any(|id| tables::CLIENT_ACCESS.has(rows, diff.account, id.as_str().as_bytes()))
+            clients.any(|id| {
+                tables::CLIENT_ACCESS.has(rows, diff.account, id.as_str().as_bytes())
+                    || index::lists_client(rows, diff.account, id) != Ok(false)
+            })
         };
         for Change { before, after, .. } in diff.of(&tables::RESOURCE)? {
             self.gains.is_wide |= is_guarded(&diff.before(), before.as_ref());

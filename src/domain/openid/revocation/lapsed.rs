@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
+use crate::access_policy::{self, sessions as policy_sessions};
 use crate::credential::{Basis, Lapse};
 use crate::federation::sessions::{self as provider_sessions, Lost};
 use crate::group::nested;
@@ -11,6 +12,7 @@ use crate::ldap::app_password::{self, AppPassword};
 use crate::openid::access::{self, Denial};
 use crate::openid::assurance::Assurance;
 use crate::openid::client::ClientId;
+use crate::openid::client_case::ClientCase;
 use crate::openid::logout::{self, Scope, Target, TargetKey};
 use crate::openid::session::{self as client_session, SessionProof};
 use crate::rows::{Page, tables};
@@ -32,6 +34,8 @@ pub(super) struct Lapsed {
     /// The same for single sign-ins, which are too weak by now.
     sign_ins: BTreeSet<TargetKey>,
     sessions: Vec<SessionId>,
+    /// These stay until a `max_age` ends them.
+    ends: Vec<(SessionId, Timestamp)>,
     /// Identities that their provider no longer accepts.
     identities: BTreeSet<(UserId, IdentityId)>,
     /// These stay, without the MFA of a provider that is no longer trusted with it.
@@ -186,13 +190,29 @@ impl<'r> Search<'r> {
         match session::judge(rows, account, open, self.now)? {
             Err(Lapse::Ended) => {}
             Err(_) => self.found.sessions.push(open.id),
-            Ok(_) if open.method.via().is_some() => {
-                let weakened = client_session::weakened_proof(rows, account, open.id)?;
-                self.found.proofs.extend(weakened.map(|proof| (open.id, proof)));
+            Ok(_) => {
+                if open.method.via().is_some() {
+                    let weakened = client_session::weakened_proof(rows, account, open.id)?;
+                    self.found.proofs.extend(weakened.map(|proof| (open.id, proof)));
+                }
+                let earlier_end = self.find_earlier_end(open)?;
+                self.found.ends.extend(earlier_end.map(|end| (open.id, end)));
             }
-            Ok(_) => {}
         }
         Ok(())
+    }
+
+    /// The end that policies give a session, if its rows have a later one.
+    fn find_earlier_end(&self, open: &Session) -> Result<Option<Timestamp>, Rejection> {
+        let (rows, account) = (self.rows, self.account);
+        if !access_policy::has_any(rows, account) {
+            return Ok(None);
+        }
+        let Some(own) = client_session::find(rows, account, open.id)? else { return Ok(None) };
+
+        let stored = policy_sessions::terms_of(rows, account, open.id)?.cap(open.expires_at);
+        let verdict = ClientCase::of_session(rows, account, open, &own, self.now)?.verdict(rows, account)?;
+        Ok(verdict.ends_at.filter(|end| *end < stored))
     }
 
     /// All that earlier releases store.
@@ -200,7 +220,7 @@ impl<'r> Search<'r> {
         let (rows, account) = (self.rows, self.account);
         let Some(own) = client_session::find(rows, account, open.id)? else { return Ok(None) };
         let reached = Assurance::of(&client_session::factors(rows, account, open.id)?);
-        access::denial(rows, account, &open.principal, (&own.client, &own.resources), reached)
+        access::denial_by_rules(rows, account, &open.principal, (&own.client, &own.resources), reached)
     }
 }
 
@@ -216,6 +236,9 @@ impl Lapsed {
             session::end_and_notify(context, id)?;
         }
 
+        for (id, end) in self.ends {
+            policy_sessions::shorten(context, id, end)?;
+        }
         for (id, proof) in self.proofs {
             client_session::show(context, id, &proof)?;
         }

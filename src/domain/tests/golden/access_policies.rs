@@ -4,6 +4,7 @@ use super::samples::{at, group};
 use super::{one, variants_of};
 use crate::Lifetime;
 use crate::access_policy::references::DeletedClient;
+use crate::access_policy::sessions::{SessionTerms, SignInTerms};
 use crate::access_policy::{
     AccessPolicy, AccessPolicyCommand, Applications, Network, PolicyName, PolicyRow, PolicyState,
     Requirement, index,
@@ -25,6 +26,14 @@ pub(super) fn policy() -> AccessPolicy {
         max_age: Some(Lifetime::from_secs(300)),
         state: PolicyState::Enforced,
     }
+}
+
+pub(super) fn session_terms() -> SessionTerms {
+    SessionTerms { addresses: ["203.0.113.7".parse().ok(), "2001:db8::7".parse().ok()], ends_at: Some(at()) }
+}
+
+pub(super) fn sign_in_terms() -> SignInTerms {
+    SignInTerms { addresses: session_terms().addresses, authenticated_at: at(), expires_at: at() }
 }
 
 pub(super) fn row() -> PolicyRow {

@@ -108,6 +108,7 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::AllowsPreflights(true),
         ClientOption::KeycloakExtra(ExtraSetting::HasCompleteClaims(true)),
         ClientOption::Profile(Some(SecurityProfile::Fapi2)),
+        ClientOption::SendsAddress(true),
     ]
 }
 

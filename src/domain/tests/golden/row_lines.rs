@@ -273,6 +273,10 @@ pub(super) fn lines(text: &mut String) {
         NETWORK(b"name") = super::access_policies::network();
         ACCESS_POLICY(b"name") = super::access_policies::row();
         ACCESS_POLICY_INDEX(b"h") = super::access_policies::index_rows().remove(0);
+        SESSION_TERMS(b"id") = super::access_policies::session_terms();
+        SIGN_IN_TERMS(b"key") = super::access_policies::sign_in_terms();
+        POLICY_REPORT(b"key") = crate::access_policy::report::LastSeen(sample::at());
+        CLIENT_SENDS_ADDRESS(b"id") = ();
     }
     cluster_rows(rows, text);
     let chain = Chain { account, trail: Trail::Acts };

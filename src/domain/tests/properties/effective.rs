@@ -57,7 +57,9 @@ fn decide(rows: &dyn Read, account: AccountId, id: UserId, audience: &Audience) 
     let is_root = crate::user::find(rows, account, id).unwrap().unwrap().value.is_root;
     match audience {
         Audience::Of(Entitlement::Application(client)) => {
-            access::admits_at(rows, account, &who, client, Assurance::Passkey).unwrap()
+            // Effective access ignores policies.
+            let denial = access::denial_at(rows, account, &who, client, Assurance::Passkey);
+            denial.unwrap().is_none()
         }
         Audience::Of(Entitlement::Group(group)) => {
             nested::all_groups_of(rows, account, &who).unwrap().contains(*group)

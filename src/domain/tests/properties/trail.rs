@@ -126,7 +126,8 @@ fn repeats_entry(action: &Action) -> bool {
 /// Whether the row was deleted and belongs to a session. Each command may delete expired sessions.
 fn is_pruned(after: &MemoryRows, key: &[u8]) -> bool {
     let table = key.get(1 + AccountId::DIGITS);
-    let of_applications = [tables::CLIENT_SESSION.tag(), tables::SAML_SESSION.tag()];
+    let of_applications =
+        [tables::CLIENT_SESSION.tag(), tables::SAML_SESSION.tag(), tables::SESSION_TERMS.tag()];
     let is_of_session = table.is_some_and(|tag| matches!(tag, 0x50..=0x55) || of_applications.contains(tag));
     key.first() == Some(&b'a') && is_of_session && !after.rows.contains_key(key)
 }

@@ -248,6 +248,11 @@ fn update(scope: Scope<'_>, stored: &Client, new: &NewClient) -> Result<Vec<Open
     {
         set(proxy, "allow_preflight", options.allows_preflights);
     }
+    if let Some(proxy) =
+        changed.get_mut("proxy").filter(|proxy| proxy.is_object() && old_options.sends_address)
+    {
+        set(proxy, "sends_address", options.sends_address);
+    }
     if let (Some(Value::Object(after)), Some(Value::Object(before))) =
         (changed.get_mut("keycloak"), old.get("keycloak"))
     {

@@ -9,6 +9,9 @@ use super::model::{Mfa, Person, Seat, Secret};
 use super::moves::{Channel, Hire, Part, Recovery, Rule, Staff, Task, Way, Writer};
 use super::people::{TENANT, subject_at};
 use super::writers;
+use crate::access_policy::{
+    AccessPolicy, AccessPolicyCommand, Applications, PolicyName, PolicyState, Requirement, SHORTEST_MAX_AGE,
+};
 use crate::configuration::{ConfigurationCommand, Plan, fingerprint};
 use crate::delegation::DelegationCommand;
 use crate::directory::DirectoryCommand;
@@ -87,6 +90,20 @@ fn access(is_tight: bool) -> ClientOption {
         everyone: Some(!is_tight),
         groups,
         ..AccessChanges::default()
+    }))
+}
+
+/// Without a requirement, it has a `max_age`.
+fn set_policy(require: Option<Requirement>, is_tight: bool) -> Action {
+    Action::AccessPolicy(AccessPolicyCommand::SetPolicy(AccessPolicy {
+        name: PolicyName::parse(require.map_or("recent", Requirement::name)).unwrap(),
+        applications: Applications::All,
+        administration: false,
+        except_groups: [Team::Employees.id()].into(),
+        outside: None,
+        require,
+        max_age: require.is_none().then_some(SHORTEST_MAX_AGE),
+        state: if is_tight { PolicyState::Enforced } else { PolicyState::ReportOnly },
     }))
 }
 
@@ -330,6 +347,9 @@ impl Company {
                     ClientOption::Proxy(Some(ProxyChanges { session, ..ProxyChanges::default() })),
                 )
             }
+            Rule::DenyingPolicy => set_policy(Some(Requirement::Deny), is_tight),
+            Rule::MfaPolicy => set_policy(Some(Requirement::TwoFactors), is_tight),
+            Rule::MaxAgePolicy => set_policy(None, is_tight),
             Rule::UserEnabled(seat) => {
                 let status = if is_tight { UserStatus::Disabled } else { UserStatus::Active };
                 Action::SetUserStatus { user: self.seats[seat].user, status }

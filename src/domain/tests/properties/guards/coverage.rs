@@ -13,8 +13,7 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 10] = [
-    ("These histories have no addresses. `access_policy::tests` tests it.", &["AccessPolicy"]),
+const REASONS: [(&str, &[&str]); 9] = [
     ("It hides an alert, which no guard reads.", &["Alert"]),
     (
         "It chooses the `iss` or other claims of tokens, which no guard reads.",

@@ -212,6 +212,10 @@ pub(super) enum Rule {
     IdleTimeout,
     Origin,
     CookieLifetime,
+    /// Access policies for all applications. They exempt the group of [`Rule::Member`].
+    DenyingPolicy,
+    MfaPolicy,
+    MaxAgePolicy,
     UserEnabled(usize),
     /// Membership in the group that a tight [`Rule::Access`] admits.
     Member(usize),
@@ -607,7 +611,7 @@ fn mfa_rule() -> BoxedStrategy<Rule> {
 }
 
 fn other_rule() -> BoxedStrategy<Rule> {
-    let rule = (0..20_u8, idp(), app(), seat()).prop_map(|(kind, idp, app, seat)| match kind {
+    let rule = (0..23_u8, idp(), app(), seat()).prop_map(|(kind, idp, app, seat)| match kind {
         0 => Rule::RememberDays,
         1 => Rule::StrictDelegation,
         2 => Rule::Exclusive(idp),
@@ -625,6 +629,9 @@ fn other_rule() -> BoxedStrategy<Rule> {
         16 => Rule::CookieLifetime,
         17 => Rule::UserEnabled(seat),
         18 => Rule::SessionLimits,
+        19 => Rule::DenyingPolicy,
+        20 => Rule::MfaPolicy,
+        21 => Rule::MaxAgePolicy,
         _ => Rule::Member(seat),
     });
     rule.boxed()
