@@ -58,6 +58,8 @@ field_types! {
         MailGrantText {"enum": ["client_credentials", "refresh_token"]}
         PasswordSourceKindText {"enum": ["cognito", "okta", "oauth", "http"]}
         SmsGatewayKindText {"enum": ["http", "twilio"]}
+        PolicyRequirementText {"enum": ["aal2", "phr", "deny"]}
+        PolicyStateText {"enum": ["report_only", "enforced"]}
     }
 
     secrets {

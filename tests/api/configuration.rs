@@ -1,5 +1,6 @@
 //! Configuration as code: export, plan and apply, by the API and by `conclave config`.
 
+mod access_policies;
 mod commands;
 mod coverage;
 mod errors;

@@ -1,5 +1,6 @@
 //! A node answers as its API document says; its browser is there; a scrape shows its figures.
 
+mod access_policies;
 mod alerts;
 mod app_passwords;
 mod applications;
@@ -162,6 +163,7 @@ async fn a_node_answers_as_the_document_says() {
     app_passwords::ask_all(&mut asker).await;
     offboarding::ask_all(&mut asker).await;
     alerts::ask_all(&mut asker).await;
+    access_policies::ask_all(&mut asker).await;
     providers::ask_all(&mut asker).await;
     directories::ask_all(&mut asker).await;
     imports::ask_all(&mut asker).await;

@@ -141,6 +141,9 @@ impl Things {
             self.renew_provisioning(client, route).await;
             return;
         }
+        if route.pattern.contains("{network}") || route.pattern.contains("{policy}") {
+            return renew_access_policy(client, &self.account).await;
+        }
         if route.method == "GET" {
             return;
         }
@@ -219,10 +222,15 @@ impl Things {
         if route.pattern.contains("{client}") {
             self.application = new_application(client, &account).await;
         }
+        self.renew_settings(client, route).await;
+    }
+
+    async fn renew_settings(&self, client: &Client, route: &Route) {
+        let account = &self.account;
         // Passkeys, links and tokens need it.
         let needs_address = ["/options", "/preview", "/invitations", "/password-link"];
         if needs_address.iter().any(|end| route.pattern.ends_with(end)) {
-            set_address(client, &account).await;
+            set_address(client, account).await;
         }
         if route.pattern.contains("{account}/openid") {
             // The first change makes the keys, which is an act of its own.
@@ -285,6 +293,8 @@ impl Things {
             .replace("{device}", "00000000-0000-4000-8000-000000000000")
             .replace("{list}", "00000000000000000000000000000000")
             .replace("{mail}", "1-0")
+            .replace("{network}", "sample")
+            .replace("{policy}", "sample")
             .replace("{alert}", &self.alert)
             .replace("{import}", "00000000-0000-4000-8000-000000000000")
             .replace("{kind}/{language}", "invitation/en")
@@ -338,6 +348,8 @@ impl Things {
             ("POST", "config/plan" | "config/apply") => {
                 json!({"config": {"version": 1, "roles": {"configured": {}}}})
             }
+            ("PUT", "networks/{network}") => json!({"ranges": ["198.51.100.0/24"]}),
+            ("PUT", "access-policies/{policy}") => json!({"applications": [], "require": "phr"}),
             ("PUT", "password-source") => json!({"kind": "okta", "url": "https://login.stories.test"}),
             // The number has another prefix, so no sample sends a message.
             ("PUT", "sms") => json!({"kind": "http", "url": Gateway::open().url, "prefixes": ["+49"]}),
@@ -513,6 +525,16 @@ async fn person(client: &Client, account: &Account) -> Member {
     let body = json!({"name": name, "email": format!("{name}@stories.test"), "password": PASSWORD});
     account.send(client, 0, "POST", "/users", body).await.is(201);
     account.member(client, &name).await
+}
+
+/// A network, and a policy that covers nothing. Both differ from the sample requests.
+async fn renew_access_policy(client: &Client, account: &Account) {
+    for (path, body) in [
+        ("/networks/sample", json!({"ranges": ["203.0.113.0/24"]})),
+        ("/access-policies/sample", json!({"applications": [], "require": "aal2"})),
+    ] {
+        assert!(account.send(client, 0, "PUT", path, body).await.status < 300);
+    }
 }
 
 /// The id of a group without members.

@@ -52,6 +52,8 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "client" => ("The client's ID (`client_id` in OpenID Connect).", "orders"),
         "webhook" => ("The webhook's ID.", ID),
         "import" => ("The import's ID.", ID),
+        "network" => ("The network's name: 1 to 64 letters, digits and `_ - .`.", "office"),
+        "policy" => ("The access policy's name: 1 to 64 letters, digits and `_ - .`.", "mfa-outside"),
         "alert" => ("The alert's ID.", "1042"),
         "list" => {
             ("The status list's ID, from the claim `status` of a token.", "7d1f0c52a9e84b36c0de5a17b3f29e48")
@@ -79,6 +81,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         | "import" | "app_password" | "credential" => {
             json!({"type": "string", "format": "uuid"})
         }
+        "network" | "policy" => json!({"type": "string", "pattern": "^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$"}),
         "type" => json!({"type": "string", "pattern": RESOURCE_TYPE, "maxLength": 64}),
         "id" => json!({"type": "string", "pattern": REGISTERED_ID}),
         "list" => json!({"type": "string", "pattern": "^[0-9a-f]{32}$"}),

@@ -1,9 +1,10 @@
 //! Which applications a user may use, and why.
 
 use conclave_cluster::state::View;
-use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
+use serde::Serialize;
+use utoipa::ToSchema;
 
+use super::access_policies::trial::{AccessPolicyResult, TrialQuery};
 use super::clients::resolve_client;
 use super::{Api, Operation, find_user, route};
 use crate::app::permit::ReadClients;
@@ -27,7 +28,11 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(GET "/v1/accounts/{account}/clients/{client}/access" => test, client)
             .body_limit(BodyLimit::WITH_METADATA)
             .read("getClientAccess", "Tests whether a user may use an application")
-            .about("It applies the client's own access rule, not those of the APIs that it requests."),
+            .about(
+                "With only `user`, it applies the client's own access rule. With any other parameter, it tests a whole \
+                 sign-in: the rules and access policies of the client and its default APIs. That also requires \
+                 `iam:settings:read`, and the permission to read the user or service account.",
+            ),
         route!(GET "/v1/accounts/{account}/users/{user}/applications" => list)
             .read("listUserApplications", "Lists the applications in a user's launcher")
             .about(
@@ -37,22 +42,19 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-#[derive(Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-#[serde(deny_unknown_fields)]
-struct AccessQuery {
-    /// A user's ID, username or email address. Default: `me`.
-    user: Option<String>,
-}
-
 /// Whether a user may use an application.
 #[derive(Serialize, ToSchema)]
 #[schema(as = ClientAccessDecision)]
 pub struct Decision {
-    /// Whether the user is admitted. The sign-in must also reach the rule's `assurance`.
+    /// Whether the user is admitted. Without `policies`, the sign-in must also satisfy the rule's `assurance` and the access
+    /// policies.
     pub allowed: bool,
     /// The reason, as a sentence for people. Its wording may change.
     pub reason: String,
+    /// The result of each access policy, ordered by name. Absent if only the access rule was tested.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub policies: Option<Vec<AccessPolicyResult>>,
 }
 
 /// An application in a user's launcher.
@@ -97,7 +99,7 @@ impl Decision {
         let user = found.filter(|row| row.value.status != UserStatus::Deleted).ok_or_else(bad_id)?.value;
         app.check_end_date(&app.cluster.view(), account, &Principal::User(user.id))?;
 
-        let denied = |reason: &str| Ok(Self { allowed: false, reason: reason.to_owned() });
+        let denied = |reason: &str| Ok(Self { allowed: false, reason: reason.to_owned(), policies: None });
         if !client.is_enabled {
             return denied("The application is disabled.");
         }
@@ -105,7 +107,11 @@ impl Decision {
             return denied("The user is disabled.");
         }
         let Some(rule) = access::of(rows, account, &client.id)? else {
-            return Ok(Self { allowed: true, reason: "The application has no access rule.".to_owned() });
+            return Ok(Self {
+                allowed: true,
+                reason: "The application has no access rule.".to_owned(),
+                policies: None,
+            });
         };
         let why = match rule.admits(rows, account, &Principal::User(user.id))? {
             None => return denied("The user matches no group, role or user of the access rule."),
@@ -123,7 +129,7 @@ impl Decision {
             Assurance::TwoFactors => " The sign-in requires MFA.",
             Assurance::Passkey => " The sign-in requires a passkey.",
         };
-        Ok(Self { allowed: true, reason: format!("{why}.{factor}") })
+        Ok(Self { allowed: true, reason: format!("{why}.{factor}"), policies: None })
     }
 }
 
@@ -131,14 +137,17 @@ async fn test(
     by: Reader<ReadClients>,
     api: &Api,
     client: &str,
-    query: Query<'_, AccessQuery>,
+    query: Query<'_, TrialQuery>,
 ) -> Result<Shown<Decision>, Problem> {
     let Reader { signed, permit } = &by;
-    let AccessQuery { user } = query.parse()?;
+    let query = query.parse()?;
     let id = resolve_client(&api.app, permit.rows(), permit.account(), client)?;
     let client = client::find(permit.rows(), permit.account(), &id)?.ok_or_else(bad_id)?.value;
-    let decision =
-        Decision::new(&api.app, permit.rows(), &signed.caller, &client, user.as_deref().unwrap_or("me"))?;
+    let decision = if query.describes_sign_in() {
+        query.resolve(signed)?.decide(&api.app, permit.rows(), &signed.caller, Some(&client))?
+    } else {
+        Decision::new(&api.app, permit.rows(), &signed.caller, &client, query.login())?
+    };
     Ok(Shown::new(signed.rows.revision(), &decision))
 }
 

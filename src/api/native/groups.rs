@@ -47,6 +47,8 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[409]),
         route!(DELETE "/v1/accounts/{account}/groups/{group}" => remove, group)
             .write("deleteGroup", "Deletes a group; its members stay")
+            .about("The status is 409 `would_lock_out` if you can administer only because an access policy exempts it.")
+            .refuses(&[409])
             .guarded(),
         route!(GET "/v1/accounts/{account}/groups/{group}/members" => list_members, group)
             .read("listGroupMembers", "Lists the users and service accounts in a group"),

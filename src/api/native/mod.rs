@@ -3,6 +3,7 @@
 //! A path names a resource by its id or by its name; `me` is the caller: see [`named`]. A resource of another account
 //! gives the same 404 as one that does not exist.
 
+pub mod access_policies;
 mod access_preview;
 mod accounts;
 mod admins;
@@ -49,6 +50,7 @@ mod mail_sign_in;
 mod mail_support;
 mod mail_texts;
 mod memberships;
+pub mod networks;
 pub mod new_user;
 mod nodes;
 pub mod offboarding;
@@ -235,6 +237,11 @@ fn access_sections() -> Vec<Section> {
             "Effective access",
             "Who has an application, group or role, why, and who granted it; previews of changes.",
             [effective_access::operations(), access_preview::operations()].concat(),
+        ),
+        section(
+            "Access policies",
+            "Conditional access: restrict applications and administration by network, MFA and the age of a sign-in.",
+            [networks::operations(), access_policies::operations()].concat(),
         ),
         section(
             "Checks",

@@ -4,6 +4,7 @@
 //! so `--json` and `--set` also cover the fields of a newer cluster.
 
 mod access;
+mod access_policies;
 mod account;
 mod alerts;
 mod api;
@@ -18,6 +19,7 @@ mod federated_credentials;
 mod fields;
 mod groups;
 mod login;
+mod networks;
 mod offboarding;
 mod preview;
 mod print;
@@ -77,6 +79,12 @@ pub(super) enum ManageCommand {
     /// Explain an access decision, and search who may do what with which resources.
     #[command(after_help = decisions::EXAMPLES)]
     Access(Connected<decisions::AccessCommand>),
+    /// Manage and test access policies: conditions for applications and for administration.
+    #[command(aliases = ["policies", "access-policy"], after_help = access_policies::EXAMPLES)]
+    Policy(Connected<access_policies::PolicyCommand>),
+    /// Manage the named IP address ranges that access policies refer to.
+    #[command(alias = "networks", after_help = networks::EXAMPLES)]
+    Network(Connected<networks::NetworkCommand>),
     /// Show who has set the credentials of a user or a service account, and confirm them.
     #[command(after_help = credentials::EXAMPLES)]
     Credentials(Connected<credentials::CredentialsCommand>),
@@ -121,6 +129,13 @@ impl ManageCommand {
             }
             Self::Access(args) => {
                 Box::pin(decisions::run(&mut Connection::open(&args.connection).await?, args.command)).await
+            }
+            Self::Policy(args) => {
+                Box::pin(access_policies::run(&mut Connection::open(&args.connection).await?, args.command))
+                    .await
+            }
+            Self::Network(args) => {
+                Box::pin(networks::run(&mut Connection::open(&args.connection).await?, args.command)).await
             }
             Self::Credentials(args) => {
                 Box::pin(credentials::run(&mut Connection::open(&args.connection).await?, args.command)).await

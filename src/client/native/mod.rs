@@ -4,6 +4,7 @@
 //! from a later version of the cluster is ignored, and a state that this version does not know is `Unknown`. What
 //! an earlier version does not send has its default.
 
+mod access_policies;
 mod access_preview;
 mod accounts;
 mod alerts;
@@ -67,6 +68,10 @@ mod untyped;
 mod users;
 mod webhooks;
 
+pub use access_policies::{
+    AccessPolicies, AccessPolicy, Network, PolicyApplications, PolicyForecast, PolicyReport, PolicyResult,
+    PolicySettings, ReportDetails, ReportEntry, SignInDecision, TestedSignIn,
+};
 pub use access_preview::{
     AccessChange, AccessDifference, AccessPreview, AccessTally, AffectedPrincipal, KeptAccess,
 };

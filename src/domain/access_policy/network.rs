@@ -6,8 +6,9 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{AccessPolicy, NetworkName, index, limit_reached};
+use crate::configuration::{self, Object};
 use crate::rows::tables;
-use crate::{AccountId, Context, IpRange, Noun, Read, Rejection, Reply, Stored};
+use crate::{AccountId, Context, IpRange, Noun, Read, Rejection, Reply, Stored, is_invisible};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Network {
@@ -55,6 +56,13 @@ impl Network {
         }
         Ok(())
     }
+}
+
+/// The ranges in a pasted list or a file. White space, commas and semicolons separate them, and `#` starts a comment.
+pub fn split_ranges(text: &str) -> Vec<&str> {
+    let lines = text.split(['\n', '\r']).filter_map(|line| line.split('#').next());
+    let words = lines.flat_map(|line| line.split(|c: char| c.is_whitespace() || c == ',' || c == ';'));
+    words.map(|word| word.trim_matches(is_invisible)).filter(|word| !word.is_empty()).collect()
 }
 
 pub fn find(
@@ -110,6 +118,7 @@ pub(super) fn delete(context: &mut Context<'_>, name: &NetworkName) -> Result<Re
         return Err(Rejection::NetworkInUse(policy.name));
     }
 
+    configuration::forget(context, &Object::Network(name.clone()))?;
     tables::NETWORK.delete(context.rows, context.account, name.as_str().as_bytes());
     Ok(Reply::Done)
 }

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Plan;
+use crate::access_policy::{AccessPolicyCommand, NetworkName, PolicyName};
 use crate::authority::{self, Caller, Me};
 use crate::console::ConsoleCommand;
 use crate::directory::DirectoryCommand;
@@ -33,6 +34,8 @@ pub enum Object {
     EmailTemplate(TextKind, Label),
     /// The provisioning settings of a client.
     Provisioning(ClientId),
+    Network(NetworkName),
+    AccessPolicy(PolicyName),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,6 +80,8 @@ impl Object {
             }
             Self::EmailTemplate(kind, language) => Action::Mail(MailCommand::ResetText { kind, language }),
             Self::Provisioning(client) => Action::Provisioning(ProvisioningCommand::Delete { client }),
+            Self::Network(name) => Action::AccessPolicy(AccessPolicyCommand::DeleteNetwork(name)),
+            Self::AccessPolicy(name) => Action::AccessPolicy(AccessPolicyCommand::DeletePolicy(name)),
         }
     }
 }

@@ -40,8 +40,10 @@ fn spoiled(sample: &Sample, body: &Value) -> Vec<(String, Vec<u8>)> {
     let text = body.to_string();
     let members = body.as_object().unwrap();
     let (first, value) = members.iter().next().unwrap();
-    let takes_files =
-        matches!(sample.name.split('/').nth(4), Some("clients" | "identity-providers" | "openid"));
+    let takes_files = matches!(
+        sample.name.split('/').nth(4),
+        Some("clients" | "identity-providers" | "networks" | "openid")
+    );
     let limit_kib = match (members.contains_key("config"), takes_files) {
         (true, _) => 2_048,
         (_, true) => 1_024,

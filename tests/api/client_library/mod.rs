@@ -1,6 +1,7 @@
 //! Stories of `conclave_client`: against the three nodes of the harness, through relays that lose answers and
 //! go away, and against a small server that speaks as RODMENA `auth` does.
 
+mod access_policies;
 mod alerts;
 mod app_passwords;
 mod application_options;

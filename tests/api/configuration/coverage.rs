@@ -23,6 +23,8 @@ const SECTIONS: &[(&str, &[&str], &[&str])] = &[
     ("directories", &["directories", "directories/{directory}"], &["name"]),
     ("webhooks", &["webhooks", "webhooks/{webhook}"], &["url"]),
     ("email_templates", &["mail/texts/{kind}/{language}"], &[]),
+    ("networks", &["networks/{network}"], &[]),
+    ("access_policies", &["access-policies/{policy}"], &[]),
     ("sms", &["sms"], &[]),
     ("password_source", &["password-source"], &[]),
 ];

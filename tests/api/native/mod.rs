@@ -1,5 +1,6 @@
 //! `/v1`, one noun a file: everything the cluster can do and KatamariIAM does.
 
+mod access_policies;
 mod audit;
 mod bindings;
 mod checks;

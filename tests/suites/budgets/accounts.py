@@ -136,6 +136,10 @@ class LargeAccount(Account):
         self.names["provider"] = self.call("POST", "/identity-providers", provider)["id"]
         self.names["webhook"] = self.call("POST", "/webhooks", {"url": mock, "types": ["role.delete"]})["id"]
 
+        self.names["network"] = self.call("PUT", "/networks/office", {"ranges": ["127.0.0.1"]})["name"]
+        policy = {"applications": "all", "outside": ["office"], "require": "aal2"}
+        self.names["policy"] = self.call("PUT", "/access-policies/remote", policy)["name"]
+
     def import_users(self) -> None:
         """No email address is valid, so the report has a line for each."""
         lines = ["email,first name", *(f"invalid {number},Ada" for number in range(10 * self.shape.colleagues))]

@@ -1,10 +1,12 @@
 //! The sections of a configuration. A new kind of object implements [`Kind`] and joins [`KINDS`].
 
+mod access_policies;
 mod clients;
 mod directories;
 mod email_templates;
 mod grants;
 mod groups;
+mod networks;
 mod password_source;
 mod providers;
 mod provisioning;
@@ -17,7 +19,7 @@ mod webhooks;
 use super::kind::Kind;
 
 /// Each kind follows those that it refers to.
-pub(super) const KINDS: [&dyn Kind; 13] = [
+pub(super) const KINDS: [&dyn Kind; 15] = [
     &roles::Roles,
     &groups::Groups,
     &service_accounts::ServiceAccounts,
@@ -31,4 +33,6 @@ pub(super) const KINDS: [&dyn Kind; 13] = [
     &password_source::PasswordSource,
     &settings::OpenId,
     &settings::Settings,
+    &networks::Networks,
+    &access_policies::AccessPolicies,
 ];

@@ -1,6 +1,7 @@
 //! Samples of configuration as code.
 
 use super::samples::{at, group, label, role, service};
+use crate::access_policy::{NetworkName, PolicyName};
 use crate::configuration::{ConfigurationCommand, Object, Ownership, Plan, WrongGuess};
 use crate::mail::text::TextKind;
 use crate::openid::client::ClientId;
@@ -17,6 +18,8 @@ pub(super) fn objects() -> Vec<Object> {
         Object::Webhook(WebhookId::new(uuid::Uuid::from_u128(9))),
         Object::EmailTemplate(TextKind::Invitation, label()),
         Object::Provisioning(ClientId::parse("shop").unwrap()),
+        Object::Network(NetworkName::parse("office").unwrap()),
+        Object::AccessPolicy(PolicyName::parse("mfa").unwrap()),
     ]
 }
 

@@ -1,0 +1,80 @@
+//! The section `access_policies`.
+
+use serde_json::{Value, json};
+
+use crate::domain::Action;
+use crate::domain::access_policy::{self, AccessPolicyCommand, PolicyState};
+use crate::domain::authority::permission;
+use crate::domain::configuration::Object;
+use crate::http::problem::Problem;
+use crate::native::access_policies::{AccessPolicySettings, PolicyView, find_stopped_binds};
+use crate::native::config::change::{Change, Verb};
+use crate::native::config::entry::{Entry, Item, into_fields, without};
+use crate::native::config::kind::{Kind, Scope, Section, Steps};
+use crate::native::config::schema::Schema;
+
+pub(super) struct AccessPolicies;
+
+impl Kind for AccessPolicies {
+    fn section(&self) -> Section {
+        Section {
+            name: "access_policies",
+            about: "Access policies, by name.",
+            is_single: false,
+            permissions: &[permission::READ_SETTINGS, permission::READ_GROUPS],
+        }
+    }
+
+    fn schema(&self) -> Schema {
+        Schema::of::<AccessPolicySettings>()
+    }
+
+    fn has(&self, object: &Object) -> bool {
+        matches!(object, Object::AccessPolicy(_))
+    }
+
+    fn read(&self, scope: Scope<'_>) -> Result<Vec<Entry>, Problem> {
+        let mut entries = Vec::new();
+        for policy in access_policy::list(scope.rows, scope.account)?.into_iter().map(|row| row.value) {
+            let mut fields = without(into_fields(json!(PolicyView::new(&policy))), &["name"]);
+            if let Some(groups) = fields.get_mut("except_groups") {
+                scope.name_groups(groups)?;
+            }
+
+            // Without `administration`, even an empty list is required.
+            let applications = if policy.administration { json!([]) } else { Value::Null };
+            let defaults = json!({
+                "applications": applications,
+                "administration": false,
+                "except_groups": [],
+                "state": PolicyState::ReportOnly.name(),
+            });
+            let object = Some(Object::AccessPolicy(policy.name.clone()));
+            entries.push(Entry::new(policy.name.as_str(), object, Value::Object(fields), &defaults));
+        }
+        Ok(entries)
+    }
+
+    fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {
+        let settings: AccessPolicySettings = item.parse()?;
+        let policy = settings.parse(item.name, |name, field| scope.group(name, field))?;
+        Ok(vec![Action::AccessPolicy(AccessPolicyCommand::SetPolicy(policy))].into())
+    }
+
+    fn effect(&self, scope: Scope<'_>, object: &Object, change: &Change) -> Result<Option<String>, Problem> {
+        const LIFTED: &str = "will no longer be enforced";
+        let Object::AccessPolicy(name) = object else { return Ok(None) };
+        let Some(row) = access_policy::find(scope.rows, scope.account, name)? else { return Ok(None) };
+
+        if row.value.state == PolicyState::ReportOnly {
+            return Ok(change.fields.contains_key("state").then(|| LIFTED.to_owned()));
+        }
+        if change.action == Verb::Delete {
+            return Ok(Some(LIFTED.to_owned()));
+        }
+
+        let binds = find_stopped_binds(scope.rows, scope.account, &row.value)?;
+        let rest = binds.map(|binds| format!(", and stops {binds}")).unwrap_or_default();
+        Ok(Some(format!("is enforced at once, also for existing sessions{rest}")))
+    }
+}

@@ -1,0 +1,94 @@
+//! `conclave network`.
+
+use std::path::{Path, PathBuf};
+
+use clap::Subcommand;
+use conclave_client::native::Request;
+use hyper::Method;
+use serde_json::json;
+
+use super::connection::{Confirmation, Connection, get, items};
+use super::print::{Columns, Listing, text};
+use crate::config::text::read as read_text;
+use crate::domain::access_policy::network::split_ranges;
+use crate::terminal::note;
+use crate::{BadInput, Failure};
+
+pub(super) const EXAMPLES: &str = "Examples:
+  conclave network set office 203.0.113.0/24 2001:db8::/48
+  conclave network set vpn --file gateways.txt
+  conclave network list";
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum NetworkCommand {
+    /// List networks.
+    #[command(alias = "ls")]
+    List,
+    /// Show a network.
+    #[command(alias = "view")]
+    Show {
+        /// Name of the network.
+        name: String,
+    },
+    /// Create a network, or replace all its ranges.
+    Set {
+        /// Name of the network.
+        name: String,
+        /// IP addresses, or ranges in CIDR notation.
+        #[arg(required_unless_present = "file")]
+        ranges: Vec<String>,
+        /// File with ranges. White space, commas and semicolons separate them, and `#` starts a comment.
+        #[arg(long, value_name = "FILE")]
+        file: Option<PathBuf>,
+    },
+    /// Delete a network that no policy names.
+    Delete {
+        /// Name of the network.
+        name: String,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+}
+
+const COLLECTION: &str = "networks";
+const COLUMNS: Columns =
+    &[("NAME", |network| text(network, "name")), ("RANGES", |network| text(network, "ranges"))];
+
+pub(super) async fn run(api: &mut Connection, command: NetworkCommand) -> Result<(), Failure> {
+    match command {
+        NetworkCommand::List => {
+            let page = api.send(get(&[COLLECTION])).await?;
+            let mut listing = Listing::new(COLUMNS, api.prints_json);
+            listing.add(items(&page))?;
+            listing.finish()
+        }
+        NetworkCommand::Show { name } => {
+            let found = api.find(get(&[COLLECTION, name.as_str()])).await?;
+            api.show(&found.ok_or_else(|| api.unknown("network", &name))?)
+        }
+        NetworkCommand::Set { name, ranges, file } => set(api, &name, &ranges, file.as_deref()).await,
+        NetworkCommand::Delete { name, confirmation } => {
+            api.peek("network", &name).await?;
+            api.confirm(confirmation, &format!("Delete the network {name}")).await?;
+            let request = Request::new(Method::DELETE, &[COLLECTION, name.as_str()]);
+            api.change(request, &format!("Deleted network {name}")).await
+        }
+    }
+}
+
+async fn set(api: &mut Connection, name: &str, given: &[String], file: Option<&Path>) -> Result<(), Failure> {
+    let mut lines = given.join("\n");
+    if let Some(file) = file {
+        let content = read_text(file).map_err(|error| BadInput::unreadable(file, &error))?;
+        lines.extend(["\n", content.as_str()]);
+    }
+    let ranges = split_ranges(&lines);
+
+    let request = Request::new(Method::PUT, &[COLLECTION, name]).json(json!({"ranges": ranges}));
+    api.change(request, &format!("Saved network {name}")).await?;
+
+    if !ranges.iter().any(|range| range.contains(':')) {
+        note("This network has no IPv6 range, so whoever connects over IPv6 is outside it");
+    }
+    Ok(())
+}
