@@ -78,6 +78,8 @@ def walk(visitor: Visitor, of: str = "/") -> list[str]:
                 near += [(link, 1) for link in visitor.links("main .head a.button:not([download], [href$='/export']), main nav a")]
             elif depth == 1:
                 near += [(link, 2) for link in visitor.links("main nav.tabs a")]
+                if "/access-policies/" in address or address.endswith("/networks"):
+                    near += [(link, 2) for link in visitor.links("main td.name a, main .head a.button")]
     return sections
 
 
@@ -212,6 +214,8 @@ def fill_lists(cluster: Cluster) -> None:
     cluster.ask("POST", f"{account}/groups", {"name": "Support"})
     cluster.ask("POST", f"{account}/service-accounts", {"name": "builder"})
     cluster.ask("POST", f"{account}/webhooks", {"url": receiver()})
+    cluster.ask("PUT", f"{account}/networks/office", {"ranges": ["127.0.0.1", "203.0.113.0/24"]})
+    cluster.ask("PUT", f"{account}/access-policies/remote", {"applications": "all", "outside": ["office"], "require": "aal2"})
     record = {"parents": [{"type": "folder", "id": "7"}], "attributes": {"title": "Annual report"}}
     cluster.ask("PUT", f"{account}/resources/record/42", record)
     cluster.client(name="Invoices", redirect_uris=["https://invoices.example.com/callback"])

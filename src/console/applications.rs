@@ -32,6 +32,7 @@ use super::members::quoted;
 use super::page::{Page, page};
 use super::preview::{AccessPreview, Question};
 use super::undo::{Irreversible, Reversible};
+use crate::access_policies::name_policies;
 use crate::api::call::{Call, bad_id};
 use crate::api::{Answer, Route};
 use crate::app::Permit;
@@ -160,6 +161,12 @@ async fn ask_to_delete(page: &Page<'_>) -> Answer {
     let text = match provisioning::describe_remaining(page, &client.id).await? {
         Some(remaining) => format!("{remaining} {text}"),
         None => text.to_owned(),
+    };
+    let text = match name_policies(page, |policy| policy.applications.lists(&client.id))? {
+        Some(policies) => {
+            format!("{text} It is listed in {policies}, so you must be allowed to change policies.")
+        }
+        None => text,
     };
     let action = Action::OpenId(OpenIdCommand::DeleteClient { client: client.id.clone() });
     // Nobody signs in to a machine-to-machine client, but "nobody loses anything" would be untrue of it.

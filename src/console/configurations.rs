@@ -9,6 +9,7 @@ use super::page::{Page, page};
 use crate::api::native::config::{ExportQuery, OwnedObject, export, in_background, list_owned};
 use crate::api::{Answer, Route};
 use crate::app::read_budget::BudgetClass;
+use crate::domain::access_policy::{NetworkName, PolicyName};
 use crate::domain::authority::permission;
 use crate::domain::configuration::{self, Object};
 use crate::domain::federation::{ProviderId, provider};
@@ -87,6 +88,8 @@ fn object_in_path(page: &Page<'_>) -> Option<Object> {
             Object::Provider(found.ok()??.value.reference())
         }
         "directories" => Object::Directory(value("directory").parse().ok()?),
+        "networks" => Object::Network(NetworkName::parse(value("network")).ok()?),
+        "access-policies" => Object::AccessPolicy(PolicyName::parse(value("policy")).ok()?),
         "webhooks" => Object::Webhook(value("webhook").parse().ok()?),
         "mail" => {
             Object::EmailTemplate(TextKind::parse(value("kind")).ok()?, Label::parse(value("language")).ok()?)
@@ -106,6 +109,8 @@ fn by_kind(objects: Vec<OwnedObject>) -> Vec<KindRow> {
             Object::Client(_) => ("Applications", format!("applications/{name}")),
             Object::Provider(_) => ("Identity providers", format!("identity-providers/{name}")),
             Object::Directory(id) => ("SCIM clients", format!("directories/{id}")),
+            Object::Network(_) => ("Networks", format!("networks/{name}")),
+            Object::AccessPolicy(_) => ("Access policies", format!("access-policies/{name}")),
             Object::Webhook(id) => ("Webhooks", format!("webhooks/{id}")),
             Object::EmailTemplate(..) => ("Email templates", format!("mail/texts/{name}")),
             Object::Provisioning(id) => ("Provisioning", format!("applications/{id}?tab=provisioning")),

@@ -1,6 +1,6 @@
 //! Settings forms that are described as lists of [`Field`]s: those of applications, branding and the account.
 
-mod duration;
+pub(super) mod duration;
 mod parts;
 mod values;
 

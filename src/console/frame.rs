@@ -220,6 +220,7 @@ fn page_about(path: &str) -> String {
         ] => {
             format!("/console/{account}/{list}")
         }
+        ["", "console", account, "new-access-policy"] => format!("/console/{account}/access-policies"),
         ["", "console", account, "new-application", _] => format!("/console/{account}/applications"),
         ["", "console", account, page] => match page.strip_prefix("new-") {
             Some(kind) => format!("/console/{account}/{kind}s"),

@@ -11,6 +11,7 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
+use super::access_policies::PolicyPanel;
 use super::bindings::{Assignments, grants_of_group};
 use super::directories::managed::ManagedBy;
 use super::effective_access::{AssignedApplications, MemberCounts, MembersHeader};
@@ -94,6 +95,7 @@ struct GroupPage {
     /// `None` if the user may not see them; the same for `applications`.
     roles: Option<Assignments>,
     applications: Option<AssignedApplications>,
+    policies: Option<PolicyPanel>,
     /// Whether an identity provider maps one of its groups to this one.
     is_mapped: bool,
     has_ldap_name: bool,
@@ -222,6 +224,7 @@ async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
         nesting: Nesting::new(page, group.id, child)?,
         roles,
         applications: AssignedApplications::of_group(page, group.id)?,
+        policies: PolicyPanel::of_group(page, group.id)?,
         has_ldap_name: LdapNames::of_all(page.view, page.account).has_own_name(&group)?,
         may_assign: page.holds(permission::ASSIGN_ROLES)?,
         group,

@@ -9,6 +9,7 @@
 //!
 //! [`Caller`]: crate::app::Caller
 
+mod access_policies;
 mod alerts;
 mod applications;
 mod assets;
@@ -111,6 +112,7 @@ pub fn routes() -> Vec<Route> {
         roles::routes(),
         effective_access::routes(),
         applications::routes(),
+        access_policies::routes(),
         services::routes(),
         credential_authors::routes(),
         providers::routes(),

@@ -25,6 +25,7 @@ pub(super) enum Section {
     Directories,
     Imports,
     Applications,
+    Policies,
     Resources,
     Check,
     Audit,
@@ -101,6 +102,7 @@ const GROUPS: [(&str, &[Link]); 5] = [
         "Access",
         &[
             link(Section::Applications, "/applications", "Applications", "apps", permission::READ_CLIENTS),
+            link(Section::Policies, "/access-policies", "Access policies", "lock", permission::READ_SETTINGS),
             link(Section::Resources, "/resources", "Resources", "cube", permission::READ_RESOURCES),
             link(Section::Check, "/check", "Check access", "policy", permission::CHECK),
         ],
@@ -173,8 +175,10 @@ impl Navigation {
 
     /// Whether the user may open a section that the search covers.
     pub(super) fn has_search(&self) -> bool {
-        use Section::{Applications, Audit, Groups, Roles, Services, Users};
-        [Users, Groups, Roles, Applications, Services, Audit].into_iter().any(|section| self.has(section))
+        use Section::{Applications, Audit, Groups, Policies, Roles, Services, Users};
+        [Users, Groups, Roles, Applications, Policies, Services, Audit]
+            .into_iter()
+            .any(|section| self.has(section))
     }
 }
 

@@ -1,4 +1,4 @@
-//! The field in which every form chooses users, groups or roles.
+//! The field in which every form chooses users, groups, roles or applications.
 //!
 //! A picker has three parts: what is chosen, a text field, and the first matches. All three are native controls,
 //! so an exact name can always be typed. `console.js` makes a combobox of them.

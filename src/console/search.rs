@@ -7,6 +7,7 @@ use askama::Template;
 use serde::Deserialize;
 use uuid::Uuid;
 
+use super::access_policies::{PolicyLine, network_url};
 use super::frame::{Frame, Section};
 use super::listed::find_matches;
 use super::members::{Names, page_of};
@@ -16,6 +17,7 @@ use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadUsers;
 use crate::app::user_list::{Listing, Order, SearchScope, State, Wanted, is_long};
+use crate::domain::access_policy::{self, network};
 use crate::domain::authority::permission;
 use crate::domain::group::{self, Group};
 use crate::domain::openid::client::{self, Client, ClientId};
@@ -93,6 +95,8 @@ impl Hit {
             "Role" => "role",
             "Application" => "apps",
             "Service account" => "bot",
+            "Access policy" => "lock",
+            "Network" => "globe",
             "API key" => "key",
             "Session" => "browser",
             _ => "log",
@@ -135,6 +139,7 @@ async fn search(page: &Page<'_>) -> Answer {
         others.extend(address(page, &q)?);
         others.extend(by_id(page, &q, now).await?);
         others.extend(by_name(page, &q)?);
+        others.extend(find_policies_and_networks(page, &q)?);
     }
     let (mut users, mut more) = (Vec::new(), None);
     if !q.is_empty() && page.holds(permission::READ_USERS)? {
@@ -319,6 +324,34 @@ fn by_name(page: &Page<'_>, text: &str) -> Result<Vec<Hit>, Problem> {
             to: page_of(&service, account),
         }));
     }
+    Ok(hits)
+}
+
+/// A network is also found by an IP address in it.
+fn find_policies_and_networks(page: &Page<'_>, text: &str) -> Result<Vec<Hit>, Problem> {
+    let mut hits = Vec::new();
+    if !page.holds(permission::READ_SETTINGS)? {
+        return Ok(hits);
+    }
+    let search = Search::new(text);
+    let address = text.parse::<IpAddr>().ok();
+
+    let policies = access_policy::list(page.view, page.account)?;
+    for row in policies.iter().filter(|row| search.matches(row.value.name.as_str())).take(SHOWN) {
+        let line = PolicyLine::new(page, &row.value)?;
+        hits.push(Hit { kind: "Access policy", name: line.name, about: line.sentence, to: line.url });
+    }
+
+    let mut networks = network::list(page.view, page.account)?;
+    networks.retain(|row| {
+        search.matches(row.value.name.as_str()) || address.is_some_and(|one| row.value.contains(one))
+    });
+    hits.extend(networks.iter().take(SHOWN).map(|row| Hit {
+        kind: "Network",
+        name: row.value.name.to_string(),
+        about: String::new(),
+        to: network_url(page, &row.value.name),
+    }));
     Ok(hits)
 }
 

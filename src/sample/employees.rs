@@ -3,6 +3,7 @@
 //! These are commands and not requests, because thousands of password hashes and signatures would take minutes.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use conclave_cluster::state::View;
@@ -19,6 +20,7 @@ use crate::app::{App, Request};
 use crate::auth::mint::Mint;
 use crate::auth::token;
 use crate::cli::Failure;
+use crate::domain::access_policy::{self, Case, Circumstances, report};
 use crate::domain::binding::{BindingKey, Grantee, Target};
 use crate::domain::delegation::Template;
 use crate::domain::factor::{self, FactorCommand, FactorKind, Passkey, TOTP_STEP};
@@ -31,7 +33,7 @@ use crate::domain::openid::client::ClientId;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::session::{CODE_LIFETIME, Redemption};
 use crate::domain::session::{
-    Factors, First, Grant, NewRefresh, NewSession, Proof, Second, TokenProfile, UsedPasskey,
+    self, Factors, First, Grant, NewRefresh, NewSession, Proof, Second, TokenProfile, UsedPasskey,
 };
 use crate::domain::user::attributes::Attributes;
 use crate::domain::user::{self, NewUser, User, UserCommand, UserStatus};
@@ -134,7 +136,26 @@ impl<'a> Staff<'a> {
         }
         let applications = employee.team().applications;
         let choice = usize::try_from(employee.roll("opens", slot.ago, 60))? % applications.len();
-        self.open(browser, applications.get(choice).copied().unwrap_or_default()).await
+        let client = applications.get(choice).copied().unwrap_or_default();
+        if slot.ago * MINUTE_MS < report::PERIOD.0 {
+            self.report_policies(browser, client)?;
+        }
+        self.open(browser, client).await
+    }
+
+    /// Asks the report-only policies, as the authorization endpoint does.
+    fn report_policies(&self, browser: Browser, client: &str) -> Result<(), Failure> {
+        let rows = self.rows();
+        let origin = origin(browser.employee);
+        let own = session::find(&rows, ACCOUNT, browser.session)?.ok_or("no such session")?.value;
+        let circumstances =
+            Circumstances::of_session(&rows, ACCOUNT, &own, address_of(&origin), self.app.now(&rows))?;
+
+        let client = ClientId::parse(client)?;
+        let target = access_policy::Target::Application(&client);
+        let case = Case { who: Principal::User(browser.user), target, circumstances };
+        self.app.report_policies(&rows, ACCOUNT, &case, browser.session, &origin);
+        Ok(())
     }
 
     pub(super) async fn change(&self, change: &Change) -> Result<(), Failure> {
@@ -327,7 +348,7 @@ impl<'a> Staff<'a> {
     }
 
     async fn execute(&self, by: Actor, origin: &Origin, action: Action) -> Result<Reply, Failure> {
-        let request = Request::once(Instant::now() + TIMEOUT, origin.clone());
+        let request = Request::once(Instant::now() + TIMEOUT, origin.clone()).sent_from(address_of(origin));
         let command = Command { account: ACCOUNT, by, origin: origin.clone(), expect: Vec::new(), action };
         Ok(self.app.execute(&command, &request).await?.reply)
     }
@@ -367,6 +388,10 @@ fn origin(employee: Employee) -> Origin {
         address: Some(format!("198.51.100.{}", 10 + employee.0)),
         agent: Some(device(employee).1.to_owned()),
     }
+}
+
+fn address_of(origin: &Origin) -> Option<IpAddr> {
+    origin.address.as_ref()?.parse().ok()
 }
 
 fn device(employee: Employee) -> (&'static str, &'static str) {

@@ -4,6 +4,7 @@
 //! Charts and the audit log need a past, and the log's time never goes back. So the first node starts two months ago, and
 //! its clock is moved forward between real commands. No row or audit record is forged.
 
+mod access_policies;
 mod administrator;
 mod company;
 mod connections;
@@ -45,6 +46,7 @@ async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) ->
     administrator.configure().await?;
     let staff = Staff::hire(node.app()).await?;
     administrator.restrict_access().await?;
+    administrator.create_policies().await?;
     administrator.connect_aws().await?;
     administrator.register_records().await?;
     administrator.connect_pipeline().await?;

@@ -147,6 +147,9 @@ async fn furnish(cluster: &Own, account: &Account) {
     account.send(cluster, 0, "PATCH", "/clients/disabled", json!({"enabled": false})).await.is(200);
     let provider = support::providers::saml_settings("saml");
     account.send(cluster, 0, "POST", "/identity-providers", provider).await.is(201);
+    account.send(cluster, 0, "PUT", "/networks/office", json!({"ranges": ["203.0.113.0/24"]})).await.is(201);
+    let policy = json!({"applications": ["active"], "except_groups": ["Staff"], "outside": ["office"], "require": "aal2"});
+    account.send(cluster, 0, "PUT", "/access-policies/mfa", policy).await.is(201);
     // It is paused, so nothing is sent.
     let scim = json!({"url": crate::webhooks::receiver("scim"), "token": "coverage"});
     account.send(cluster, 0, "PUT", "/clients/active/provisioning", scim).await.is(200);

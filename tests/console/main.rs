@@ -8,6 +8,7 @@
     reason = "clippy lets tests do this, but not the functions that tests share"
 )]
 
+mod access_policies;
 mod administration;
 mod alerts;
 mod application_access;

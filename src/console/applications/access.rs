@@ -12,6 +12,7 @@ use conclave_cluster::state::View;
 
 use super::tested_user::TestedUser;
 use super::{page_of, shared_groups};
+use crate::access_policies::PolicyPanel;
 use crate::api::Route;
 use crate::api::native::client_access::Decision;
 use crate::domain::authority::permission;
@@ -54,6 +55,7 @@ pub(super) struct AccessTab {
     /// Whether the groups of the rule are also those that the application gets.
     shares_rule_groups: bool,
     entries: Vec<Entry>,
+    policies: Option<PolicyPanel>,
     /// `None` if the signed-in user may not change the rule.
     picker: Option<PickerDialog>,
     /// The users whom the rule allows; `None` for a client that users do not reach.
@@ -120,6 +122,7 @@ impl AccessTab {
             warnings: warnings(rows, account, &rule)?,
             group_warnings: shared_groups::warnings(page, rows, client)?,
             entries: Entry::list(page, &rule).await?,
+            policies: PolicyPanel::of_application(page, client)?,
             rule,
             shares_rule_groups: shared_groups::follow_rule(page, rows, client)?,
             picker,

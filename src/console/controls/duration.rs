@@ -3,14 +3,14 @@
 const UNITS: [(&str, u64); 4] = [("day", 86_400), ("hour", 3_600), ("minute", 60), ("second", 1)];
 
 /// The exact duration, in the largest unit that divides it.
-pub(super) fn format(seconds: u64) -> String {
+pub(crate) fn format(seconds: u64) -> String {
     let (unit, length) =
         UNITS.into_iter().find(|(_, length)| seconds.is_multiple_of(*length)).unwrap_or(("second", 1));
     format!("{} {unit}{}", seconds / length, if seconds == length { "" } else { "s" })
 }
 
 /// The seconds in a whole number with a unit, which may be abbreviated. Without one, it is seconds.
-pub(super) fn parse(text: &str) -> Option<u64> {
+pub(crate) fn parse(text: &str) -> Option<u64> {
     let text = text.trim().to_lowercase();
     let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
     let length = match unit.trim() {

@@ -5,6 +5,7 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 
 use super::{existing, page_of};
+use crate::access_policies::name_policies;
 use crate::api::Answer;
 use crate::app::permit::ReadGroups;
 use crate::app::{Done, Failure};
@@ -166,7 +167,9 @@ pub(super) async fn ask_to_delete(page: &Page<'_>) -> Answer {
     let frame = Frame::new(page, Section::Groups, question)?;
     let group = stored.value.id;
     let preview = AccessPreview::of(page, &Action::Group(GroupCommand::Delete { group })).await?;
-    let notes = describe_references(page, group)?;
+    let mut notes = describe_references(page, group)?;
+    let exempting = name_policies(page, |policy| policy.except_groups.contains(&group))?;
+    notes.extend(exempting.map(|policies| format!("Its members lose their exemption from {policies}.")));
 
     page.show(&Irreversible {
         same: by_api(&frame, "DELETE", &format!("groups/{group}")),

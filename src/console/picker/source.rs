@@ -6,6 +6,7 @@ use crate::app::first::ADMIN;
 use crate::app::permit::{Listing, ReadGroups, ReadRoles};
 use crate::domain::authority::permission;
 use crate::domain::group::Group;
+use crate::domain::openid::client::{self, Client, ClientId};
 use crate::domain::role::Role;
 use crate::domain::search::Search;
 use crate::domain::service::{self, ServiceAccount};
@@ -34,6 +35,8 @@ pub(crate) enum Source {
     Grantees,
     /// Groups, roles and users.
     Assignees,
+    /// By client ID.
+    Applications,
 }
 
 /// An entry of a picker.
@@ -71,6 +74,7 @@ impl Source {
             Self::Members => "members",
             Self::Grantees => "grantees",
             Self::Assignees => "assignees",
+            Self::Applications => "applications",
         }
     }
 
@@ -79,6 +83,7 @@ impl Source {
         match self {
             Self::Groups | Self::JoinableGroups => permission::READ_GROUPS,
             Self::Roles | Self::AssignableRoles => permission::READ_ROLES,
+            Self::Applications => permission::READ_CLIENTS,
             Self::Users | Self::Members | Self::Grantees | Self::Assignees => permission::READ_USERS,
         }
     }
@@ -94,6 +99,9 @@ impl Source {
     pub(crate) fn find(self, page: &Page<'_>, value: &str) -> Result<Option<Pick>, Problem> {
         if value.is_empty() {
             return Ok(None);
+        }
+        if self == Self::Applications {
+            return Ok(find_application(page, value)?.map(|row| Pick::of_application(&row.value)));
         }
         let after = |prefix: &str| if self.has_users() { value.strip_prefix(prefix) } else { Some(value) };
 
@@ -123,6 +131,15 @@ impl Source {
         };
         let mut matches =
             Matches { text: text.to_owned(), is_searched: !self.has_users(), ..Matches::default() };
+
+        if self == Self::Applications && page.holds(permission::READ_CLIENTS)? {
+            let found = matches.read_first::<Stored<Client>>(
+                find_application(page, text)?.as_ref(),
+                |last, size| client::list(page.view, page.account, last.map(|row| &row.value.id), size),
+                |row| is_match(&Pick::of_application(&row.value)),
+            )?;
+            matches.picks.extend(found.iter().map(|row| Pick::of_application(&row.value)));
+        }
 
         if let Some(listing) = self.groups(page) {
             let found = matches.read_first::<Stored<Group>>(
@@ -267,6 +284,10 @@ impl Pick {
         Self::new(name.to_string(), name.to_string(), String::new())
     }
 
+    fn of_application(client: &Client) -> Self {
+        Self::new(client.id.to_string(), client.name.to_string(), client.id.to_string())
+    }
+
     /// A value that does not exist, or that the user may not see.
     pub(super) fn unknown(value: &str) -> Self {
         let name =
@@ -298,6 +319,25 @@ impl Matches {
         found.truncate(SHOWN);
         Ok(found)
     }
+}
+
+/// By its client ID, or by a name that no other has.
+fn find_application(page: &Page<'_>, text: &str) -> Result<Option<Stored<Client>>, Problem> {
+    if text.is_empty() || !page.holds(permission::READ_CLIENTS)? {
+        return Ok(None);
+    }
+    if let Ok(id) = ClientId::parse(text)
+        && let Some(row) = client::find(page.view, page.account, &id)?
+    {
+        return Ok(Some(row));
+    }
+
+    let mut named = find_matches::<Stored<Client>>(
+        2,
+        |last, size| client::list(page.view, page.account, last.map(|row| &row.value.id), size),
+        |row| Ok(row.value.name.as_str().eq_ignore_ascii_case(text)),
+    )?;
+    Ok(if named.len() == 1 { named.pop() } else { None })
 }
 
 fn is_built_in_admin(role: &Role) -> bool {
