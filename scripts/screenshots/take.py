@@ -143,6 +143,9 @@ def photograph_sample(console: Console) -> None:
     console.open("/applications/aws?tab=access")
     console.photograph("images/application-access.png", ".head", f"#users {select_row(3)}")
 
+    console.open("/access-policies")
+    console.photograph("images/access-policies.png", "h1", "#templates")
+
     console.open("/administrators?factor=none")
     console.photograph("images/administrators.png", "h1", "#list")
 
