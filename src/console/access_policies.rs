@@ -19,7 +19,7 @@ use super::frame::{Frame, Section};
 use super::page::{Page, page};
 use super::settings::rule_of;
 use super::upload::METADATA_LIMIT;
-use crate::api::native::access_policies::{find_stopped_binds, policy_name};
+use crate::api::native::access_policies::{find_stopped_binds, policy_name, stops_enrollment};
 use crate::api::{Answer, Route};
 use crate::app::Failure;
 use crate::app::permit::ReadSettings;
@@ -164,6 +164,13 @@ fn list_warnings(page: &Page<'_>, policy: &AccessPolicy) -> Result<Vec<Warning>,
         warnings.push(Warning {
             heading: "This policy also applies to service accounts.".to_owned(),
             text: "Pipelines, and services that check permissions, must be in one of its networks or exempt groups.",
+        });
+    }
+    if stops_enrollment(page.view, policy)? {
+        let place = if policy.outside.is_some() { "outside its networks" } else { "anywhere" };
+        warnings.push(Warning {
+            heading: format!("While this policy is enforced, users cannot add the required factor {place}."),
+            text: "That requires an email code, and this cluster sends no email. Configure email, or let all users add the factor first.",
         });
     }
     if let Some(binds) = find_stopped_binds(page.view, page.account, policy)? {

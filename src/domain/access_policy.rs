@@ -9,6 +9,7 @@ mod command;
 mod evaluation;
 pub mod forecast;
 pub(crate) mod index;
+pub(crate) mod lifting;
 pub(crate) mod lockout;
 pub mod network;
 pub(crate) mod references;

@@ -7,11 +7,13 @@ use conclave::app::Request;
 use conclave::domain::openid::Base;
 use conclave::domain::{Label, Origin};
 use serde_json::{Value, json};
+use support::administration;
 use support::browser::{Browser, hidden, posted};
 use support::client::Reply;
 use support::clock::Forward;
-use support::harness::{Account, OPENID_BASE, Own};
-use support::openid::{Application, CALLBACK, VERIFIER, code_in};
+use support::console::Visitor;
+use support::harness::{Account, OPENID_BASE, Own, PASSWORD, World};
+use support::openid::{Application, CALLBACK, VERIFIER, access, account_with, code_in};
 use tokio::time::Instant;
 
 use crate::factors::{begin, enrol, text};
@@ -215,4 +217,83 @@ async fn forward_auth_judges_each_request_if_the_proxy_sends_its_address() {
 
     company.require_outside("deny", "report_only").await;
     wiki.fetch("/").await.is(200);
+}
+
+#[tokio::test]
+async fn a_device_and_the_browser_that_allows_it_must_both_be_inside() {
+    const GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
+    let company = Company::new().await;
+    let printer = Application::of(
+        &company.own,
+        &company.account,
+        json!({"grant_types": ["authorization_code", GRANT]}),
+    )
+    .await;
+    let mut browser = company.browser_at(OFFICE);
+    printer.sign_in(&mut browser, "ann").await;
+    company.require_outside("deny", "enforced").await;
+
+    for (of_browser, of_start, of_poll, error) in [
+        (HOME, OFFICE, OFFICE, Some("authorization_pending")),
+        (OFFICE, HOME, OFFICE, Some("authorization_pending")),
+        (OFFICE, OFFICE, HOME, Some("access_denied")),
+        (OFFICE, OFFICE, NEXT_DESK, None),
+    ] {
+        let begun =
+            post_from(&printer, of_start, "device-authorization", &[("scope", "openid")]).await.is(200);
+        let path = format!("{}/device", printer.issuer);
+        browser.address = Some(of_browser);
+        let page = browser.send("GET", &format!("{path}?user_code={}", begun.text("user_code")), &[]).await;
+        if of_browser == of_start {
+            let fields = hidden(&text(&page.is(200)));
+            browser.send("POST", &path, &filled(&fields, &[("answer", "allow")])).await;
+        } else {
+            page.is(403);
+        }
+
+        let code = begun.text("device_code");
+        let polled =
+            post_from(&printer, of_poll, "token", &[("grant_type", GRANT), ("device_code", &code)]).await;
+        assert_eq!(polled.json["error"].as_str(), error, "{polled:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_application_administers_and_downloads_only_from_inside() {
+    let world = World::new();
+    let (account, desk) = account_with(&world, json!({"api_access": {"user": ["iam:*"]}})).await;
+    let token = access(&desk, &account.email).await;
+    administration::restrict(&world, &account, &json!({})).await;
+    let get = |path: &str| world.get(0, account.at(path)).by(&token);
+
+    for path in ["/users", "/export"] {
+        administration::outside(get(path)).await.says(403, "denied_by_policy");
+        get(path).await.is(200);
+    }
+    administration::outside(get("/users/me")).await.is(200);
+}
+
+#[tokio::test]
+async fn the_console_asks_for_one_new_sign_in_after_the_maximum_age() {
+    let company = Company::new().await;
+    let Company { own, account, .. } = &company;
+    let policy = json!({"applications": [], "administration": true, "max_age_s": 300, "state": "enforced"});
+    company.put("/access-policies/recent", policy).await;
+    let mut ada = Visitor::enter(own, account, &account.email).await;
+
+    company.clock.pass(Duration::from_mins(6));
+    ada.get("/me").await.says("My account");
+    let fields = hidden(&ada.get("/users").await.says("console_step_up").text);
+    let typed = [("login", account.email.as_str()), ("password", PASSWORD)];
+    let page = ada.post(&format!("/oidc/{}/sign-in", account.id), &filled(&fields, &typed)).await;
+    assert_eq!((page.status, page.path), (200, format!("/console/{}/users", account.id)));
+}
+
+#[tokio::test]
+async fn the_console_warns_that_nobody_can_enroll_without_email() {
+    let company = Company::new().await;
+    company.put("/access-policies/mfa", json!({"applications": "all", "require": "aal2"})).await;
+    let mut ada = Visitor::enter(&company.own, &company.account, &company.account.email).await;
+
+    ada.get("/access-policies/mfa/enforce").await.says("cannot add the required factor anywhere");
 }

@@ -8,6 +8,7 @@ mod imported;
 mod kinds;
 mod linking;
 mod mock;
+mod policies;
 mod removed;
 mod requests;
 mod saml;

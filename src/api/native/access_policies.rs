@@ -13,7 +13,7 @@ use crate::call::bad_id;
 use crate::domain::access_policy::{
     self, AccessPolicy, AccessPolicyCommand, Applications, PolicyName, Requirement,
 };
-use crate::domain::{AccountId, Action, Read, Rejection, Reply, Resource, ldap};
+use crate::domain::{AccountId, Action, Read, Rejection, Reply, Resource, ldap, mail};
 use crate::handler::{Created, Json, Listed, NewOrExisting, NoContent, Tagged};
 use crate::http::problem::Problem;
 use crate::signed::{Reader, WriteSettings, Writer};
@@ -49,6 +49,12 @@ pub(super) fn operations() -> Vec<Operation> {
 /// The policy in a path; an invalid name counts as one that does not exist.
 pub fn policy_name(text: &str) -> Result<PolicyName, Problem> {
     PolicyName::parse(text).map_err(|_| bad_id())
+}
+
+/// Whether users cannot add the factor that the policy requires where it applies, because no email code can reach them.
+pub fn stops_enrollment(rows: &dyn Read, policy: &AccessPolicy) -> Result<bool, Rejection> {
+    Ok(matches!(policy.require, Some(Requirement::TwoFactors | Requirement::Passkey))
+        && !mail::is_configured(rows)?)
 }
 
 /// Which LDAP binds fail while the policy is enforced, if any do. A bind is outside every network.

@@ -52,7 +52,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .example(changes),
         route!(DELETE "/v1/accounts/{account}/clients/{client}" => remove, client)
             .write("deleteClient", "Deletes a client, its secrets and its sessions")
-            .about("If an access policy lists it, this also requires the right to change policies, and recent MFA.")
+            .about("If an access policy lists it or guards its proxy, this also requires the right to change policies, and recent MFA.")
             .guarded(),
         route!(GET "/v1/accounts/{account}/clients/{client}/secrets" => list_secrets, client)
             .read("listClientSecrets", "Lists the secrets of a client")

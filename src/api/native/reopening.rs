@@ -36,7 +36,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("suspendAccessPolicies", "Suspends an account's access policies for administration")
             .about("For administrators who are locked out. It sets each policy with `administration` to `report_only`, \
                 also for the policy's applications, and emails the administrators.")
-            .refuses(&[404]),
+            .refuses(&[404, 409]),
         route!(POST "/v1/cluster/accounts/{account}/password-link" => create_password_link, account)
             .write("createRootPasswordLink", "Creates a password reset link for an account's root user")
             .about("For a root user who cannot receive email. Pass the link to nobody else: it works once, for 30 \

@@ -221,7 +221,7 @@ impl App {
         if !self.is_new(&view, caller)? {
             return Err(Failure::SignInAgain);
         }
-        let gives = Assurance::of_passkey(is_security_key);
+        let gives = Assurance::Passkey;
         factor::check_policies(&view, account, (user, caller.session()), request.address, gives, added_at)?;
         step_up?;
         factor::check_room(&view, account, user)?;

@@ -58,8 +58,7 @@ impl Rule for AccessPolicyCommand {
             Self::SetPolicy(AccessPolicy { name, .. }) | Self::DeletePolicy(name) => {
                 vec![Effect::Changes(Audited::AccessPolicy(name))]
             }
-            // It only loosens, and must not wait for a sweep: it is the way back in.
-            Self::Suspend => vec![Effect::RunsOwnGuards],
+            Self::Suspend => vec![],
         }
     }
 

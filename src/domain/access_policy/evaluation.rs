@@ -10,7 +10,7 @@ use crate::openid::assurance::Assurance;
 use crate::openid::client::ClientId;
 use crate::openid::session as client_session;
 use crate::session::Session;
-use crate::{AccountId, Lifetime, Principal, Read, Rejection, Timestamp, directory};
+use crate::{AccountId, Lifetime, Principal, Read, Rejection, Timestamp, directory, factor};
 
 /// Who wants to use what, and how.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,6 +107,14 @@ impl Circumstances {
         now: Timestamp,
     ) -> Result<Self, Rejection> {
         let assurance = Assurance::of(&client_session::factors(rows, account, session.id)?);
+        // A sign-in without the factor that its user needs, as on a remembered device, satisfies no `max_age`.
+        if let Principal::User(user) = session.principal
+            && assurance == Assurance::Password
+            && factor::is_on(rows, account, user, now)?
+        {
+            return Ok(Self { assurance, address, authenticated: Authenticated::At(Timestamp(0)), now });
+        }
+
         // An application's session opens later than its user has authenticated.
         let at = match client_session::find(rows, account, session.id)? {
             Some(own) => own.authenticated_at,

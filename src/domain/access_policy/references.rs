@@ -9,9 +9,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::command::may_change;
 use super::{Applications, MAX_LISTED, index, update_each};
-use crate::authority::Me;
 use crate::openid::client::{self, Client, ClientId};
 use crate::rows::tables;
 use crate::{Context, GroupId, Rejection, Timestamp};
@@ -22,11 +20,6 @@ pub(crate) struct DeletedClient {
     pub(crate) id: ClientId,
     /// Tells it from a later client with the same ID.
     pub(crate) created_at: Timestamp,
-}
-
-/// Otherwise whoever manages applications could lift their policies, by deleting them and creating them again.
-pub(crate) fn may_delete_client(me: &Me<'_>, id: &ClientId) -> Result<(), Rejection> {
-    if index::lists_client(me.rows(), me.account(), id)? { may_change(me) } else { Ok(()) }
 }
 
 pub(crate) fn forget_client(context: &mut Context<'_>, client: &Client) -> Result<(), Rejection> {

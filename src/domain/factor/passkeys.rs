@@ -86,7 +86,8 @@ pub(super) fn add(
 ) -> Result<Reply, Rejection> {
     check_new(context, user, id)?;
     must_be_new(context, user, passkey)?;
-    first::check_caller(context, user, Assurance::of_passkey(passkey.is_security_key))?;
+    // A security key gives as much as a passkey whenever it says that it has verified its user.
+    first::check_caller(context, user, Assurance::Passkey)?;
     step_up::protect(context, user)?;
     step_up::record_added(context, id)?;
     if passkey.is_security_key

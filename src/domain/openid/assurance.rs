@@ -16,11 +16,6 @@ pub enum Assurance {
 }
 
 impl Assurance {
-    /// What a sign-in can reach with a passkey or a security key.
-    pub const fn of_passkey(is_security_key: bool) -> Self {
-        if is_security_key { Self::TwoFactors } else { Self::Passkey }
-    }
-
     pub const ALL: [Self; 3] = [Self::Password, Self::TwoFactors, Self::Passkey];
 
     /// The value of `acr`: the first two follow the levels of NIST SP 800-63B, the third follows `OpenID` EAP.

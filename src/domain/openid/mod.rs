@@ -320,9 +320,7 @@ impl Rule for OpenIdCommand {
     }
 
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
-        if let Self::DeleteClient { client } = self {
-            crate::access_policy::references::may_delete_client(me, client)?;
-        }
+        crate::access_policy::lifting::authorize(me, self)?;
 
         match self {
             Self::SetBase { .. }
@@ -375,6 +373,10 @@ impl Rule for OpenIdCommand {
 
     /// Commands that give an application more rights, redirect its users to a new URL, or add a signing key.
     fn needs_step_up(&self, context: &Context<'_>) -> Result<bool, Rejection> {
+        if crate::access_policy::lifting::lifts_policy(context.rows, context.account, self)? {
+            return Ok(true);
+        }
+
         Ok(match self {
             Self::RotateKeys { .. }
             | Self::ChangeSettings(_)
@@ -385,7 +387,6 @@ impl Rule for OpenIdCommand {
             Self::UpdateClient { client, settings } => step_up::is_needed(context, client, settings)?,
             Self::DeleteClient { client } => {
                 provisioning::is_provisioned(context.rows, context.account, client)
-                    || crate::access_policy::index::lists_client(context.rows, context.account, client)?
             }
             Self::SetBase { .. }
             | Self::AddKeys { .. }

@@ -69,3 +69,24 @@ async fn no_token_passes_for_another_and_the_rules_of_audiences_apply() {
     assert_eq!(header(&standard)["typ"], "at+jwt");
     assert_has(&claims(&standard), &json!({"typ": null, "resource_access": null}));
 }
+
+#[tokio::test]
+async fn the_access_policies_of_fixed_and_added_audiences_apply() {
+    let company = Company::new("").await;
+    company.import(&realm()).await;
+    let shop = company.application("shop", SHOP_SECRET);
+    let dashboard = company.application("dashboard", "");
+    let (mut browser, tokens) = company.sign_in().await;
+    let limited =
+        tokens_of(&dashboard, &mut browser, &[("redirect_uri", "http://localhost:3000/silent")]).await;
+    let deny = |id: &str| json!({"applications": [id], "require": "deny", "state": "enforced"});
+
+    company.send("PUT", "/access-policies/billing", deny("billing")).await.is(201);
+    shop.userinfo(0, &tokens.text("access_token")).await.is(401);
+    assert_eq!(shop.introspect(0, &limited.text("access_token")).await.json["active"], true);
+
+    company.send("PUT", "/access-policies/shop", deny("shop")).await.is(201);
+    assert_eq!(shop.introspect(0, &limited.text("access_token")).await.json["active"], false);
+    let refreshed = dashboard.refresh(0, &limited.text("refresh_token")).await.is(200).text("access_token");
+    assert_ne!(claims(&refreshed)["aud"], "shop");
+}

@@ -3,6 +3,9 @@
 use super::*;
 use crate::authority::permission;
 use crate::delegation::{DelegationCommand, Manages};
+use crate::openid::access::AccessChanges;
+use crate::openid::options::ClientOption;
+use crate::openid::proxy::ProxyChanges;
 use crate::role::NewRole;
 use crate::{Permission, RoleName};
 
@@ -172,4 +175,42 @@ fn an_exempt_group_gives_rights_and_what_is_deleted_leaves_the_lists() {
     world.create_client("payroll");
     assert_eq!(world.stored_policy().applications, Applications::NONE);
     assert!(world.admits("payroll", HOME));
+}
+
+#[test]
+fn whoever_manages_only_applications_lifts_no_policy() {
+    let update = |settings| Action::OpenId(OpenIdCommand::UpdateClient { client: app("payroll"), settings });
+    let set = |option| update(vec![ClientSetting::Option(option)]);
+    let list = |text: &str| vec![Label::parse(text).unwrap()];
+    let site = ProxyChanges { origins: Some(list("https://pay.example.com")), ..ProxyChanges::default() };
+    let public = ProxyChanges { public_paths: Some(list("/salaries")), ..ProxyChanges::default() };
+
+    let mut world = World::new();
+    world.run(set(ClientOption::Access(Some(AccessChanges::default()))));
+    world.run(set(ClientOption::Proxy(Some(site))));
+    let role = RoleName::parse("applications").unwrap();
+    let permissions = [Permission::parse(permission::WRITE_CLIENTS).unwrap()].into();
+    world.run(Action::CreateRole(NewRole { name: role.clone(), description: None, permissions }));
+    world.run(Action::AssignRole { principal: person(ANN), role });
+    let ann = world.sign_in(ANN);
+    let forbidden = Err(Rejection::Forbidden(permission::WRITE_SETTINGS.to_owned()));
+
+    for applications in [Applications::All, office_only().applications] {
+        let is_listed = applications != Applications::All;
+        world.change(SetPolicy(AccessPolicy { applications, ..office_only() })).unwrap();
+        world.execute(&ann, set(ClientOption::SendsAddress(true))).unwrap();
+        world.execute(&ann, update(vec![ClientSetting::Resources(list("https://api.example.com"))])).unwrap();
+
+        for action in [
+            set(ClientOption::SendsAddress(false)),
+            set(ClientOption::AllowsPreflights(true)),
+            set(ClientOption::Proxy(Some(public.clone()))),
+            set(ClientOption::Proxy(None)),
+            delete_client("payroll"),
+        ] {
+            assert_eq!(world.execute(&ann, action.clone()), forbidden, "{action:?}");
+        }
+        let released = world.execute(&ann, update(vec![ClientSetting::Resources(Vec::new())]));
+        assert_eq!(released == forbidden, is_listed);
+    }
 }

@@ -218,15 +218,46 @@ fn nothing_revives_a_session_that_got_too_old() {
 }
 
 #[test]
-fn only_a_suspension_loosens_a_policy_during_a_sweep() {
+fn nothing_loosens_a_policy_for_applications_during_a_sweep() {
     let mut world = with_office();
     world.act(set_policy(AccessPolicy { administration: true, ..outside_office(Requirement::Deny) }));
     tables::REVOCATION_SWEEP.put(&mut world.rows, account(), &[], &revocation::Sweep::Targets(None)).unwrap();
 
-    for gain in [delete_policy(), set_office("203.0.0.0/16")] {
+    for gain in [delete_policy(), set_office("203.0.0.0/16"), Action::AccessPolicy(Suspend)] {
         assert_eq!(world.execute(Actor::System, gain), Err(Rejection::RevocationPending));
     }
+
+    world.system(OpenIdCommand::ContinueRevocation).unwrap();
     assert_eq!(world.execute(Actor::System, Action::AccessPolicy(Suspend)), Ok(Reply::Changed(true)));
+}
+
+#[test]
+fn a_policy_for_administration_alone_is_suspended_during_a_sweep() {
+    let mut world = with_office();
+    let policy = outside_office(Requirement::Deny);
+    world.act(set_policy(AccessPolicy { applications: Applications::NONE, administration: true, ..policy }));
+    tables::REVOCATION_SWEEP.put(&mut world.rows, account(), &[], &revocation::Sweep::Targets(None)).unwrap();
+
+    assert_eq!(world.execute(Actor::System, Action::AccessPolicy(Suspend)), Ok(Reply::Changed(true)));
+}
+
+#[test]
+fn a_remembered_device_is_no_recent_sign_in_for_administration() {
+    use crate::openid::session::{Factor, SessionProof};
+
+    let mut world = with_office();
+    super::factors::add_app(&mut world, &in_browser(), user(2));
+    world.act(set_policy(AccessPolicy { administration: true, ..recent_sign_in() }));
+    let at = Timestamp(world.now);
+
+    for (factors, is_withheld) in
+        [(vec![Factor::Password], true), (vec![Factor::Password, Factor::Totp], false)]
+    {
+        let proof = SessionProof { at, factors };
+        tables::SESSION_PROOF.put(&mut world.rows, account(), session(1).uuid().as_bytes(), &proof).unwrap();
+        let caller = crate::authority::caller(&world.rows, account(), &in_browser(), None, at).unwrap();
+        assert_eq!(caller.withheld().is_some(), is_withheld);
+    }
 }
 
 #[test]

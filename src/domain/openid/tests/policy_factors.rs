@@ -42,6 +42,10 @@ fn with_mail() -> World {
 }
 
 fn add_passkey(world: &mut World, address: &str) -> Result<(), Rejection> {
+    add_key(world, address, false)
+}
+
+fn add_key(world: &mut World, address: &str, is_security_key: bool) -> Result<(), Rejection> {
     let passkey = Passkey {
         credential: vec![1],
         public_key: vec![2],
@@ -51,7 +55,7 @@ fn add_passkey(world: &mut World, address: &str) -> Result<(), Rejection> {
         is_backed_up: false,
         transports: Vec::new(),
         aaguid: [0; 16],
-        is_security_key: false,
+        is_security_key,
     };
     let add = FactorCommand::AddPasskey {
         user: user(2),
@@ -100,7 +104,9 @@ fn a_factor_that_the_session_has_not_reached_needs_the_code_outside() {
         world.act(set_policy(outside_office(required)));
 
         assert_eq!(sign_in_takes_code(&world, HOME), Ok(true));
-        assert_eq!(add_passkey(&mut world, HOME), Err(Rejection::AddressUnproven));
+        for is_security_key in [false, true] {
+            assert_eq!(add_key(&mut world, HOME, is_security_key), Err(Rejection::AddressUnproven));
+        }
         enter_code(&mut world, HOME, LinkCommand::AskStepUpCode { user: user(2), language: None });
         assert_eq!(add_passkey(&mut world, HOME), Ok(()));
     }

@@ -7,7 +7,9 @@ use crate::domain::access_policy::{self, AccessPolicyCommand, PolicyState};
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
 use crate::http::problem::Problem;
-use crate::native::access_policies::{AccessPolicySettings, PolicyView, find_stopped_binds};
+use crate::native::access_policies::{
+    AccessPolicySettings, PolicyView, find_stopped_binds, stops_enrollment,
+};
 use crate::native::config::change::{Change, Verb};
 use crate::native::config::entry::{Entry, Item, into_fields, without};
 use crate::native::config::kind::{Kind, Scope, Section, Steps};
@@ -74,7 +76,12 @@ impl Kind for AccessPolicies {
         }
 
         let binds = find_stopped_binds(scope.rows, scope.account, &row.value)?;
-        let rest = binds.map(|binds| format!(", and stops {binds}")).unwrap_or_default();
+        let mut rest = binds.map(|binds| format!(", and stops {binds}")).unwrap_or_default();
+        if stops_enrollment(scope.rows, &row.value)? {
+            rest.push_str(
+                "; where it applies, users cannot add the required factor until email is configured",
+            );
+        }
         Ok(Some(format!("is enforced at once, also for existing sessions{rest}")))
     }
 }

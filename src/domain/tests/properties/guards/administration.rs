@@ -10,7 +10,8 @@ use super::moves::{Channel, Hire, Part, Recovery, Rule, Staff, Task, Way, Writer
 use super::people::{TENANT, subject_at};
 use super::writers;
 use crate::access_policy::{
-    AccessPolicy, AccessPolicyCommand, Applications, PolicyName, PolicyState, Requirement, SHORTEST_MAX_AGE,
+    AccessPolicy, AccessPolicyCommand, Applications, Network, PolicyName, PolicyState, Requirement,
+    SHORTEST_MAX_AGE,
 };
 use crate::configuration::{ConfigurationCommand, Plan, fingerprint};
 use crate::delegation::DelegationCommand;
@@ -94,8 +95,8 @@ fn access(is_tight: bool) -> ClientOption {
 }
 
 /// Without a requirement, it has a `max_age`.
-fn set_policy(require: Option<Requirement>, is_tight: bool) -> Action {
-    Action::AccessPolicy(AccessPolicyCommand::SetPolicy(AccessPolicy {
+fn build_policy(require: Option<Requirement>, is_tight: bool) -> AccessPolicy {
+    AccessPolicy {
         name: PolicyName::parse(require.map_or("recent", Requirement::name)).unwrap(),
         applications: Applications::All,
         administration: false,
@@ -104,7 +105,25 @@ fn set_policy(require: Option<Requirement>, is_tight: bool) -> Action {
         require,
         max_age: require.is_none().then_some(SHORTEST_MAX_AGE),
         state: if is_tight { PolicyState::Enforced } else { PolicyState::ReportOnly },
-    }))
+    }
+}
+
+fn office(is_tight: bool) -> Network {
+    Network::parse("office", &[if is_tight { "203.0.113.128/25" } else { "203.0.113.0/24" }]).unwrap()
+}
+
+fn deny_outside_office() -> [Action; 2] {
+    let policy = AccessPolicy {
+        name: PolicyName::parse("office").unwrap(),
+        outside: Some([office(false).name].into()),
+        ..build_policy(Some(Requirement::Deny), true)
+    };
+    [AccessPolicyCommand::SetNetwork(office(false)), AccessPolicyCommand::SetPolicy(policy)]
+        .map(Action::AccessPolicy)
+}
+
+fn set_policy(require: Option<Requirement>, is_tight: bool) -> Action {
+    Action::AccessPolicy(AccessPolicyCommand::SetPolicy(build_policy(require, is_tight)))
 }
 
 fn api_access(is_tight: bool) -> ClientOption {
@@ -252,6 +271,12 @@ impl Company {
     }
 
     pub(super) fn set(&mut self, rule: Rule, is_tight: bool, channel: Channel) {
+        if matches!(rule, Rule::Network) && is_tight {
+            for action in deny_outside_office() {
+                drop(self.run_as(Staff::Administrator, action));
+            }
+        }
+
         let action = self.action_for(rule, is_tight);
         let action = self.send_through(channel, action);
         drop(self.run_as(Staff::Administrator, action));
@@ -349,6 +374,7 @@ impl Company {
             }
             Rule::DenyingPolicy => set_policy(Some(Requirement::Deny), is_tight),
             Rule::MfaPolicy => set_policy(Some(Requirement::TwoFactors), is_tight),
+            Rule::Network => Action::AccessPolicy(AccessPolicyCommand::SetNetwork(office(is_tight))),
             Rule::MaxAgePolicy => set_policy(None, is_tight),
             Rule::UserEnabled(seat) => {
                 let status = if is_tight { UserStatus::Disabled } else { UserStatus::Active };

@@ -62,6 +62,8 @@ pub(super) enum Team {
 }
 
 pub(super) struct Company {
+    /// Where its commands come from.
+    pub(super) address: Option<core::net::IpAddr>,
     pub(super) world: World,
     pub(super) seats: [Seat; SEATS],
     pub(super) held: Vec<Held>,
@@ -83,6 +85,7 @@ pub(super) struct Company {
 
 /// Commands on top of the rows, which leave no trace. After a rejection, only its result counts.
 pub(super) struct Trial<'c> {
+    address: Option<core::net::IpAddr>,
     world: &'c World,
     changes: Changes,
     revision: u64,
@@ -248,6 +251,7 @@ impl Company {
     pub(super) fn new() -> Self {
         let (rows, at) = FOUNDED.clone();
         Self {
+            address: "203.0.113.7".parse().ok(),
             world: World { rows, at },
             // The other generators know the first of these IDs.
             seats: [5, 80].map(|n| Seat::new(pools::user(n))),
@@ -333,7 +337,12 @@ impl Company {
     }
 
     pub(super) fn trial(&self) -> Trial<'_> {
-        Trial { world: &self.world, changes: Changes::default(), revision: self.world.rows.revision }
+        Trial {
+            address: self.address,
+            world: &self.world,
+            changes: Changes::default(),
+            revision: self.world.rows.revision,
+        }
     }
 
     pub(super) fn draw_id(&mut self) -> Uuid {
@@ -471,6 +480,7 @@ impl Trial<'_> {
     fn apply(&mut self, command: &Command) -> Result<Reply, Rejection> {
         self.revision += 1;
         let (at, revision) = (self.world.at, self.revision);
-        crate::apply(&mut self.rows(), at, revision, command)
+        let address = self.address;
+        crate::apply_from(&mut self.rows(), at, revision, command, address)
     }
 }

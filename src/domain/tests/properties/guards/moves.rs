@@ -216,6 +216,8 @@ pub(super) enum Rule {
     DenyingPolicy,
     MfaPolicy,
     MaxAgePolicy,
+    /// The network outside of which a policy denies. The tight one lacks the address of the company.
+    Network,
     UserEnabled(usize),
     /// Membership in the group that a tight [`Rule::Access`] admits.
     Member(usize),
@@ -611,7 +613,7 @@ fn mfa_rule() -> BoxedStrategy<Rule> {
 }
 
 fn other_rule() -> BoxedStrategy<Rule> {
-    let rule = (0..23_u8, idp(), app(), seat()).prop_map(|(kind, idp, app, seat)| match kind {
+    let rule = (0..24_u8, idp(), app(), seat()).prop_map(|(kind, idp, app, seat)| match kind {
         0 => Rule::RememberDays,
         1 => Rule::StrictDelegation,
         2 => Rule::Exclusive(idp),
@@ -632,6 +634,7 @@ fn other_rule() -> BoxedStrategy<Rule> {
         19 => Rule::DenyingPolicy,
         20 => Rule::MfaPolicy,
         21 => Rule::MaxAgePolicy,
+        22 => Rule::Network,
         _ => Rule::Member(seat),
     });
     rule.boxed()

@@ -53,6 +53,8 @@ pub(in crate::tests) fn set_stage() -> Stage {
 pub(in crate::tests) fn record_histories() -> impl Iterator<Item = Recording> {
     draw_histories().map(|history| {
         let mut company = Company::new();
+        // A recording has no addresses.
+        company.address = None;
         let first = company.world.rows.clone();
         for one in history.iter().filter(|one| !matches!(one, Move::BackUp | Move::Restore)) {
             company.make(one);
