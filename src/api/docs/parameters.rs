@@ -88,7 +88,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "binding" => json!({"type": "string", "pattern": "^[A-Za-z0-9_-]{1,540}$"}),
         "node" | "alert" => json!({"type": "string", "pattern": "^[1-9][0-9]{0,18}$"}),
         "invitation" | "mail" => json!({"type": "string", "pattern": "^[0-9]{1,20}-[0-9]{1,5}$"}),
-        "kind" => json!({"type": "string", "enum": TextKind::ALL.map(TextKind::name)}),
+        "kind" => json!({"type": "string", "enum": TextKind::ALL.map(TextKind::name).as_slice()}),
         "language" => json!({"type": "string", "enum": languages().collect::<Vec<_>>()}),
         _ => json!({"type": "string", "minLength": 1, "maxLength": 254}),
     };
