@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 
 use crate::app::record::{LogName, hex};
 use crate::app::webhooks::{Content, Event};
+use crate::domain::access_policy::report::{PolicyDetail, REPORTED};
 use crate::domain::audit::AuditRecord;
 use crate::domain::{AccountId, Rejection};
 use crate::event_format::view_name;
@@ -51,6 +52,7 @@ impl OcsfEvent {
             "unmapped": {
                 "target": record.target,
                 "detail": record.detail,
+                "policy": PolicyDetail::of(record).map(|detail| detail.policy),
                 "targets": sentence.targets.iter().map(view_name).collect::<Vec<_>>(),
                 "changes": sentence.changes.changes.iter().map(changes::to_text).collect::<Vec<_>>(),
             },
@@ -116,6 +118,10 @@ fn write_metadata(
 fn write_outcome(class: Class, record: &AuditRecord, sentence: &Sentence) -> Value {
     if class == Class::DetectionFinding {
         return json!({"status_id": 1, "status": "New", "severity_id": 4, "severity": "High"});
+    }
+    // A SIEM must count it neither as a successful authentication nor as a failed one.
+    if record.action == REPORTED {
+        return json!({"status_id": 99, "status": "Report-only", "status_detail": record.detail, "severity_id": 1, "severity": "Informational"});
     }
     if !sentence.is_failure {
         return json!({"status_id": 1, "status": "Success", "severity_id": 1, "severity": "Informational"});

@@ -7,6 +7,8 @@ use serde_json::{Value, json};
 use super::PRODUCT;
 use super::classes::{Activity, Class};
 use crate::domain::Actor;
+use crate::domain::access_policy::report::PolicyDetail;
+use crate::domain::alert::{attempt, parse_detail};
 use crate::domain::audit::AuditRecord;
 use crate::event_format::view_name;
 use crate::events;
@@ -81,10 +83,7 @@ impl<'r> Objects<'r> {
 
     fn finding(&self) -> Value {
         let action = self.record.action.as_str();
-        // The detail of an alert is `users: 10; attempts: 12`.
-        let figure = |name: &str| {
-            self.record.detail.split("; ").find_map(|part| part.strip_prefix(name)?.parse::<u64>().ok())
-        };
+        let (users, attempts) = parse_detail(&self.record.detail).unzip();
 
         json!({
             "finding_info": {"uid": self.uid, "title": events::label(action), "desc": self.sentence.text(), "types": [action]},
@@ -92,7 +91,7 @@ impl<'r> Objects<'r> {
             "evidences": [{
                 "src_endpoint": self.source(),
                 "user": self.principal().map(write_user),
-                "data": {"users": figure("users: "), "attempts": figure("attempts: "), "user_agent": self.record.origin.agent},
+                "data": {"users": users, "attempts": attempts, "user_agent": self.record.origin.agent},
             }],
         })
     }
@@ -138,8 +137,10 @@ impl<'r> Objects<'r> {
         if let Actor::SignedIn { session, .. } = &self.record.by { Some(session.to_string()) } else { None }
     }
 
+    /// If a policy has judged another address, the request's is that of a proxy or of an application's server.
     fn source(&self) -> Option<Value> {
-        let address: IpAddr = self.record.origin.address.as_ref()?.parse().ok()?;
+        let judged = PolicyDetail::of(self.record).and_then(|detail| detail.address?.parse::<IpAddr>().ok());
+        let address = judged.or_else(|| attempt::address_of(&self.record.origin))?;
         Some(json!({"ip": address.to_canonical().to_string()}))
     }
 

@@ -121,3 +121,33 @@ fn a_redirect_uri_names_no_user() {
     let event = convert(record("client.refuse-redirect", "client/wiki https://a.example/,user/u"));
     assert_eq!(event["user"]["uid"], "unknown");
 }
+
+#[test]
+fn the_result_of_a_policy_has_its_name_and_the_address_that_counted() {
+    let detail = "policy office: denies, address 198.51.100.7";
+
+    for (action, success, type_uid, status_id) in [
+        ("client.refuse-access", false, 300_201, 2),
+        ("access-policy.deny", false, 600_399, 2),
+        ("access-policy.report", true, 300_299, 99),
+    ] {
+        let event =
+            convert(AuditRecord { success, detail: detail.to_owned(), ..record(action, "client/wiki") });
+        assert_eq!(event["type_uid"], type_uid, "{action}");
+        assert_eq!(event["status_id"], status_id, "{action}");
+        assert_eq!(event["status_detail"], detail, "{action}");
+        assert_eq!(event["unmapped"]["policy"], "office", "{action}");
+        assert_eq!(event["src_endpoint"]["ip"], "198.51.100.7", "{action}");
+    }
+
+    let quoted =
+        convert(AuditRecord { detail: detail.to_owned(), ..record("client.refuse-saml", "client/wiki") });
+    assert_eq!(quoted["src_endpoint"]["ip"], "203.0.113.7");
+}
+
+#[test]
+fn a_wrong_password_in_a_bind_has_the_address_of_its_alert() {
+    let origin = crate::domain::ldap::bind::origin("192.0.2.1");
+    let event = convert(AuditRecord { origin, ..record("session.refuse", "login/00") });
+    assert_eq!(event["src_endpoint"]["ip"], "192.0.2.1");
+}

@@ -86,6 +86,12 @@ impl Violation {
 }
 
 impl<'d> PolicyDetail<'d> {
+    /// `None` unless the record is the result of a policy. Other details can quote a request.
+    pub fn of(record: &'d AuditRecord) -> Option<Self> {
+        Self::parse(&record.detail)
+            .filter(|_| matches!(record.action.as_str(), ACCESS_DENIED | DENIED | REPORTED))
+    }
+
     pub fn parse(detail: &'d str) -> Option<Self> {
         let (policy, rest) = detail.strip_prefix("policy ")?.split_once(": ")?;
         let (reason, address) = rest.split_once(BEFORE_ADDRESS).unzip();
@@ -115,11 +121,8 @@ pub fn of(
 
 /// Counts a new audit record, if it names a policy that still exists.
 pub(crate) fn note(context: &mut Context<'_>, record: &AuditRecord) -> Result<(), Rejection> {
-    if !matches!(record.action.as_str(), ACCESS_DENIED | DENIED | REPORTED) {
-        return Ok(());
-    }
     let Actor::SignedIn { principal, .. } = &record.by else { return Ok(()) };
-    let Some(detail) = PolicyDetail::parse(&record.detail) else { return Ok(()) };
+    let Some(detail) = PolicyDetail::of(record) else { return Ok(()) };
     if !tables::ACCESS_POLICY.has(context.rows, context.account, detail.policy.as_bytes()) {
         return Ok(());
     }

@@ -49,7 +49,7 @@ pub fn limited_target(user: Option<UserId>, login: &str) -> String {
 }
 
 /// The IP address of a request, or of the application that has sent an LDAP bind.
-pub(crate) fn address_of(origin: &Origin) -> Option<IpAddr> {
+pub fn address_of(origin: &Origin) -> Option<IpAddr> {
     let text = origin.address.as_deref().or_else(|| ldap::bind::peer_of(origin))?;
     Some(text.parse::<IpAddr>().ok()?.to_canonical())
 }
