@@ -122,7 +122,8 @@ pub(super) fn count(
         return Ok(());
     }
 
-    if !is_success {
+    // Limited attempts cost an attacker nothing, so they must not turn the ring and evict other networks.
+    if outcome == AttemptOutcome::Failed || old_slot.is_none() {
         tally.slot = take_next_slot(context, &network, old_slot)?;
         tally.expires_at = context.at.plus(WINDOW);
     }

@@ -50,7 +50,8 @@ impl App {
 
         // The hosted pages allow enough attempts for an alert, and an office can reach their limit.
         if gate == Gate::SignIn && matches!(admitted, Err(Failure::Limited(_))) {
-            self.record_limited(who, request)?;
+            // The response stays 429, also while the account is being restored.
+            self.record_limited(who, request).unwrap_or_default();
         }
         admitted
     }

@@ -171,6 +171,34 @@ fn rate_limited_attempts_count_only_beside_failures_and_do_not_displace_them() {
 }
 
 #[test]
+fn rate_limited_attempts_evict_no_other_network() {
+    let mut company = Company::new(2);
+    company.spray("198.51.100.1", 9);
+    for login in 0..=SLOTS {
+        company.observe(RATE_LIMITED, format!("login/{login:04x}"), false);
+    }
+
+    company.try_unknown("198.51.100.1", 9);
+    assert_eq!(company.list_events(), ["address/198.51.100.1 users: 10; attempts: 10"]);
+}
+
+#[test]
+fn failures_and_their_alerts_wait_for_no_holder_of_a_lease() {
+    let mut company = Company::new(2);
+    crate::lease::tests::add_holder(&mut company.0.rows);
+    let before = crate::lease::waiting_revision(&company.0.rows);
+
+    company.spray(ATTACKER, 10);
+    for _ in 0..15 {
+        company.fail(origin(ATTACKER), 2);
+    }
+    company.observe("ldap.bind", "client/mail".to_owned(), false);
+
+    assert_eq!(company.list_events().len(), 2);
+    assert_eq!(crate::lease::waiting_revision(&company.0.rows), before);
+}
+
+#[test]
 fn passwords_and_codes_from_any_address_count_for_their_user_for_an_hour() {
     let mut company = Company::new(2);
     company.succeed("192.0.2.1", 2);
