@@ -122,6 +122,10 @@ class Company:
         machine = expect(201, self.node.url, "POST", "/api/v1/admin/clients", self.keystone_token, machine)
         keys = [spare_key["id"], provider_key["id"], service["key_id"], self.directory["key_id"]]
 
+        self.send(201, "PUT", "/networks/office", {"ranges": ["203.0.113.0/24"]})
+        policy = {"applications": ["crm"], "except_groups": ["all"], "outside": ["office"], "require": "aal2"}
+        self.send(201, "PUT", "/access-policies/remote", policy)
+
         users = [self.user_id, self.send(200, "GET", "/users/dev")["id"]]
         return {
             "account": [self.account.id], "user": users, "user_id": users, "group": [self.group_id], "role": ["employee"],
@@ -129,6 +133,7 @@ class Company:
             "service": [service["id"]], "webhook": [webhook["id"]], "import": [self.import_id], "identity": [identity["id"]],
             "app_password": [app_password["id"]], "secret": [self.portal["secret_id"]], "key": keys, "kind": ["invitation"],
             "language": ["en"], "sequence": ["1"], "node": ["1"], "client_id": [machine["id"]],
+            "network": ["office"], "policy": ["remote"],
             "id": [self.user_id, self.group_id, self.account.id, "User", "urn:ietf:params:scim:schemas:core:2.0:User"],
         }  # fmt: skip
 
