@@ -1,8 +1,11 @@
 //! Networks and access policies, from a template to enforcement.
 
 use serde_json::json;
+use support::browser::posted;
 use support::console::Visitor;
 use support::harness::World;
+
+use super::applications::copied;
 
 #[tokio::test]
 async fn pasted_ranges_are_split_and_a_bad_one_is_named() {
@@ -117,4 +120,38 @@ async fn a_reader_of_settings_sees_no_other_names_and_changes_nothing() {
     let page = ann.get("/access-policies/mfa").await.says("Require MFA for all applications");
     assert!(!page.text.contains("Merger") && !page.text.contains("/enforce"));
     ann.post("/access-policies/mfa/delete", &[]).await.answers(403, "iam:settings:write");
+}
+
+#[tokio::test]
+async fn an_edit_asks_before_it_ends_sessions() {
+    for (path, change) in [
+        ("/networks/office/edit", ("ranges", "192.0.2.9")),
+        ("/access-policies/inside/edit", ("place", "everywhere")),
+    ] {
+        let world = World::new();
+        let account = world.account().await;
+        let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+        account.send(&world, 0, "PUT", "/networks/office", json!({"ranges": ["127.0.0.1"]})).await.is(201);
+        let policy =
+            json!({"applications": "all", "outside": ["office"], "require": "deny", "state": "enforced"});
+        account.send(&world, 0, "PUT", "/access-policies/inside", policy).await.is(201);
+
+        account.role(&world, "billing", &["invoices:write"]).await;
+        let form = ada.get("/new-application?type=machine").await.form("machine");
+        let page = form.with(&[("name", "Worker"), ("roles", "billing")]).submit(&mut ada).await;
+        let [id, secret] = ["Client ID", "Client secret"].map(|label| copied(&page, label));
+        let grant = [
+            ("client_id", id.as_str()),
+            ("client_secret", secret.as_str()),
+            ("grant_type", "client_credentials"),
+        ];
+        posted(world.post(1, format!("/oidc/{}/token", account.id)), &grant).await.is(200);
+        ada.get(path).await.form("/edit").submit(&mut ada).await.says("was saved");
+
+        let mut edit = ada.get(path).await.form("/edit").with(&[change]);
+        for _ in 0..2 {
+            edit = edit.submit(&mut ada).await.answers(422, "1 application session of").form("/edit");
+        }
+        edit.with(&[("ends_sessions", "true")]).submit(&mut ada).await.says("was saved");
+    }
 }

@@ -15,7 +15,7 @@ const CHALLENGE: &str = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM";
 
 /// The value with this label and a copy button.
 #[track_caller]
-fn copied(page: &Page, label: &str) -> String {
+pub(super) fn copied(page: &Page, label: &str) -> String {
     let rest =
         page.text.split(&format!(">{label}<")).nth(1).unwrap_or_else(|| panic!("no {label}: {}", page.text));
     let value = rest.split("<code id=\"").nth(1).unwrap().split('>').nth(1).unwrap();

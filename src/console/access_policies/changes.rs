@@ -5,11 +5,12 @@ use askama::Template;
 use super::report::ReportPanel;
 use super::{PolicyLine, Warning, existing, list_warnings, policy_url};
 use crate::api::Answer;
+use crate::domain::access_policy::forecast::{self, Forecast};
 use crate::domain::access_policy::{
-    AccessPolicyCommand, Case, Circumstances, PolicyName, PolicyState, Target, Unmet, forecast,
+    AccessPolicy, AccessPolicyCommand, Case, Circumstances, PolicyName, PolicyState, Target, Unmet,
 };
 use crate::domain::{Action, Resource, Stored, session};
-use crate::forms::{Change, ask_first, by_api};
+use crate::forms::{Change, Errors, ask_first, by_api};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::members::quoted;
@@ -33,7 +34,8 @@ struct EnforcePage {
 pub(super) async fn ask_to_enforce(page: &Page<'_>) -> Answer {
     let Stored { revision, value: policy } = existing(page, page.view)?;
     let report = ReportPanel::new(page, &policy).await?;
-    let ending = describe_ending(page, policy.name.clone()).await?;
+    let enforced = AccessPolicy { state: PolicyState::Enforced, ..policy.clone() };
+    let ending = describe_ending(count_ending(page, AccessPolicyCommand::SetPolicy(enforced)).await?);
 
     let question = format!("Enforce the policy {}?", quoted(policy.name.as_str()));
     page.show(&EnforcePage {
@@ -82,21 +84,33 @@ pub(super) async fn delete(page: &Page<'_>) -> Answer {
     page.done(&format!("/console/{}/access-policies", page.account), &message, None)
 }
 
-async fn describe_ending(page: &Page<'_>, name: PolicyName) -> Result<String, Problem> {
+/// The question that a form must ask first, if its change would end sessions.
+pub(super) async fn ask_about_sessions(
+    page: &Page<'_>,
+    command: &AccessPolicyCommand,
+) -> Result<Option<Errors>, Problem> {
+    let ending = count_ending(page, command.clone()).await?;
+    let is_harmless = ending.is_complete && ending.sessions == 0;
+    Ok((!is_harmless).then(|| Errors::one("ends_sessions", describe_ending(ending))))
+}
+
+async fn count_ending(page: &Page<'_>, command: AccessPolicyCommand) -> Result<Forecast, Problem> {
     let rows = page.view.clone();
     let account = page.account;
     let now = page.now();
-    let ending = page.app.scans.run(account, move || forecast::of(&rows, account, &name, now)).await??;
+    Ok(page.app.scans.run(account, move || forecast::of_change(&rows, account, &command, now)).await??)
+}
 
+fn describe_ending(ending: Forecast) -> String {
     let sessions = counted(ending.sessions, "application session", "application sessions");
     let users = counted(ending.principals, "user", "users");
-    Ok(match (ending.is_complete, ending.sessions) {
+    match (ending.is_complete, ending.sessions) {
         (true, 0) => "No application session will end.".to_owned(),
         (true, _) => format!("{sessions} of {users} will end at once."),
         (false, _) => {
             format!("At least {sessions} of {users} will end at once: there are too many to check them all.")
         }
-    })
+    }
 }
 
 /// Only advice: the command decides.

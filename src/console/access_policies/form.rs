@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use askama::Template;
 use serde::Deserialize;
 
+use super::changes::ask_about_sessions;
 use super::presets::{self, Preset};
 use super::{PolicyLine, describe_error, existing, explain_failure, policy_url};
 use crate::api::Answer;
@@ -56,6 +57,8 @@ struct PolicyInput {
     except_groups: String,
     require: String,
     max_age_s: String,
+    /// The user has confirmed that sessions end.
+    ends_sessions: bool,
     revision: u64,
 }
 
@@ -113,6 +116,7 @@ impl PolicyInput {
             except_groups: to_lines(policy.except_groups.iter()),
             require: policy.require.map_or("", Requirement::name).to_owned(),
             max_age_s: policy.max_age.map(|age| duration::format(age.seconds())).unwrap_or_default(),
+            ends_sessions: false,
             revision: stored.revision,
         }
     }
@@ -235,9 +239,15 @@ impl PolicyForm {
         let Some(policy) = self.validate(page, state) else { return page.invalid(&self) };
         let url = policy_url(page, &policy.name);
         let resource = Resource::AccessPolicy(policy.name.clone());
-        let action = Action::AccessPolicy(AccessPolicyCommand::SetPolicy(policy));
+        let command = AccessPolicyCommand::SetPolicy(policy);
+        if state == PolicyState::Enforced
+            && !self.input.ends_sessions
+            && let Some(errors) = ask_about_sessions(page, &command).await?
+        {
+            return page.invalid(&Self { errors, ..self });
+        }
 
-        match page.save(resource, self.input.revision, action).await? {
+        match page.save(resource, self.input.revision, Action::AccessPolicy(command)).await? {
             Saved::Done(_) => page.done(&url, message, None),
             Saved::Conflict(_) if self.stored.is_none() => {
                 page.invalid(&Self { errors: Errors::one("name", "Another policy has this name."), ..self })

@@ -3,6 +3,7 @@
 use askama::Template;
 use serde::Deserialize;
 
+use super::changes::ask_about_sessions;
 use super::networks::{OwnAddress, existing, list_ranges};
 use super::{describe_error, explain_failure, name_policies, network_url, presets};
 use crate::api::Answer;
@@ -37,6 +38,8 @@ struct NetworkInput {
     ranges: String,
     /// The template of the policy for which the network is created.
     template: String,
+    /// The user has confirmed that sessions end.
+    ends_sessions: bool,
     revision: u64,
 }
 
@@ -96,6 +99,7 @@ pub(super) async fn edit_form(page: &Page<'_>) -> Answer {
         name: stored.value.name.to_string(),
         ranges: list_ranges(&stored.value).join("\n"),
         template: String::new(),
+        ends_sessions: false,
         revision: stored.revision,
     };
     page.show(&NetworkForm::new(page, false, input)?)
@@ -110,8 +114,15 @@ pub(super) async fn save(page: &Page<'_>, is_new: bool) -> Answer {
     };
 
     let resource = Resource::Network(network.name.clone());
-    let action = Action::AccessPolicy(AccessPolicyCommand::SetNetwork(network));
-    match page.save(resource, form.input.revision, action).await? {
+    let command = AccessPolicyCommand::SetNetwork(network);
+    if form.enforced.is_some()
+        && !form.input.ends_sessions
+        && let Some(errors) = ask_about_sessions(page, &command).await?
+    {
+        return page.invalid(&NetworkForm { errors, ..form });
+    }
+
+    match page.save(resource, form.input.revision, Action::AccessPolicy(command)).await? {
         Saved::Done(_) => page.done(&next, "The network was saved.", None),
         Saved::Conflict(_) if is_new => page
             .invalid(&NetworkForm { errors: Errors::one("name", "Another network has this name."), ..form }),

@@ -23,7 +23,7 @@ use super::{
 };
 use crate::openid::client::ClientId;
 use crate::rows::{check_available, encode, from_bytes, tables};
-use crate::{AccountId, Context, GroupId, Lifetime, Read, Rejection};
+use crate::{AccountId, Context, GroupId, Lifetime, Read, Rejection, Rows};
 
 /// A set of policies, with one bit for each position.
 pub(super) type Mask = u128;
@@ -161,11 +161,19 @@ pub(super) fn rebuild(context: &mut Context<'_>) -> Result<(), Rejection> {
     let account = context.account;
     let policies: Vec<_> = super::list(context.rows, account)?.into_iter().map(|row| row.value).collect();
     let networks: Vec<_> = network::list(context.rows, account)?.into_iter().map(|row| row.value).collect();
+    write(context.rows, account, &policies, &networks)
+}
 
-    for (key, bytes) in [HEAD, ADDRESSES, CLIENTS, GROUPS].into_iter().zip(build(&policies, &networks)?) {
-        if read(context.rows, account, key)? != bytes.as_slice() {
+pub(super) fn write(
+    rows: &mut dyn Rows,
+    account: AccountId,
+    policies: &[AccessPolicy],
+    networks: &[Network],
+) -> Result<(), Rejection> {
+    for (key, bytes) in [HEAD, ADDRESSES, CLIENTS, GROUPS].into_iter().zip(build(policies, networks)?) {
+        if read(rows, account, key)? != bytes.as_slice() {
             let value = (!bytes.is_empty()).then_some(&bytes);
-            tables::ACCESS_POLICY_INDEX.set(context.rows, account, key, value)?;
+            tables::ACCESS_POLICY_INDEX.set(rows, account, key, value)?;
         }
     }
     Ok(())
