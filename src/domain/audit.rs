@@ -529,7 +529,7 @@ fn locked_out_user(context: &Context<'_>, action: &Action, reply: &Reply) -> Opt
     Some(Principal::User(user).to_string())
 }
 
-fn tried(refused: &RefusedSignIn) -> String {
+pub fn tried(refused: &RefusedSignIn) -> String {
     match refused.user {
         Some(user) => Principal::User(user).to_string(),
         None => refused.login.iter().fold("login/".to_owned(), |mut text, byte| {

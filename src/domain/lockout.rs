@@ -89,7 +89,7 @@ pub struct Count {
 pub struct RefusedSignIn {
     /// The user whose password was tried, if the user exists.
     pub user: Option<UserId>,
-    /// The first bytes of the SHA-256 of the login name that the client sent. The audit trail shows which attempts used the
+    /// A hash of the login name that the client sent, which the node keys. The audit trail shows which attempts used the
     /// same name, but never a password that a user typed into the wrong field.
     pub login: [u8; 8],
     pub why: Why,

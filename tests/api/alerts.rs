@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use support::client::Client;
-use support::harness::{Account, Own, TEST_TIMEOUT, eventually, unique};
+use support::harness::{Account, Own, TEST_TIMEOUT, World, eventually, unique};
 use tokio::time::Instant;
 
 /// The ID of an open alert. If there is none, it raises one.
@@ -68,4 +68,20 @@ async fn a_new_leader_continues_the_count() {
     }
 
     assert_eq!(account.ask(&cluster, 0, "GET", "/alerts").await.is(200).items().len(), 1);
+}
+
+#[tokio::test]
+async fn the_hash_of_an_unknown_login_is_keyed_for_each_account() {
+    let world = World::new();
+    let mut targets = Vec::new();
+    for account in [world.account().await, world.account().await] {
+        for node in 0..2 {
+            account.sign_in(&world, node, "hunter2", "a guess").await.is(401);
+        }
+        let refused = account.ask(&world, 0, "GET", "/audit?action=session.refuse").await.is(200);
+        targets.extend(refused.items().iter().map(|record| record["target"].clone()));
+    }
+
+    assert_eq!(targets[0], targets[1]);
+    assert_ne!(targets[1], targets[2]);
 }

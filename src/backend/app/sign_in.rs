@@ -515,6 +515,14 @@ impl App {
         self.issue(&done.view, account, session, None, done.at, token, &mut mint).map(Some)
     }
 
+    /// Keys the hash of the login. It may be a password in the wrong field, which readers of the audit log could guess offline.
+    pub(super) fn conceal_login(&self, account: AccountId, mut refused: RefusedSignIn) -> RefusedSignIn {
+        let text = format!("\0login {}", u64::from_be_bytes(refused.login));
+        let keyed = self.fingerprint(account, &text).unwrap_or_default();
+        refused.login.copy_from_slice(&keyed[..8]);
+        refused
+    }
+
     /// Records a refusal, and returns what the client may learn about it. If the account does not exist, the refusal is
     /// recorded in the cluster's own trail.
     pub(super) async fn refuse(
@@ -530,7 +538,7 @@ impl App {
             Some(Ok(None)) | None => AccountId::CLUSTER,
             Some(Err(rejection)) => return rejection.into(),
         };
-        let action = Action::RefuseSignIn(refused);
+        let action = Action::RefuseSignIn(self.conceal_login(account, refused));
         let by = Actor::Anonymous;
         let command = Command { account, by, origin: request.origin.clone(), expect: Vec::new(), action };
         match self.execute(&command, &request.attempt(REFUSAL)).await {

@@ -16,7 +16,7 @@ use crate::lockout::{RefusedSignIn, Why, beginning_of_hash};
 use crate::sign_in::failures::{LDAP_BIND, named_in};
 use crate::{AccountId, Action, Context, Origin, Principal, Rejection, Reply, UserId, ldap, level};
 
-/// Tells the logins of an attack apart. An unknown one may be a password, so only 16 bits of its hash count.
+/// Tells the logins of an attack apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct LoginMark(pub(crate) [u8; 4]);
 
@@ -29,23 +29,17 @@ impl LoginMark {
         Self([first, second, third, fourth])
     }
 
-    const fn of_unknown([first, second]: [u8; 2]) -> Self {
-        Self([first, second, 0, 0])
+    const fn of_unknown([_, _, _, _, end @ ..]: [u8; 8]) -> Self {
+        Self(end)
     }
 
     fn of_target(target: &str) -> Option<Self> {
         if let Some(user) = named_in(target, "user") {
             return user.parse().ok().map(Self::of_user);
         }
-        let bits = u16::from_str_radix(named_in(target, "login")?, 16).ok()?;
+        let bits = u64::from_str_radix(named_in(target, "login")?, 16).ok()?;
         Some(Self::of_unknown(bits.to_be_bytes()))
     }
-}
-
-/// The target of a [`RATE_LIMITED`] record.
-pub fn limited_target(user: Option<UserId>, login: &str) -> String {
-    let [first, second, ..] = beginning_of_hash(login);
-    user.map_or_else(|| format!("login/{first:02x}{second:02x}"), |user| Principal::User(user).to_string())
 }
 
 /// The IP address of a request, or of the application that has sent an LDAP bind.
@@ -96,8 +90,7 @@ fn note_rejection(context: &mut Context<'_>, refused: &RefusedSignIn) -> Result<
 
     match refused.why {
         Why::WrongPassword | Why::Unknown => {
-            let [first, second, ..] = refused.login;
-            let login = refused.user.map_or(LoginMark::of_unknown([first, second]), LoginMark::of_user);
+            let login = refused.user.map_or(LoginMark::of_unknown(refused.login), LoginMark::of_user);
             spraying::count(context, address, login, AttemptOutcome::Failed)?;
         }
         Why::WrongMailCode(_) => {}

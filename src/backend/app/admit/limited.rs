@@ -6,8 +6,9 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::app::sign_in::Who;
 use crate::app::{App, Failure, Request};
-use crate::domain::alert::attempt::{RATE_LIMITED, limited_target};
-use crate::domain::audit::{Observation, Trail};
+use crate::domain::alert::attempt::RATE_LIMITED;
+use crate::domain::audit::{self, Observation, Trail};
+use crate::domain::lockout::{RefusedSignIn, Why};
 use crate::domain::{Actor, Rejection, account, level, user};
 use crate::leader::Gate;
 use crate::rate::source_of;
@@ -67,12 +68,14 @@ impl App {
             return Ok(());
         }
 
+        let user = user::find_by_login(&view, id, tried.login)?;
+        let refused = self.conceal_login(id, RefusedSignIn::new(user, tried.login, Why::Unknown));
         let observation = Observation {
             trail: Trail::Checks,
             by: Actor::Anonymous,
             origin: request.origin.clone(),
             action: RATE_LIMITED.to_owned(),
-            target: limited_target(user::find_by_login(&view, id, tried.login)?, tried.login),
+            target: audit::tried(&refused),
             success: false,
             detail: String::new(),
             count: 1,

@@ -1,7 +1,7 @@
 //! Which failed sign-ins raise an alert, and what a flood of them costs.
 
 use super::{SECOND, World, account, new_user, user};
-use crate::alert::attempt::{RATE_LIMITED, limited_target};
+use crate::alert::attempt::RATE_LIMITED;
 use crate::alert::spraying::SLOTS;
 use crate::alert::{self, Alert, AlertCommand, AlertKind, AlertSettings, AlertSubject};
 use crate::audit::{self, Observation, Trail};
@@ -162,7 +162,8 @@ fn rate_limited_attempts_count_only_beside_failures_and_do_not_displace_them() {
     let mut company = Company::new(3);
     for who in 1..=3 {
         for login in 0..70 {
-            company.observe(RATE_LIMITED, limited_target(None, &format!("{who}-{login}")), false);
+            let refused = RefusedSignIn::new(None, &format!("{who}-{login}"), Why::Unknown);
+            company.observe(RATE_LIMITED, crate::audit::tried(&refused), false);
         }
         assert!(company.list_events().is_empty());
         company.fail(origin(ATTACKER), who);

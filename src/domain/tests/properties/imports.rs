@@ -155,7 +155,7 @@ fn an_imported_password_does_not_prove_the_address_for_a_first_factor() {
     world.import_step(id, 0, vec![verified_user()]);
     let imported = users::find(&world.rows, account(0), IMPORTED).unwrap().unwrap().value;
     let proof = (First::Password, world.at);
-    assert_eq!(factor::takes_mail_code(&world.rows, account(0), &imported, proof, world.at), Ok(true));
+    assert_eq!(factor::takes_mail_code(&world.rows, account(0), &imported, proof, None, world.at), Ok(true));
 }
 
 #[test]
