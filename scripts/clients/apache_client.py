@@ -7,6 +7,8 @@ Needs the Debian packages apache2, haproxy, libapache2-mod-auth-openidc and open
 
 import subprocess
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 import requests
 from requests.adapters import HTTPAdapter
@@ -96,7 +98,9 @@ def replace_keys(cluster: Cluster) -> None:
             time.sleep(0.1)
 
 
-with Cluster(CONCLAVE_OUTBOUND_ALLOW="localhost") as cluster:
+@contextmanager
+def serving(cluster: Cluster) -> Iterator[str]:
+    """Registers the site, runs Apache, and yields its URL."""
     port = cluster.port + 1
     site = f"https://localhost:{port}"
     client = cluster.client(
@@ -104,10 +108,6 @@ with Cluster(CONCLAVE_OUTBOUND_ALLOW="localhost") as cluster:
         logout_uris=[f"{site}/public"],
         backchannel_logout_uri=f"{site}/private/signed-in?logout=backchannel",
     )
-    account = f"/v1/accounts/{cluster.account}"
-    cluster.ask("POST", f"{account}/roles", {"name": "writer"})
-    cluster.user("grace", "KettleOnShelf9", roles=["writer"])
-    cluster.user("tim", "KettleOnShelf9")
 
     folder = cluster.folder
     # Apache reads there as another user.
@@ -120,6 +120,19 @@ with Cluster(CONCLAVE_OUTBOUND_ALLOW="localhost") as cluster:
     config.write_text(CONFIG.format(folder=folder, port=port, site=site, **names))
     apache = subprocess.Popen(["apache2", "-D", "FOREGROUND", "-f", str(config)])
     try:
+        yield site
+    finally:
+        apache.terminate()
+        apache.wait(30)
+
+
+def main() -> None:
+    with Cluster(CONCLAVE_OUTBOUND_ALLOW="localhost") as cluster, serving(cluster) as site:
+        account = f"/v1/accounts/{cluster.account}"
+        cluster.ask("POST", f"{account}/roles", {"name": "writer"})
+        cluster.user("grace", "KettleOnShelf9", roles=["writer"])
+        cluster.user("tim", "KettleOnShelf9")
+
         grace = Browser(site, Person(cluster, "grace", "KettleOnShelf9"))
         page = grace.visit(f"{site}/private").text.splitlines()
         expect({"REMOTE_USER=grace", "OIDC_CLAIM_roles=writer"}.issubset(page), page)
@@ -137,6 +150,7 @@ with Cluster(CONCLAVE_OUTBOUND_ALLOW="localhost") as cluster:
         replace_keys(cluster)
         page = Browser(site, Person(cluster, "tim", "KettleOnShelf9")).visit(f"{site}/private").text.splitlines()
         expect("REMOTE_USER=tim" in page, page)
-    finally:
-        apache.terminate()
-        apache.wait(30)
+
+
+if __name__ == "__main__":
+    main()

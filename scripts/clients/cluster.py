@@ -77,6 +77,8 @@ def free_ports() -> tuple[int, socket.socket]:
 class Cluster:
     """Three nodes of `conclave dev`, reached at `base` over TLS, with `environment` beside the variables of the script."""
 
+    balancer_template = HAPROXY
+
     def __init__(self, **environment: str) -> None:
         self.folder = Path(tempfile.mkdtemp(prefix="conclave-clients-"))
         binary = os.environ.get("BIN") or str(HERE / "target/debug/conclave")
@@ -156,7 +158,7 @@ class Cluster:
     def _serve_tls(self, nodes: list[str]) -> None:
         folder = self.folder
         servers = "\n  ".join(f"server node{number} {node}" for number, node in enumerate(nodes, 1))
-        (folder / "haproxy.cfg").write_text(HAPROXY.format(port=self.port, folder=folder, servers=servers))
+        (folder / "haproxy.cfg").write_text(self.balancer_template.format(port=self.port, folder=folder, servers=servers))
         self._start_proxy()
 
     def _start_proxy(self) -> None:

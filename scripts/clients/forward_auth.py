@@ -45,7 +45,7 @@ http {{
     client_body_buffer_size 1m;
     proxy_temp_path {folder}/proxy;
     server {{
-        listen 127.0.0.1:{port} ssl;
+        listen {host}:{port} ssl ipv6only=off;
         ssl_certificate {certificate};
         ssl_certificate_key {certificate};
         {shown}
@@ -58,6 +58,7 @@ INGRESS = """
             proxy_pass http://127.0.0.1:{port};
             proxy_http_version 1.1;
             proxy_set_header Host $host:$server_port;
+            proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
             proxy_set_header Upgrade $http_upgrade;
             proxy_set_header Connection $http_connection;
         }}
@@ -69,7 +70,7 @@ CADDY = """
 {{
     admin off
     auto_https off
-    default_bind 127.0.0.1
+    default_bind {host}
 }}
 {shown}
 """
@@ -91,7 +92,7 @@ defaults
     timeout client 30s
     timeout server 30s
 frontend site
-    bind 127.0.0.1:{port} ssl crt {certificate}
+    bind {host}:{port} ssl crt {certificate}
     default_backend application
 {shown}
 """
@@ -159,6 +160,7 @@ class Setup:
     folder: Path
     port: int
     shown: list[str]
+    host: str = "127.0.0.1"
 
     @property
     def certificate(self) -> Path:
@@ -171,7 +173,7 @@ class Setup:
 
 def nginx(setup: Setup) -> list[str]:
     shown = setup.shown[0].replace("/etc/ssl/certs/ca-certificates.crt", str(setup.cluster.ca))
-    text = NGINX.format(folder=setup.folder, port=setup.port, certificate=setup.certificate, shown=shown)
+    text = NGINX.format(folder=setup.folder, host=setup.host, port=setup.port, certificate=setup.certificate, shown=shown)
     return ["nginx", "-e", "stderr", "-c", setup.write("nginx.conf", text)]
 
 
@@ -182,7 +184,7 @@ def sidecar(setup: Setup) -> list[str]:
 
 
 def caddy(setup: Setup) -> list[str]:
-    return ["caddy", "run", "--config", setup.write("Caddyfile", CADDY.format(shown=setup.shown[0]))]
+    return ["caddy", "run", "--config", setup.write("Caddyfile", CADDY.format(host=setup.host, shown=setup.shown[0]))]
 
 
 def traefik(setup: Setup) -> list[str]:
@@ -190,14 +192,14 @@ def traefik(setup: Setup) -> list[str]:
     if not Path(binary).exists():
         run("micromamba", "create", "-y", "-q", "-p", str(HERE / "target/traefik"), "-c", "conda-forge", "traefik")
     file = setup.write("dynamic.yaml", setup.shown[0] + TRAEFIK_TLS.format(certificate=setup.certificate))
-    listener = [f"--entryPoints.site.address=127.0.0.1:{setup.port}", "--entryPoints.site.http.tls=true"]
+    listener = [f"--entryPoints.site.address={setup.host}:{setup.port}", "--entryPoints.site.http.tls=true"]
     return [binary, *listener, f"--providers.file.filename={file}", "--global.checkNewVersion=false"]
 
 
 def haproxy(setup: Setup) -> list[str]:
     shown = setup.shown[0].replace("/etc/haproxy/conclave.lua", setup.write("conclave.lua", setup.shown[1]))
     threading.Thread(target=UDPServer(("127.0.0.1", setup.port), Resolver).serve_forever, daemon=True).start()
-    text = HAPROXY.format(ca=setup.cluster.ca, port=setup.port, certificate=setup.certificate, shown=shown)
+    text = HAPROXY.format(ca=setup.cluster.ca, host=setup.host, port=setup.port, certificate=setup.certificate, shown=shown)
     return ["haproxy", "-db", "-f", setup.write("haproxy.cfg", text)]
 
 
@@ -368,6 +370,15 @@ def walk(cluster: Cluster, name: str, origin: str, group: str) -> None:
     expect('name="password"' in again.text, f"after the sign-out, {again.url} asks for no password")
 
 
+def read_recipe(cluster: Cluster, administrator: Browser, name: str, upstream_port: int) -> list[str]:
+    """The console's texts for the application that is named after its proxy."""
+    product = "nginx" if name == "sidecar" else name
+    tab = administrator.open(f"{cluster.base}/console/{cluster.account}/applications/{name}?tab=proxy&proxy={product}")
+    texts = re.findall(r'<code id="configuration-\d">(.*?)</code>', tab.text, re.DOTALL)
+    expect(bool(texts), f"{tab.url} shows no configuration")
+    return [re.sub(r"127\.0\.0\.1:3000\b", f"127.0.0.1:{upstream_port}", html.unescape(text)) for text in texts]
+
+
 def main() -> None:
     with Cluster() as cluster, ThreadingHTTPServer(("127.0.0.1", cluster.port + 1), Echo) as application:
         threading.Thread(target=application.serve_forever, daemon=True).start()
@@ -376,12 +387,7 @@ def main() -> None:
         for port, (name, (scheme, command)) in enumerate(PROXIES.items(), cluster.port + 2):
             origin = f"{scheme}://127.0.0.1:{port}"
             cluster.client(id=name, proxy={"origins": [origin], "public_paths": ["/public"]}, access={"groups": [group]})
-            product = "nginx" if command is sidecar else name
-            tab = administrator.open(f"{cluster.base}/console/{cluster.account}/applications/{name}?tab=proxy&proxy={product}")
-            texts = re.findall(r'<code id="configuration-\d">(.*?)</code>', tab.text, re.DOTALL)
-            expect(bool(texts), f"{tab.url} shows no configuration")
-            upstream = f"127.0.0.1:{application.server_port}"
-            shown = [re.sub(r"127\.0\.0\.1:3000\b", upstream, html.unescape(text)) for text in texts]
+            shown = read_recipe(cluster, administrator, name, application.server_port)
             setup = Setup(cluster, cluster.folder / name, port, shown)
             setup.folder.mkdir()
             with running(setup, command(setup), origin):
