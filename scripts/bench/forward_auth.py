@@ -24,20 +24,20 @@ def target(url: str) -> str:
     return f"{parts.path}?{parts.query}"
 
 
-def signed_in(url: str, account: seed.Account) -> Ask:
-    """The check of a request by `dev`, whom a group admits to the application."""
+def signed_in(url: str, account: seed.Account, **headers: str) -> Ask:
+    """The check of a request by `dev`, whom a group admits to the application. All requests have the `headers`."""
     group = expect(201, url, "POST", f"{account.base}/groups", account.root, {"name": "Staff"})["id"]
     expect(200, url, "PUT", f"{account.base}/groups/{group}/members/users/dev", account.root)
     client = {"id": "wiki", "name": "Wiki", "proxy": {"origins": [f"https://{HOST}"]}, "access": {"groups": [group]}}
     expect(201, url, "POST", f"{account.base}/clients", account.root, client)
-    provider, path = Provider(url, account, f"/oidc/{account.id}"), f"/forward-auth/{account.id}/wiki"
+    provider, path = Provider(url, account, f"/oidc/{account.id}", headers=headers), f"/forward-auth/{account.id}/wiki"
     provider.sign_in()
-    start, _ = send(url, "GET", path, None, accept="text/html", **forwarded("/"))
-    callback, _ = send(url, "GET", target(start["location"]), cookie=provider.cookie)
+    start, _ = send(url, "GET", path, None, accept="text/html", **forwarded("/"), **headers)
+    callback, _ = send(url, "GET", target(start["location"]), None, cookie=provider.cookie, **headers)
     nonce = start["set-cookie"].partition(";")[0]
-    back, _ = send(url, "GET", path, None, cookie=nonce, **forwarded(target(callback["location"])))
+    back, _ = send(url, "GET", path, None, cookie=nonce, **forwarded(target(callback["location"])), **headers)
     session = back["set-cookie"].partition(";")[0]
-    return Ask("GET", path, lambda body: body == b"", {"cookie": f"{nonce}; {session}", **forwarded("/page")})
+    return Ask("GET", path, lambda body: body == b"", {"cookie": f"{nonce}; {session}", **forwarded("/page"), **headers})
 
 
 def forward_auth(bench: Any) -> None:

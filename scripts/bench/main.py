@@ -42,6 +42,7 @@ import oauth
 import openid
 import passwords
 import permissions
+import policies
 import provisioning
 import regions
 import revocation
@@ -73,6 +74,7 @@ RUNS = {
     "decisions": (decisions.decisions, "AuthZEN against OPA, through 3 ancestors, among BINDINGS (1000000); searches"),
     "access": (access.access, "who may use an application, among USERS (300000): first pages, and CSV exports"),
     "forward_auth": (forward_auth.forward_auth, "forward auth with a session's cookie against a permission check"),
+    "policies": (policies.policies, "introspection and forward auth with 100 access policies against none; also OLD=FILE"),
     "ldap": (ldap.ldap, "LDAP searches against slapd, and binds against sign-ins"),
     "introspect": (tokens.introspect, "introspection: a known token to a bare route, new ones to EdDSA alone"),
     "writes": (writes.writes, "replicated writes against etcd"),

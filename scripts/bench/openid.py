@@ -10,7 +10,7 @@ import re
 import statistics
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import parse_qs, urlencode, urlsplit
 
@@ -58,12 +58,14 @@ class Provider:
     account: seed.Account
     path: str
     cookie: str = ""
+    # What a reverse proxy adds to the browser's requests.
+    headers: dict[str, str] = field(default_factory=dict)
 
     def sign_in(self, login: str = "dev") -> None:
         issuer = expect(200, self.url, "GET", f"{self.path}/.well-known/openid-configuration")["issuer"]
         base = issuer.partition("/oidc/")[0]
         form = {"login": login, "password": seed.PASSWORD}
-        head, _ = send(self.url, "POST", f"{self.path}/sign-in", form, origin=base)
+        head, _ = send(self.url, "POST", f"{self.path}/sign-in", form, origin=base, **self.headers)
         self.cookie = head["set-cookie"].partition(";")[0]
 
     def client(self, **settings: object) -> dict[str, str]:
@@ -86,7 +88,7 @@ class Provider:
 
     def code(self, client: dict[str, str]) -> str:
         """A code for the browser's session, without a page."""
-        head, _ = send(self.url, "GET", self.request(client, prompt="none"), cookie=self.cookie)
+        head, _ = send(self.url, "GET", self.request(client, prompt="none"), cookie=self.cookie, **self.headers)
         answer = parse_qs(urlsplit(head["location"] or "").query)
         if "code" not in answer:
             raise Failed(f"/authorize sends the browser to {head['location']}")
