@@ -24,8 +24,7 @@ use crate::api::{Answer, Route};
 use crate::app::Failure;
 use crate::app::permit::ReadSettings;
 use crate::domain::access_policy::{
-    self, AccessPolicy, AccessPolicyCommand, Applications, NetworkName, PolicyName, PolicyState, Requirement,
-    network,
+    self, AccessPolicy, AccessPolicyCommand, NetworkName, PolicyName, PolicyState, Requirement, network,
 };
 use crate::domain::authority::permission;
 use crate::domain::{Action, Rejection, Stored};
@@ -154,7 +153,7 @@ fn describe_error(error: impl Into<Problem>) -> String {
 
 fn list_warnings(page: &Page<'_>, policy: &AccessPolicy) -> Result<Vec<Warning>, Problem> {
     let mut warnings = Vec::new();
-    if policy.applications == Applications::NONE && !policy.administration {
+    if policy.covers_nothing() {
         warnings.push(Warning {
             heading: "This policy has no effect.".to_owned(),
             text: "It covers neither an application nor administration.",

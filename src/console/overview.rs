@@ -191,7 +191,7 @@ fn is_change(record: &AuditRecord) -> bool {
         && CHANGES.iter().any(|prefix| record.action.starts_with(prefix))
         && !matches!(
             record.action.as_str(),
-            "user.prove-password" | "user.rehash-password" | "user.set-language"
+            "user.lock" | "user.prove-password" | "user.rehash-password" | "user.set-language"
         )
         && !is_echo()
 }

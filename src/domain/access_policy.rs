@@ -112,6 +112,10 @@ impl AccessPolicy {
         }
     }
 
+    pub fn covers_nothing(&self) -> bool {
+        self.applications == Applications::NONE && !self.administration
+    }
+
     /// Checks what does not depend on the rows.
     pub fn check(&self) -> Result<(), Rejection> {
         if self.require.is_none() && self.max_age.is_none() {
@@ -149,7 +153,7 @@ impl AccessPolicy {
         for id in self.applications.listed() {
             let is_kept = before.is_some_and(|policy| policy.applications.lists(id));
             if !is_kept && client::find(rows, account, id)?.is_none() {
-                return Err(Rejection::invalid("applications", &format!("there is no application `{id}`")));
+                return Err(unknown_application(id.as_str()));
             }
         }
         for name in self.networks() {
@@ -221,6 +225,13 @@ pub fn find(
 pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<Stored<AccessPolicy>>, Rejection> {
     let page = tables::ACCESS_POLICY.scan(rows, account, &[], None, usize::MAX)?;
     Ok(page.into_iter().map(|(_, row)| policy_in(row)).collect())
+}
+
+/// The error for an entry of `applications` that names no client.
+pub fn unknown_application(id: &str) -> Rejection {
+    let means_all = id == "*" || id.eq_ignore_ascii_case("all");
+    let hint = if means_all { ": to cover all applications, write \"all\" instead of a list" } else { "" };
+    Rejection::invalid("applications", &format!("there is no application `{id}`{hint}"))
 }
 
 fn policy_in(row: Stored<PolicyRow>) -> Stored<AccessPolicy> {

@@ -68,6 +68,9 @@ pub struct AlertSettings {
     pub sends_email: bool,
 }
 
+pub const MAX_SPRAYING_USERS: u8 = 50;
+pub const MAX_USER_FAILURES: u8 = 100;
+
 /// Commands about alerts. New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AlertCommand {
@@ -186,7 +189,7 @@ pub fn settings(rows: &dyn Read, account: AccountId) -> Result<AlertSettings, Re
 
 /// Returns whether the settings have changed.
 pub(crate) fn configure(context: &mut Context<'_>, new: AlertSettings) -> Result<bool, Rejection> {
-    if new.spraying_users > 50 || new.user_failures > 100 {
+    if new.spraying_users > MAX_SPRAYING_USERS || new.user_failures > MAX_USER_FAILURES {
         return Err(Rejection::invalid(
             "alerts",
             "`spraying_users` is at most 50, and `user_failures` at most 100",

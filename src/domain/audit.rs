@@ -205,6 +205,10 @@ pub(super) fn append_change(
         detail
     } else if let Reply::SessionOpened { .. } = reply {
         method(context, action).to_owned()
+    } else if matches!(action, Action::Factor(FactorCommand::AddPasskey { .. }))
+        && context.level >= level::ALERTS
+    {
+        ACTIVE_FACTOR.to_owned()
     } else {
         let (first, rest) = detail::describe(context, before, &facts(context, action)?);
         continuations = rest;
@@ -384,6 +388,9 @@ pub fn is_over(retention: Retention, trail: Trail, newer: u64, at: Timestamp, no
     }
 }
 
+/// The detail of `factor.add` if no `factor.confirm` has to follow.
+pub const ACTIVE_FACTOR: &str = "active";
+
 const FORGOTTEN_PER_RECORD: usize = 2;
 
 /// The most roles that a record names when they are assigned at once. Records are read by people and kept for a long time.
@@ -529,6 +536,7 @@ fn locked_out_user(context: &Context<'_>, action: &Action, reply: &Reply) -> Opt
     Some(Principal::User(user).to_string())
 }
 
+/// The target of a failed sign-in: its user, or the hash of an unknown login.
 pub fn tried(refused: &RefusedSignIn) -> String {
     match refused.user {
         Some(user) => Principal::User(user).to_string(),

@@ -92,7 +92,7 @@ impl From<IpRange> for String {
 }
 
 /// The first address of the network that contains this one; `None` if the address has fewer bits than the prefix.
-fn masked(address: IpAddr, prefix: u32) -> Option<IpAddr> {
+pub(crate) fn masked(address: IpAddr, prefix: u32) -> Option<IpAddr> {
     match address {
         IpAddr::V4(v4) => {
             let hidden = 32u32.checked_sub(prefix)?;

@@ -25,8 +25,8 @@ use crate::mail::outbox::{self, Notice};
 use crate::mail::{self, ItemId};
 use crate::rows::tables;
 use crate::{
-    AccountId, Context, Label, Lifetime, Origin, Read, Rejection, Reply, Timestamp, UserId, factor, level,
-    settings,
+    AccountId, Context, Label, Lifetime, Origin, Principal, Read, Rejection, Reply, Timestamp, UserId, audit,
+    factor, level, settings,
 };
 
 /// The number of consecutive failures that cause a lockout, and its duration.
@@ -248,9 +248,18 @@ pub(super) fn refuse(context: &mut Context<'_>, refused: &RefusedSignIn) -> Resu
     let locked_until = count.locked_until;
     save(context, user, &attempts)?;
     if locked_until.is_some() && !was_locked {
+        record_start(context, user, "wrong passwords")?;
         outbox::notify(context, user, Notice::SignInLocked)?;
     }
     Ok(Reply::SignInRefused { locked_until })
+}
+
+/// The record of the attempt that starts a lockout looks like those during it, so the start gets its own.
+pub(crate) fn record_start(context: &mut Context<'_>, user: UserId, cause: &str) -> Result<(), Rejection> {
+    if context.level < level::ALERTS {
+        return Ok(());
+    }
+    audit::append_beside(context, "user.lock", Principal::User(user).to_string(), cause)
 }
 
 /// The reply to a correct password whose source is locked out; `None` if the source is not locked out.

@@ -129,6 +129,7 @@ pub(super) fn headers(data: &[u8]) {
         peer: local,
         source: local.ip(),
         address: None,
+        trusted_proxies: Vec::new().into(),
         deadline: tokio::time::Instant::now(),
         secure: false,
         upload: None,

@@ -12,6 +12,7 @@ use warp::http::HeaderMap;
 use warp::http::header::HeaderName;
 
 use super::stream::Upload;
+use crate::config::IpRange;
 
 /// Stored in the extensions of each request; handlers read it with [`context`].
 #[derive(Clone, Debug)]
@@ -25,6 +26,8 @@ pub struct Context {
     pub source: IpAddr,
     /// The same for access policies: `None` if it is a proxy's.
     pub address: Option<IpAddr>,
+    /// This node's setting. Tenants must not see the ranges.
+    pub trusted_proxies: Arc<[IpRange]>,
     /// When the caller is told that the outcome is unknown. Work for the request should end before.
     pub deadline: Instant,
     /// Whether the connection is under TLS.

@@ -260,6 +260,16 @@ pub fn describe_step_up(assurance: Assurance, max_age: Option<Lifetime>) -> Stri
 /// The code of [`Rejection::DeniedByPolicy`].
 pub const DENIED_BY_POLICY: &str = "denied_by_policy";
 
+/// Adds the caller's address to a denial by a policy. Forward auth has named one already: that of its visitor.
+pub(crate) fn name_address(problem: Problem, address: Option<std::net::IpAddr>) -> Problem {
+    if problem.code() != DENIED_BY_POLICY || problem.detail().contains("IP address") {
+        return problem;
+    }
+
+    let shown = address.map_or_else(|| "unknown, because a proxy hides it".to_owned(), |own| own.to_string());
+    problem.with_sentence(&format!("Your IP address is {shown}."))
+}
+
 /// Whether an access policy is the cause of the problem.
 pub fn is_by_policy(problem: &Problem) -> bool {
     problem.code() == DENIED_BY_POLICY

@@ -131,6 +131,13 @@ impl Problem {
         self
     }
 
+    /// Adds a sentence to the detail.
+    #[must_use]
+    pub(crate) fn with_sentence(mut self, sentence: &str) -> Self {
+        self.0.detail.extend([" ", sentence]);
+        self
+    }
+
     /// Adds a header to the reply.
     #[must_use]
     pub fn with_header(mut self, name: HeaderName, value: HeaderValue) -> Self {

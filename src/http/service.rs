@@ -22,6 +22,7 @@ use warp::reply::{Reply, Response};
 
 use super::context::{Context, REQUEST_ID, request_id};
 use super::cors::{Cors, allow_credentials};
+use super::failures::name_address;
 use super::host::AllowedHosts;
 use super::json::MAX_BODY_BYTES;
 use super::limit;
@@ -87,11 +88,13 @@ impl Edge {
         let languages = parts.headers.get(ACCEPT_LANGUAGE).cloned();
         let echoed_id = surface.and_then(|surface| surface.request_id_to_echo(&parts.headers));
         let source = self.proxies.source(ends.peer.ip(), &parts.headers);
+        let address = self.proxies.known_address(ends.peer.ip(), source, &parts.headers);
         let context = Context {
             request_id: id.clone(),
             peer: ends.peer,
             source,
-            address: self.proxies.known_address(ends.peer.ip(), source, &parts.headers),
+            address,
+            trusted_proxies: self.proxies.networks.clone(),
             deadline: started,
             secure: ends.secure,
             upload: None,
@@ -124,7 +127,8 @@ impl Edge {
             let render = surface.map_or(problem::native as problem::Render, Surface::renderer);
             let languages = languages.as_ref().and_then(|value| value.to_str().ok()).unwrap_or_default();
             let (path, now) = (uri.path(), (self.date)());
-            response = render(&problem, &Asked { request_id: &id, path, languages, now });
+            response =
+                render(&name_address(problem, address), &Asked { request_id: &id, path, languages, now });
         }
         if let Some(left) = left {
             limit::tell(response.headers_mut(), left, (self.date)());

@@ -19,7 +19,7 @@ use crate::config::IpRange;
 /// A proxy that sets only that header forwards a forged `X-Forwarded-For` of the caller, which would then be trusted.
 #[derive(Clone, Debug, Default)]
 pub struct Proxies {
-    networks: Vec<IpRange>,
+    pub(super) networks: Arc<[IpRange]>,
     /// Whether an untrusted `X-Forwarded-For` was logged already.
     has_warned: Arc<AtomicBool>,
     /// Whether an `X-Real-IP` without `X-Forwarded-For` was logged already.
@@ -36,7 +36,7 @@ const MAX_HOPS: usize = 32;
 impl Proxies {
     /// Trusts the proxies in these networks.
     pub fn new(networks: Vec<IpRange>) -> Self {
-        Self { networks, ..Self::default() }
+        Self { networks: networks.into(), ..Self::default() }
     }
 
     /// The address of the caller, for a request that came from `peer`.

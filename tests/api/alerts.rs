@@ -85,3 +85,21 @@ async fn the_hash_of_an_unknown_login_is_keyed_for_each_account() {
     assert_eq!(targets[0], targets[1]);
     assert_ne!(targets[1], targets[2]);
 }
+
+#[tokio::test]
+async fn a_patch_keeps_the_other_alert_settings() {
+    let world = World::new();
+    let account = world.account().await;
+    account.send(&world, 0, "PATCH", "/settings", json!({"alerts": {"spraying_users": 20}})).await.is(200);
+    let merged = account.send(&world, 1, "PATCH", "/settings", json!({"alerts": {"email": true}})).await;
+    assert_eq!(
+        merged.is(200).json["alerts"],
+        json!({"spraying_users": 20, "user_failures": 15, "email": true})
+    );
+
+    for count in [-1, 51, 256] {
+        let patch = json!({"alerts": {"spraying_users": count}});
+        let response = account.send(&world, 0, "PATCH", "/settings", patch).await.is(400);
+        assert!(response.text("detail").contains("at most 50"), "{count}");
+    }
+}

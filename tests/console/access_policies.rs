@@ -17,7 +17,7 @@ async fn pasted_ranges_are_split_and_a_bad_one_is_named() {
     let bad = [("name", "office"), ("ranges", "192.0.2.1, 10.0.0.1/8 # Lisbon")];
     ada.post("/new-network", &bad)
         .await
-        .answers(422, "“10.0.0.1/8” is not")
+        .answers(422, "“10.0.0.1/8” has host bits")
         .answers(422, "# Lisbon</textarea>");
 
     let pasted = "# Lisbon, Porto\r\n\u{feff}192.0.2.1,192.0.2.2; 10.0.0.0/8\t127.0.0.1 # here\n\n192.0.2.1";

@@ -118,6 +118,8 @@ async fn the_factor_is_enrolled_inside_and_asked_for_outside() {
     orders.sign_in(&mut browser, "ann").await;
 
     browser.address = Some(HOME);
+    let silent = company.ask_silently(&mut browser).await;
+    assert!(silent.contains("error=access_denied") && silent.contains("MFA"), "{silent}");
     let page = text(&browser.send("POST", &factors, &[("step", "add")]).await.is(403));
     assert!(page.contains("You cannot set this up from here."), "{page}");
     browser.address = Some(OFFICE);
@@ -296,4 +298,34 @@ async fn the_console_warns_that_nobody_can_enroll_without_email() {
     let mut ada = Visitor::enter(&company.own, &company.account, &company.account.email).await;
 
     ada.get("/access-policies/mfa/enforce").await.says("cannot add the required factor anywhere");
+}
+
+#[tokio::test]
+async fn the_address_of_a_proxy_is_called_unknown() {
+    let company = Company::new().await;
+    let Company { own, account, orders, .. } = &company;
+    company.put("/networks/office", json!({"ranges": [OFFICE, "127.0.0.0/8"]})).await;
+    let mut browser = company.browser_at("127.0.0.1");
+    orders.sign_in(&mut browser, "ann").await;
+    company.require_outside("deny", "enforced").await;
+
+    let page = text(&browser.send("GET", &orders.request(&[]), &[]).await.is(403));
+    assert!(page.contains("Your IP address is unknown."), "{page}");
+    let path = format!("/clients/{}/access?user=ann&address=127.0.0.1", orders.id);
+    let tested = account.ask(own, 0, "GET", &path).await.is(200);
+    assert_eq!(tested.json["allowed"], false);
+    assert!(tested.text("reason").contains("trusted proxy"));
+
+    let policy =
+        json!({"administration": true, "outside": ["office"], "require": "deny", "state": "enforced"});
+    account
+        .ask(own, 0, "PUT", "/access-policies/admin")
+        .json(&policy)
+        .header("x-forwarded-for", OFFICE)
+        .await
+        .is(201);
+    for (address, shown) in [(HOME, HOME), ("127.0.0.1", "unknown")] {
+        let denied = account.ask(own, 0, "GET", "/users").header("x-forwarded-for", address).await.is(403);
+        assert!(denied.text("detail").contains(shown), "{denied:?}");
+    }
 }

@@ -111,6 +111,9 @@ const EVENTS: &[Event] = &[
         .target("role/editor")
         .done("{actor} invited {recipient} with {the role} | {actor} invited {recipient} | {actor} sent an invitation with {the role} | {actor} sent an invitation")
         .changes(),
+    Event::new("user.lock", "User locked out", "lock")
+        .target("user/ID")
+        .done("{user} was locked out after too many failed attempts"),
     Event::new("user.offboarded", "Offboarding complete", "user")
         .target("user/ID")
         .done("The offboarding of {user} has no open items left"),

@@ -6,10 +6,11 @@ use utoipa::ToSchema;
 use super::{Api, Operation, route};
 use crate::app::permit::ReadAudit;
 use crate::call::bad_id;
-use crate::domain::Action;
 use crate::domain::alert::{self, Alert, AlertCommand, AlertSettings, AlertSubject};
+use crate::domain::{Action, Rejection};
 use crate::fields::Rfc3339;
 use crate::handler::{Listed, NoContent};
+use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::signed::{Reader, WriteSettings, Writer};
 
@@ -53,8 +54,7 @@ struct AlertView {
 }
 
 /// When failed sign-ins raise an alert.
-#[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Copy, Serialize, ToSchema)]
 pub(super) struct AlertsRule {
     /// For how many users the sign-ins from one IP address must fail within an hour: at most 50, by default 10. 0 disables
     /// this alert.
@@ -65,6 +65,24 @@ pub(super) struct AlertsRule {
     user_failures: u8,
     /// Whether administrators get an email.
     email: bool,
+}
+
+/// Changes of the alert settings. An absent field stays as it is, and `null` restores its default.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct AlertsPatch {
+    /// For how many users the sign-ins from one IP address must fail within an hour. Default: 10. 0 disables this alert.
+    #[serde(default)]
+    #[schema(value_type = Option<u8>, maximum = 50)]
+    spraying_users: Patch<i64>,
+    /// How many sign-ins of one user must fail within an hour. Default: 15. 0 disables this alert.
+    #[serde(default)]
+    #[schema(value_type = Option<u8>, maximum = 100)]
+    user_failures: Patch<i64>,
+    /// Whether administrators get an email.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    email: Patch<bool>,
 }
 
 impl AlertView {
@@ -95,10 +113,27 @@ impl From<AlertSettings> for AlertsRule {
     }
 }
 
-impl From<AlertsRule> for AlertSettings {
-    fn from(AlertsRule { spraying_users, user_failures, email }: AlertsRule) -> Self {
-        Self { spraying_users, user_failures, sends_email: email }
+impl AlertsPatch {
+    pub(super) fn merge(self, stored: AlertSettings) -> Result<AlertSettings, Problem> {
+        let default = AlertSettings::default();
+        let users = self
+            .spraying_users
+            .try_map(|count| parse_threshold("alerts.spraying_users", count, alert::MAX_SPRAYING_USERS))?;
+        let failures = self
+            .user_failures
+            .try_map(|count| parse_threshold("alerts.user_failures", count, alert::MAX_USER_FAILURES))?;
+
+        Ok(AlertSettings {
+            spraying_users: users.or(default.spraying_users).unwrap_or(stored.spraying_users),
+            user_failures: failures.or(default.user_failures).unwrap_or(stored.user_failures),
+            sends_email: self.email.or(default.sends_email).unwrap_or(stored.sends_email),
+        })
     }
+}
+
+fn parse_threshold(field: &str, count: i64, max: u8) -> Result<u8, Problem> {
+    let valid = u8::try_from(count).ok().filter(|count| *count <= max);
+    valid.ok_or_else(|| Rejection::invalid(field, &format!("must be at least 0 and at most {max}")).into())
 }
 
 async fn list(by: Reader<ReadAudit>, api: &Api) -> Result<Listed<AlertView>, Problem> {

@@ -10,7 +10,7 @@ use super::{Api, Operation, find_user, route};
 use crate::app::permit::ReadClients;
 use crate::app::{App, Caller};
 use crate::body::BodyLimit;
-use crate::call::bad_id;
+use crate::call::{Call, bad_id};
 use crate::domain::authority::permission;
 use crate::domain::openid::access::{self, Match};
 use crate::domain::openid::assurance::Assurance;
@@ -136,6 +136,7 @@ impl Decision {
 async fn test(
     by: Reader<ReadClients>,
     api: &Api,
+    call: &Call,
     client: &str,
     query: Query<'_, TrialQuery>,
 ) -> Result<Shown<Decision>, Problem> {
@@ -144,7 +145,7 @@ async fn test(
     let id = resolve_client(&api.app, permit.rows(), permit.account(), client)?;
     let client = client::find(permit.rows(), permit.account(), &id)?.ok_or_else(bad_id)?.value;
     let decision = if query.describes_sign_in() {
-        query.resolve(signed)?.decide(&api.app, permit.rows(), &signed.caller, Some(&client))?
+        query.resolve(signed)?.decide(&api.app, call, permit.rows(), &signed.caller, Some(&client))?
     } else {
         Decision::new(&api.app, permit.rows(), &signed.caller, &client, query.login())?
     };

@@ -56,6 +56,8 @@ struct NetworkView {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NetworkSettings {
+    /// The name in the path, so that a response can be sent back. It cannot be changed.
+    name: Option<String>,
     /// IPv4 and IPv6 addresses, or ranges in CIDR notation without host bits. All networks together have at most 2,000.
     #[schema(min_items = 1)]
     ranges: Vec<String>,
@@ -72,8 +74,17 @@ impl NetworkView {
 
 impl NetworkSettings {
     pub(super) fn parse(&self, name: &str) -> Result<Network, Rejection> {
-        Network::parse(name, self.ranges.as_slice())
+        let network = Network::parse(name, self.ranges.as_slice())?;
+        check_same_name(self.name.as_deref(), network.name.as_str())?;
+        Ok(network)
     }
+}
+
+pub(super) fn check_same_name(in_body: Option<&str>, in_path: &str) -> Result<(), Rejection> {
+    if in_body.is_some_and(|name| name != in_path) {
+        return Err(Rejection::invalid("name", "cannot be changed: omit it, or send the name in the path"));
+    }
+    Ok(())
 }
 
 /// The network in a path; an invalid name counts as one that does not exist.

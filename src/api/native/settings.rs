@@ -5,7 +5,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
-use super::alerts::AlertsRule;
+use super::alerts::{AlertsPatch, AlertsRule};
 use super::passwords::PasswordsRule;
 use super::{Operation, route};
 use crate::app::permit::ReadSettings;
@@ -128,8 +128,8 @@ pub(super) struct SettingsPatch {
     lockout: Patch<LockoutRule>,
     /// When failed sign-ins raise an alert.
     #[serde(default)]
-    #[schema(value_type = Option<AlertsRule>)]
-    alerts: Patch<AlertsRule>,
+    #[schema(value_type = Option<AlertsPatch>)]
+    alerts: Patch<AlertsPatch>,
     /// Only for accounts of a client key: whether users need an API key of their own to be assigned a role.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
@@ -356,7 +356,8 @@ impl SettingsPatch {
         let mut is_strict = self.strict_delegation.or(false);
         let mut keeps_logins = self.keep_deleted_logins.or(false);
         let mut has_lists = self.status_lists.or(false);
-        let (settings, mut sign_in) = self.parse(&sign_in::of(rows, account)?)?;
+        let (settings, mut sign_in) =
+            self.parse(&sign_in::of(rows, account)?, alert::settings(rows, account)?)?;
         // During a rolling upgrade, a client that sends back what it has read must not fail on the defaults of newer settings.
         if level::of(rows)? < level::ADDRESSES {
             let defaults = [SignInSetting::UsersChangeNames(true), SignInSetting::UsersChangeEmail(true)];
@@ -406,7 +407,11 @@ impl SettingsPatch {
         Ok(actions)
     }
 
-    fn parse(self, stored: &SignInPolicy) -> Result<(SettingsChanges, Vec<SignInSetting>), Problem> {
+    fn parse(
+        self,
+        stored: &SignInPolicy,
+        alerts: AlertSettings,
+    ) -> Result<(SettingsChanges, Vec<SignInSetting>), Problem> {
         let is_confirmed = self.confirm;
         let demand = self.second_factor.try_map(|rule| rule.parse(is_confirmed))?;
         let domains = self
@@ -432,7 +437,10 @@ impl SettingsPatch {
             self.mfa_for_resource_roles.or(false).map(SignInSetting::MfaForResourceRoles),
             self.review_manual_grants.or(false).map(SignInSetting::ReviewManualGrants),
             self.strict_offboarding.or(false).map(SignInSetting::StrictOffboarding),
-            self.alerts.or(AlertSettings::default().into()).map(|rule| SignInSetting::Alerts(rule.into())),
+            self.alerts
+                .try_map(|patch| patch.merge(alerts))?
+                .or(AlertSettings::default())
+                .map(SignInSetting::Alerts),
             self.session_lifetime_s
                 .or(SessionLimits::MAX_LIFETIME.seconds())
                 .map(|seconds| SignInSetting::SessionLifetime(Lifetime::from_secs(seconds))),

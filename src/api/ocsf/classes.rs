@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use crate::domain::audit::ACTIVE_FACTOR;
 use crate::events;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,14 +33,15 @@ pub(super) const ACTIVITIES: &[(Class, u32, &str, &str)] = &[
     (Class::Authentication, 1, "Logon", "client.sign-in client.open-session client.refuse* session.rate-limit"),
     (Class::Authentication, 2, "Logoff", "session.end session.end-all token.revoke client.void-tokens"),
     (Class::Authentication, 6, "Preauth", "session.challenge sign-in-code.request factor-code.request sms-code.request"),
-    (Class::Authentication, OTHER, "Other", "session.* factor.confirm user.prove-password client.decide-device client.request-device access-policy.report"),
+    (Class::Authentication, OTHER, "Other", "session.* user.prove-password client.decide-device client.request-device access-policy.report"),
     (Class::AccountChange, 1, "Create", "user.create user.create-first-admin user.register user.import service-account.create"),
     (Class::AccountChange, 2, "Enable", "user.enable service-account.enable"),
     (Class::AccountChange, 3, "Password Change", "user.set-password"),
     (Class::AccountChange, 4, "Password Reset", "password-reset.complete recovery.complete"),
     (Class::AccountChange, 5, "Disable", "user.disable service-account.disable"),
     (Class::AccountChange, 6, "Delete", "user.delete service-account.delete"),
-    (Class::AccountChange, 10, "MFA Factor Enable", "factor.add"),
+    (Class::AccountChange, 9, "Lock", "user.lock"),
+    (Class::AccountChange, 10, "MFA Factor Enable", "factor.confirm factor.add"),
     (Class::AccountChange, 11, "MFA Factor Disable", "factor.remove factor.reset"),
     (Class::AccountChange, OTHER, "Other", "user.* service-account.* factor.* device.* email.* identity.* credentials.* invitation.accept"),
     (Class::AccountChange, OTHER, "Other", "api-key.* user-key.* app-password.* password-link.* sign-in-link.* recovery-codes.*"),
@@ -58,7 +60,12 @@ pub(super) const ACTIVITIES: &[(Class, u32, &str, &str)] = &[
 
 impl<'a> Activity<'a> {
     /// The lines of [`ACTIVITIES`] that have this event type.
-    pub(super) fn list(action: &'a str) -> Vec<Self> {
+    pub(super) fn list(action: &'a str, detail: &str) -> Vec<Self> {
+        // An app or a phone protects nobody until it is confirmed.
+        if action == "factor.add" && detail != ACTIVE_FACTOR {
+            return vec![Self::other(Class::AccountChange, action)];
+        }
+
         let lines =
             ACTIVITIES.iter().filter(|(.., patterns)| patterns.split(' ').any(|one| is_match(one, action)));
         lines

@@ -26,7 +26,7 @@ impl<'r> Objects<'r> {
     /// The activity, and the attributes of its class.
     pub(super) fn classify(&self) -> (Activity<'r>, Value) {
         let action = self.record.action.as_str();
-        Activity::list(action)
+        Activity::list(action, &self.record.detail)
             .into_iter()
             .find_map(|activity| Some((activity, self.of_class(activity.class)?)))
             .unwrap_or_else(|| (Activity::of_entity(action), self.entity()))

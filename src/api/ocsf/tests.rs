@@ -99,11 +99,21 @@ fn the_class_follows_from_the_event_type_and_the_target() {
         ("binding.create", "user/u role/editor on group/42", 300_501),
         ("session.refuse", "login/00", 300_201),
         ("user.disable", "user/u", 300_105),
+        ("user.lock", "user/u", 300_109),
+        ("factor.add", "user/u factor/f", 300_199),
+        ("factor.confirm", "user/u factor/f", 300_110),
         ("client.delete", "client/wiki", 300_404),
         ("of-a-newer.release", "", 300_499),
     ] {
         assert_eq!(convert(record(action, target))["type_uid"], type_uid, "{action} {target}");
     }
+}
+
+#[test]
+fn a_passkey_needs_no_confirmation() {
+    let detail = crate::domain::audit::ACTIVE_FACTOR.to_owned();
+    let event = convert(AuditRecord { detail, ..record("factor.add", "user/u factor/f") });
+    assert_eq!(event["type_uid"], 300_110);
 }
 
 #[test]

@@ -144,12 +144,11 @@ impl Admission<'_> {
 
     fn page(&self, visit: &Visit<'_>, browser: &Browser, obstacle: Obstacle, sign_in: &str) -> Answer {
         let t = visit.texts;
-        let by_policy = visit.call.address().map_or_else(
-            || t.denied_by_policy.to_owned(),
-            |own| {
-                format!("{} {}", t.denied_by_policy, fill(t.your_address, &[("address", &own.to_string())]))
-            },
+        let address = visit.call.address().map_or_else(
+            || t.your_address_unknown.to_owned(),
+            |own| fill(t.your_address, &[("address", &own.to_string())]),
         );
+        let by_policy = format!("{} {address}", t.denied_by_policy);
 
         let (title, text, remedy) = match obstacle {
             Obstacle::DeniedByPolicy => (t.no_access, Some(by_policy.as_str()), None),

@@ -296,9 +296,14 @@ fn check_access(
             "login_required",
             "The user must sign in again: repeat the request without `prompt=none`.",
         ),
-        Obstacle::NotAdmitted | Obstacle::NoFactor(_) => {
-            OAuthError("access_denied", "An access rule denies this user.")
+        Obstacle::NoFactor(Assurance::Passkey) => OAuthError(
+            "access_denied",
+            "The user must add a passkey: repeat the request without `prompt=none`.",
+        ),
+        Obstacle::NoFactor(_) => {
+            OAuthError("access_denied", "The user must set up MFA: repeat the request without `prompt=none`.")
         }
+        Obstacle::NotAdmitted => OAuthError("access_denied", "An access rule denies this user."),
         Obstacle::DeniedByPolicy => OAuthError("access_denied", "An access policy denies this sign-in."),
     };
     visit.tell_unasked(&authorization.to, error).map(Some)

@@ -26,7 +26,7 @@ fn special(record: &AuditRecord) -> Option<(&'static str, bool)> {
     };
     Some(match record.action.as_str() {
         "session.refuse" | "factor.refuse" if record.detail.ends_with("; locked") => (
-            "{user} was locked out after too many failed attempts | A username was locked after too many failed attempts",
+            "Sign-in failed for {user}, who is locked out: {reason} | A sign-in failed for a locked username",
             true,
         ),
         "session.open" if parse_detail(&record.detail).is_some_and(|(_, second)| second.is_some()) => {

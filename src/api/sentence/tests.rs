@@ -184,7 +184,7 @@ fn sentences_say_what_happened() {
         ("user.invite", "", "", gone, "Ben Novak sent an invitation"),
         ("user.update", "user/ben", "email, email_verified", known, "Ben Novak changed their email address"),
         ("session.refuse", "login/ab12", "unknown user", known, "A sign-in failed: unknown user"),
-        ("session.refuse", "user/2", "wrong password; locked", known, "Amara Okafor was locked out after too many failed attempts"),
+        ("session.refuse", "user/2", "wrong password; locked", known, "Sign-in failed for Amara Okafor, who is locked out: wrong password"),
         ("settings.update", "sign-in", "second_factor: not required -> required of all after 7 days", known, "Ben Novak changed the MFA settings"),
         ("client.update", "client/1", "access.groups: +Finance -Platform", known, "Ben Novak changed who may use Grafana: added Finance, removed Platform"),
         ("client.update", "client/1", "access.everyone: true -> false, access: false -> true, access.roles: +a +b +c +d", known, "Ben Novak changed who may use Grafana: added role a, role b and 2 more, removed everyone"),

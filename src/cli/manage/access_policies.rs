@@ -1,6 +1,6 @@
 //! `conclave policy`.
 
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use conclave_client::native::Request;
 use hyper::Method;
 use serde_json::{Value, json};
@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::connection::{Confirmation, Connection, get, items};
 use super::print::{self, Columns, Listing, list, text};
 use crate::Failure;
+use crate::terminal::note;
 
 pub(super) const EXAMPLES: &str = "Examples:
   conclave policy set mfa-outside --all-apps --outside office --require aal2
@@ -57,11 +58,13 @@ pub(crate) enum PolicyCommand {
 }
 
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("target").required(true).multiple(true).args(["app", "all_apps", "administration"])))]
+#[command(group(ArgGroup::new("rule").required(true).multiple(true).args(["require", "max_age"])))]
 pub(crate) struct SetPolicyArgs {
     /// Name of the policy.
     name: String,
     /// Client ID of an application to cover. Repeatable.
-    #[arg(long, value_name = "ID", value_delimiter = ',', required_unless_present_any = ["all_apps", "administration"])]
+    #[arg(long, value_name = "ID", value_delimiter = ',')]
     app: Vec<String>,
     /// Cover all applications.
     #[arg(long, conflicts_with = "app")]
@@ -76,17 +79,18 @@ pub(crate) struct SetPolicyArgs {
     #[arg(long, value_name = "NETWORK", value_delimiter = ',')]
     outside: Vec<String>,
     /// Require MFA (aal2) or a passkey (phr), or deny.
-    #[arg(long, value_parser = ["aal2", "phr", "deny"], required_unless_present = "max_age")]
+    #[arg(long, value_parser = ["aal2", "phr", "deny"])]
     require: Option<String>,
-    /// Longest time since authentication: 300 to 2592000.
-    #[arg(long, value_name = "SECONDS")]
-    max_age: Option<u32>,
+    /// Longest time since authentication: 5m to 30d. A number alone is seconds.
+    #[arg(long, value_name = "DURATION", value_parser = parse_seconds)]
+    max_age: Option<u64>,
 }
 
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("target").required(true).args(["app", "administration"])))]
 pub(crate) struct TestPolicyArgs {
     /// Client ID of the application.
-    #[arg(long, value_name = "ID", required_unless_present = "administration")]
+    #[arg(long, value_name = "ID")]
     app: Option<String>,
     /// Test administration instead of an application.
     #[arg(long, conflicts_with = "app")]
@@ -103,9 +107,9 @@ pub(crate) struct TestPolicyArgs {
     /// Its authentication: a password (aal1), MFA (aal2) or a passkey (phr).
     #[arg(long, value_parser = ["aal1", "aal2", "phr"], default_value = "aal1")]
     assurance: String,
-    /// Time since that authentication.
-    #[arg(long, value_name = "SECONDS", default_value_t = 0)]
-    age: u32,
+    /// Time since that authentication, such as 2h.
+    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, default_value_t = 0)]
+    age: u64,
 }
 
 /// A policy with its `ETag`, so that a change does not overwrite that of somebody else.
@@ -139,11 +143,13 @@ pub(super) async fn run(api: &mut Connection, command: PolicyCommand) -> Result<
         PolicyCommand::List => {
             let page = api.send(get(&[COLLECTION])).await?;
             let mut listing = Listing::new(COLUMNS, api.prints_json);
+            items(&page).iter().for_each(warn_if_empty);
             listing.add(items(&page))?;
             listing.finish()
         }
         PolicyCommand::Show { name } => {
             let stored = read(api, &name).await?;
+            warn_if_empty(&stored.fields);
             api.show(&stored.fields)
         }
         PolicyCommand::Set(args) => set(api, &args).await,
@@ -208,16 +214,33 @@ async fn set_state(
     state: &str,
 ) -> Result<(), Failure> {
     if let Some(fields) = policy.fields.as_object_mut() {
-        fields.remove("name");
         fields.insert("state".to_owned(), state.into());
     }
     save(api, name, policy).await
 }
 
 async fn save(api: &mut Connection, name: &str, policy: StoredPolicy) -> Result<(), Failure> {
+    let verb = if policy.tag.is_some() { "Updated" } else { "Created" };
     let request = Request::new(Method::PUT, &[COLLECTION, name]).json(policy.fields).if_match(policy.tag);
     let saved = api.send(request).await?;
-    api.report(&saved, &format!("Saved policy {name} ({})", text(&saved, "state")))
+
+    warn_if_empty(&saved);
+    api.report(&saved, &format!("{verb} policy {name} ({})", text(&saved, "state")))
+}
+
+fn warn_if_empty(policy: &Value) {
+    let lists_none = policy.get("applications").and_then(Value::as_array).is_some_and(Vec::is_empty);
+    if lists_none && policy.get("administration") != Some(&Value::Bool(true)) {
+        let name = text(policy, "name");
+        note(&format!(
+            "The policy {name} has no effect: it covers neither an application nor administration"
+        ));
+    }
+}
+
+fn parse_seconds(given: &str) -> Result<u64, &'static str> {
+    let with_unit = || humantime::parse_duration(given).ok().map(|duration| duration.as_secs());
+    given.parse::<u64>().ok().or_else(with_unit).ok_or("expected a duration such as 15m, 1h or 7d")
 }
 
 async fn read_report(api: &mut Connection, name: &str) -> Result<Value, Failure> {

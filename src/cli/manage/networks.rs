@@ -34,8 +34,7 @@ pub(crate) enum NetworkCommand {
     Set {
         /// Name of the network.
         name: String,
-        /// IP addresses, or ranges in CIDR notation.
-        #[arg(required_unless_present = "file")]
+        /// IP addresses, or ranges in CIDR notation. Required without --file.
         ranges: Vec<String>,
         /// File with ranges. White space, commas and semicolons separate them, and `#` starts a comment.
         #[arg(long, value_name = "FILE")]
@@ -83,9 +82,15 @@ async fn set(api: &mut Connection, name: &str, given: &[String], file: Option<&P
         lines.extend(["\n", content.as_str()]);
     }
     let ranges = split_ranges(&lines);
+    if ranges.is_empty() {
+        return Err(BadInput("pass at least one range, as an argument or with --file".to_owned()).into());
+    }
 
     let request = Request::new(Method::PUT, &[COLLECTION, name]).json(json!({"ranges": ranges}));
-    api.change(request, &format!("Saved network {name}")).await?;
+    let response = api.try_send(request).await?.map_err(|error| api.failure(&error))?;
+    let saved = response.json().map_err(|error| api.failure(&error))?;
+    let verb = if response.is_created() { "Created" } else { "Updated" };
+    api.report(&saved, &format!("{verb} network {name}"))?;
 
     if !ranges.iter().any(|range| range.contains(':')) {
         note("This network has no IPv6 range, so whoever connects over IPv6 is outside it");

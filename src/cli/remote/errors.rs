@@ -14,7 +14,7 @@ pub(super) fn describe(account: &Account, error: &Error) -> String {
             (401, "invalid_token") => {
                 format!("the access token has expired, or is not valid for the account {}", account.id())
             }
-            (403, "denied_by_policy") => DENIED_BY_POLICY.to_owned(),
+            (403, "denied_by_policy") => format!("{} {DENIED_BY_POLICY}", refusal.detail),
             (404, "http_404") => format!("{url} is not the URL of a Conclave cluster"),
             (404, "route_not_found") => {
                 format!("{url} does not support this request: check the URL, or upgrade the cluster")
@@ -57,7 +57,7 @@ fn tls_problem(reason: &str) -> Option<&str> {
     known.or_else(|| Some(reason.split_once("invalid peer certificate: ")?.1))
 }
 
-const DENIED_BY_POLICY: &str = "an access policy denies this request: connect from an allowed network, such as your VPN. \
+const DENIED_BY_POLICY: &str = "Connect from an allowed network, such as your VPN. \
     If all administrators are locked out, run `conclave account suspend-policies` on a node";
 
 const UNTRUSTED: &str =

@@ -106,6 +106,12 @@ impl Response {
         if self.0.body.is_empty() { Ok(Value::Null) } else { wire::parse(&self.0) }
     }
 
+    /// Whether the status is 201.
+    #[must_use]
+    pub fn is_created(&self) -> bool {
+        self.0.status == 201
+    }
+
     /// The revision of the last change of the resource.
     #[must_use]
     pub fn tag(&self) -> Option<u64> {

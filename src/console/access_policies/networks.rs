@@ -56,6 +56,7 @@ struct NetworkPage {
     here: String,
     own_address: OwnAddress,
     network: Network,
+    has_proxies: bool,
     policies: Option<PolicyPanel>,
     may_change: bool,
 }
@@ -118,6 +119,7 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
         here: network_url(page, &network.name),
         own_address: OwnAddress::new(page)?,
         policies: PolicyPanel::of_network(page, &network.name)?,
+        has_proxies: page.call.context.trusted_proxies.iter().any(|range| network.overlaps(range)),
         may_change: page.may(page.view, &deletion)?,
         network,
     })

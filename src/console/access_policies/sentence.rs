@@ -13,6 +13,10 @@ use crate::page::Page;
 const MAX_NAMES: usize = 4;
 
 pub(super) fn describe(page: &Page<'_>, policy: &AccessPolicy) -> Result<String, Problem> {
+    if policy.covers_nothing() {
+        return Ok("No effect: it covers no application.".to_owned());
+    }
+
     let mut targets = Vec::new();
     if policy.administration {
         targets.push("administration".to_owned());
@@ -30,8 +34,7 @@ pub(super) fn describe(page: &Page<'_>, policy: &AccessPolicy) -> Result<String,
         groups.push(isolate(name_group(page, *id)?.name));
     }
 
-    let targets = if targets.is_empty() { "no application".to_owned() } else { join(&targets, target_count) };
-    let rule = describe_rule(policy, &targets);
+    let rule = describe_rule(policy, &join(&targets, target_count));
     Ok(if groups.is_empty() {
         format!("{rule}.")
     } else {

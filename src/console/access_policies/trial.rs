@@ -80,7 +80,7 @@ impl TestInput {
         };
 
         let trial = Trial { who, address, assurance, age: Lifetime::from_secs(age) };
-        trial.decide(page.app, page.view, page.caller, client.as_ref()).map(Some)
+        trial.decide(page.app, page.call, page.view, page.caller, client.as_ref()).map(Some)
     }
 
     fn find_principal(&self, page: &Page<'_>) -> Result<Result<Principal, String>, Problem> {

@@ -2,9 +2,10 @@
 //!
 //! It judges a whole command, and not each of its actions: a plan may change a network and the policy that names it.
 
-use super::{Case, Circumstances, Target, Violation};
+use super::{Case, Circumstances, Target, Unmet, Violation};
 use crate::authority::Caller;
 use crate::group::GroupCommand;
+use crate::openid::assurance::Assurance;
 use crate::{Action, Context, Rejection, level, session};
 
 /// The request of a caller whom the policies allowed to administer before the command.
@@ -32,10 +33,25 @@ impl LockoutCheck {
     }
 
     pub(crate) fn finish(&self, context: &Context<'_>) -> Result<(), Rejection> {
-        let Some(Violation { policy, .. }) = self.0.find_violation(context.rows, context.account)? else {
+        let Some(Violation { policy, unmet }) = self.0.find_violation(context.rows, context.account)? else {
             return Ok(());
         };
-        Err(Rejection::WouldLockOut(format!("your administrative rights under the access policy `{policy}`")))
+
+        let address = self
+            .0
+            .circumstances
+            .address
+            .map_or_else(|| "an unknown IP address".to_owned(), |own| own.to_string());
+        let (rule, remedy) = match unmet {
+            Unmet::Deny => ("denies access", "Connect from one of its networks"),
+            Unmet::Assurance(Assurance::Passkey) => ("requires a passkey", "Sign in with a passkey"),
+            Unmet::Assurance(_) => ("requires MFA", "Sign in with MFA"),
+            Unmet::MaxAge(_) => ("requires a more recent sign-in", "Sign in again"),
+        };
+        Err(Rejection::WouldLockOut(format!(
+            "your administrative rights. Your request comes from {address}, where the access policy `{policy}` \
+             {rule}. {remedy}, or exempt one of your groups"
+        )))
     }
 }
 

@@ -14,7 +14,7 @@ use crate::audit::Observation;
 use crate::factor::FactorCommand;
 use crate::lockout::{RefusedSignIn, Why, beginning_of_hash};
 use crate::sign_in::failures::{LDAP_BIND, named_in};
-use crate::{AccountId, Action, Context, Origin, Principal, Rejection, Reply, UserId, ldap, level};
+use crate::{AccountId, Action, Context, Origin, Rejection, Reply, UserId, ldap, level};
 
 /// Tells the logins of an attack apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::{PROVE_WITHIN, usable};
 use crate::mail::outbox::{Notice, notify};
 use crate::rows::tables;
-use crate::{AccountId, Context, Lifetime, Read, Rejection, Reply, Timestamp, UserId};
+use crate::{AccountId, Context, Lifetime, Read, Rejection, Reply, Timestamp, UserId, lockout};
 
 /// The recorded wrong codes of one user.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,6 +103,9 @@ pub(super) fn refuse(
         let locks = attempts.locks;
         attempts.fail(at);
         save(context, user, &attempts)?;
+        if attempts.locked_until(at).is_some() {
+            lockout::record_start(context, user, "wrong MFA codes")?;
+        }
         // An attacker has the password, or reads the mails. Only the first lockout sends a notice, because later ones tell
         // the owner nothing new.
         if (locks, attempts.locks) == (0, 1) {

@@ -18,6 +18,7 @@ async fn a_plan_warns_of_a_lockout_and_can_rename_a_network() {
     let root = Pipeline::new().await;
     let elsewhere = administer_from("office", "203.0.113.7");
     warns(root.plan(&elsewhere).await, "would lock you out");
+    warns(root.plan(&elsewhere).await, "127.0.0.1, where the access policy `admin` denies access");
     root.apply(&elsewhere).await.says(409, "would_lock_out");
     assert_eq!(root.export().await, json!({"version": 1}));
 
@@ -38,7 +39,7 @@ async fn what_was_created_again_by_hand_is_not_pruned() {
     let network = json!({"ranges": ["203.0.113.0/24"]});
     let policy = json!({"applications": [], "require": "aal2"});
     let config = json!({"version": 1, "networks": {"office": network}, "access_policies": {"mfa": policy}});
-    root.apply(&config).await.is(200);
+    warns(root.apply(&config).await, "has no effect");
 
     for (path, body) in [("/networks/office", &network), ("/access-policies/mfa", &policy)] {
         root.ask("DELETE", path).await.is(204);
@@ -57,4 +58,18 @@ async fn each_mistake_has_its_path() {
     let expected =
         [("networks.office.ranges.1", "10.0.0.1/8"), ("access_policies.mfa.outside.1", "no network")];
     has_errors(Pipeline::new().await.plan(&config).await, &expected);
+}
+
+#[tokio::test]
+async fn slips_of_yaml_get_a_hint() {
+    let root = Pipeline::new().await;
+    for (field, value, path, hint) in [
+        ("outside", Value::Null, "access_policies.mfa.outside", "name a network"),
+        ("state", Value::Null, "access_policies.mfa.state", "has no value"),
+        ("applications", json!(["all"]), "access_policies.mfa.applications.0", "instead of a list"),
+    ] {
+        let mut policy = json!({"applications": "all", "require": "aal2"});
+        policy[field] = value;
+        has_errors(root.plan(&json!({"access_policies": {"mfa": policy}})).await, &[(path, hint)]);
+    }
 }

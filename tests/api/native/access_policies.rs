@@ -106,3 +106,18 @@ async fn only_readers_of_the_audit_log_see_who_is_in_a_report() {
     assert_eq!((&counts["addresses"], counts.get("details")), (&json!(1), None));
     world.get(2, account.at("/administration/access?user=nobody")).by(&ann.token).await.is(403);
 }
+
+#[tokio::test]
+async fn a_response_can_be_sent_back_under_its_own_name() {
+    let world = World::new();
+    let account = world.account().await;
+    for (path, body) in [
+        ("/networks/office", json!({"ranges": ["203.0.113.7"]})),
+        ("/access-policies/mfa", json!({"applications": "all", "require": "aal2"})),
+    ] {
+        let shown = account.send(&world, 0, "PUT", path, body).await.is(201).json;
+        account.send(&world, 0, "PUT", path, shown.clone()).await.is(200);
+        let renamed = account.send(&world, 0, "PUT", &format!("{path}-2"), shown).await;
+        assert_eq!(renamed.is(400).json["field"], "name");
+    }
+}

@@ -17,6 +17,15 @@ use_other_commands() {
   conclave network set headquarters --file ranges.txt 2>&1 | grep 'no IPv6'
   conclave network show headquarters | grep '192.0.2.1/32, 192.0.2.2/32'
 
+  conclave network set branch ::1 | grep '^Created'
+  conclave network set branch ::2 | grep '^Updated'
+  conclave network delete branch --yes
+
+  conclave policy show recent-sign-in --json | jq -e '.max_age_s == 3600'
+  { conclave policy set incomplete 2>&1 || true; } | grep -e '--all-apps|--administration'
+  api PUT access-policies/recent-sign-in '{"applications": [], "require": "aal2"}'
+  conclave policy show recent-sign-in 2>&1 | grep 'has no effect'
+
   conclave policy delete admin-networks --yes
   conclave network delete headquarters --yes
   conclave policy list --json | jq -e 'length == 2'

@@ -6,18 +6,21 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::domain::access_policy::{
-    AccessPolicy, Applications, NetworkName, PolicyName, PolicyState, Requirement,
+    AccessPolicy, Applications, NetworkName, PolicyName, PolicyState, Requirement, unknown_application,
 };
 use crate::domain::openid::client::ClientId;
 use crate::domain::{GroupId, Lifetime, Rejection};
 use crate::fields::{PolicyRequirementText, PolicyStateText};
 use crate::http::problem::Problem;
+use crate::native::networks::check_same_name;
 use crate::native::references::unknown;
 
 /// What a policy covers, and what it requires. It needs `require`, `max_age_s` or both.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(in crate::native) struct AccessPolicySettings {
+    /// The name in the path, so that a response can be sent back. It cannot be changed.
+    name: Option<String>,
     /// The applications and APIs that it covers. Required unless `administration` is `true`.
     applications: Option<PolicyApplications>,
     /// Whether it covers each use of an administrative permission, in the console and in every API. Default: `false`.
@@ -90,6 +93,7 @@ impl AccessPolicySettings {
             state: self.state.as_deref().map(PolicyState::parse).transpose()?.unwrap_or_default(),
         };
 
+        check_same_name(self.name.as_deref(), policy.name.as_str())?;
         policy.check()?;
         Ok(policy)
     }
@@ -97,6 +101,9 @@ impl AccessPolicySettings {
     fn parse_applications(&self) -> Result<Applications, Problem> {
         match &self.applications {
             Some(PolicyApplications::Keyword(word)) if word == "all" => Ok(Applications::All),
+            Some(PolicyApplications::Only(ids)) if ids.iter().any(|id| id == "*") => {
+                Err(unknown_application("*").into())
+            }
             Some(PolicyApplications::Only(ids)) => {
                 let parse =
                     |id: &String| ClientId::parse(id).map_err(|_| unknown("application", id, "applications"));

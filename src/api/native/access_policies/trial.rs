@@ -8,7 +8,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::app::permit::ReadSettings;
 use crate::app::{App, Caller};
-use crate::call::bad_id;
+use crate::call::{Call, bad_id};
 use crate::domain::access_policy::{
     Authenticated, Case, Circumstances, Outcome, PolicyResult, Target, Unmet, Violation,
 };
@@ -117,6 +117,7 @@ impl Trial {
     pub fn decide(
         self,
         app: &App,
+        call: &Call,
         rows: &View,
         caller: &Caller,
         client: Option<&Client>,
@@ -124,10 +125,13 @@ impl Trial {
         let account = caller.account();
         app.check_end_date(&app.cluster.view(), account, &self.who)?;
 
+        let proxies = &call.context.trusted_proxies;
+        let address = self.address.filter(|address| !proxies.iter().any(|range| range.contains(*address)));
+        let note = if address == self.address { "" } else { OF_PROXY };
+
         let now = app.now(rows);
         let authenticated = Authenticated::At(Timestamp(now.0.saturating_sub(self.age.0)));
-        let circumstances =
-            Circumstances { assurance: self.assurance, address: self.address, authenticated, now };
+        let circumstances = Circumstances { assurance: self.assurance, address, authenticated, now };
         let target = client.map_or(Target::Administration, |client| Target::Application(&client.id));
         let case = Case { who: self.who, target, circumstances };
 
@@ -143,7 +147,7 @@ impl Trial {
         };
         Ok(Decision {
             allowed: denial.is_none(),
-            reason: denial.unwrap_or_else(|| admission.to_owned()),
+            reason: format!("{}{note}", denial.as_deref().unwrap_or(admission)),
             policies: Some(
                 explain(rows, account, &case, client)?.iter().map(AccessPolicyResult::new).collect(),
             ),
@@ -170,6 +174,8 @@ impl AccessPolicyResult {
     }
 }
 
+const OF_PROXY: &str =
+    " This IP address belongs to a trusted proxy, so it counts as unknown and is outside every network.";
 const UNKNOWN: &str = "unknown";
 
 pub fn parse_address(text: &str) -> Result<Option<IpAddr>, Rejection> {
@@ -271,10 +277,11 @@ const fn describe_unmet(unmet: Unmet) -> &'static str {
 async fn test_administration(
     by: Reader<ReadSettings>,
     api: &Api,
+    call: &Call,
     query: Query<'_, TrialQuery>,
 ) -> Result<Shown<Decision>, Problem> {
     let Reader { signed, permit } = &by;
     let trial = query.parse()?.resolve(signed)?;
-    let decision = trial.decide(&api.app, permit.rows(), &signed.caller, None)?;
+    let decision = trial.decide(&api.app, call, permit.rows(), &signed.caller, None)?;
     Ok(Shown::new(signed.rows.revision(), &decision))
 }

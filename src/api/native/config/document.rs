@@ -165,6 +165,8 @@ pub(super) fn read_section<'c>(
             } else if let ("description", Value::String(text)) = (field.as_str(), value) {
                 // A folded text in YAML ends with a line break.
                 fields.insert(field.clone(), text.trim_end_matches('\n').into());
+            } else if let Some(rule) = kind.reject_null(field).filter(|_| value.is_null()) {
+                mistakes.push(mistake(&format!("{path}.{field}"), rule));
             } else if section.is_single || !value.is_null() {
                 fields.insert(field.clone(), value.clone());
             }

@@ -24,6 +24,11 @@ pub(super) trait Kind: Sync {
     /// The fields of one object.
     fn schema(&self) -> Schema;
 
+    /// The error for this field without a value. By default, such a field counts as absent.
+    fn reject_null(&self, _field: &str) -> Option<&'static str> {
+        None
+    }
+
     /// The stored objects.
     fn read(&self, scope: Scope<'_>) -> Result<Vec<Entry>, Problem>;
 

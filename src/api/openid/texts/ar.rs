@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "اطلب حق الوصول من أحد المسؤولين، أو استخدم حسابًا آخر.",
     denied_by_policy: "لا تسمح سياسة مؤسستك بهذا الوصول.",
     your_address: "عنوان IP: {address}",
+    your_address_unknown: "عنوان IP الخاص بك غير معروف.",
     not_from_here: "لا يمكن إعداد ذلك من هنا. يرجى استخدام شبكة مؤسستك، أو التواصل مع أحد المسؤولين.",
     needs_factor: "يتطلب {app} التحقق بخطوتين",
     needs_passkey: "يتطلب {app} مفتاح مرور",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Požádejte správce o přístup, nebo použijte jiný účet.",
     denied_by_policy: "Zásady vaší organizace tento přístup nepovolují.",
     your_address: "Vaše IP adresa: {address}",
+    your_address_unknown: "Vaše IP adresa není známa.",
     not_from_here: "Odsud to nelze nastavit. Použijte síť své organizace, nebo se obraťte na správce.",
     needs_factor: "{app} vyžaduje dvoufázové ověření",
     needs_passkey: "{app} vyžaduje přístupový klíč",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Bed en administrator om adgang, eller brug en anden konto.",
     denied_by_policy: "En politik i din organisation tillader ikke denne adgang.",
     your_address: "Din IP-adresse: {address}",
+    your_address_unknown: "Din IP-adresse er ukendt.",
     not_from_here: "Du kan ikke konfigurere dette herfra. Brug din organisations netværk, eller kontakt en administrator.",
     needs_factor: "{app} kræver totrinsbekræftelse",
     needs_passkey: "{app} kræver en adgangsnøgle",

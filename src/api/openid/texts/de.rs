@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Bitten Sie einen Administrator um Zugriff, oder verwenden Sie ein anderes Konto.",
     denied_by_policy: "Eine Richtlinie Ihrer Organisation erlaubt diesen Zugriff nicht.",
     your_address: "Ihre IP-Adresse: {address}",
+    your_address_unknown: "Ihre IP-Adresse ist unbekannt.",
     not_from_here: "Von hier aus können Sie dies nicht einrichten. Verwenden Sie das Netzwerk Ihrer Organisation, oder wenden Sie sich an einen Administrator.",
     needs_factor: "{app} erfordert die Bestätigung in zwei Schritten",
     needs_passkey: "{app} erfordert einen Passkey",

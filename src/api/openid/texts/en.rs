@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Ask an administrator for access, or use another account.",
     denied_by_policy: "A policy of your organization does not allow this access.",
     your_address: "Your IP address: {address}",
+    your_address_unknown: "Your IP address is unknown.",
     not_from_here: "You cannot set this up from here. Use your organization’s network, or ask an administrator.",
     needs_factor: "{app} requires two-step verification",
     needs_passkey: "{app} requires a passkey",

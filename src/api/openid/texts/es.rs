@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Pide acceso a un administrador o usa otra cuenta.",
     denied_by_policy: "Una política de tu organización no permite este acceso.",
     your_address: "Tu dirección IP: {address}",
+    your_address_unknown: "Se desconoce tu dirección IP.",
     not_from_here: "No puedes configurar esto desde aquí. Usa la red de tu organización o contacta con un administrador.",
     needs_factor: "{app} requiere la verificación en dos pasos",
     needs_passkey: "{app} requiere una llave de acceso",

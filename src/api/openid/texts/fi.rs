@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Pyydä käyttöoikeutta ylläpitäjältä tai käytä toista tiliä.",
     denied_by_policy: "Organisaatiosi käytäntö ei salli tätä pääsyä.",
     your_address: "IP-osoitteesi: {address}",
+    your_address_unknown: "IP-osoitteesi ei ole tiedossa.",
     not_from_here: "Et voi ottaa tätä käyttöön täältä. Käytä organisaatiosi verkkoa tai ota yhteyttä ylläpitäjään.",
     needs_factor: "{app} edellyttää kaksivaiheista vahvistusta",
     needs_passkey: "{app} edellyttää pääsyavainta",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Demandez l’accès à un administrateur ou utilisez un autre compte.",
     denied_by_policy: "Une règle de votre organisation n’autorise pas cet accès.",
     your_address: "Votre adresse IP est {address}.",
+    your_address_unknown: "Votre adresse IP est inconnue.",
     not_from_here: "Vous ne pouvez pas effectuer cette configuration d’ici. Utilisez le réseau de votre organisation ou contactez un administrateur.",
     needs_factor: "{app} exige la validation en deux étapes",
     needs_passkey: "{app} exige une clé d’accès",

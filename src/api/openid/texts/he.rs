@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "אפשר לבקש גישה ממנהל המערכת, או להשתמש בחשבון אחר.",
     denied_by_policy: "מדיניות הארגון שלך אינה מאפשרת את הגישה הזו.",
     your_address: "כתובת IP: {address}",
+    your_address_unknown: "כתובת ה-IP שלך אינה ידועה.",
     not_from_here: "אי אפשר להגדיר זאת מכאן. יש להשתמש ברשת של הארגון, או לפנות למנהל המערכת.",
     needs_factor: "לכניסה אל {app} נדרש אימות דו-שלבי",
     needs_passkey: "לכניסה אל {app} נדרש מפתח גישה",

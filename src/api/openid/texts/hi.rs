@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "एडमिन से ऐक्सेस मांगें या दूसरा खाता इस्तेमाल करें।",
     denied_by_policy: "आपके संगठन की नीति इस ऐक्सेस की अनुमति नहीं देती।",
     your_address: "आपका IP पता: {address}",
+    your_address_unknown: "आपका IP पता अज्ञात है।",
     not_from_here: "इसे यहां से सेट अप नहीं किया जा सकता। अपने संगठन का नेटवर्क इस्तेमाल करें या एडमिन से संपर्क करें।",
     needs_factor: "{app} के लिए दो चरणों में पुष्टि ज़रूरी है",
     needs_passkey: "{app} के लिए पासकी ज़रूरी है",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Minta akses kepada administrator, atau gunakan akun lain.",
     denied_by_policy: "Kebijakan organisasi Anda tidak mengizinkan akses ini.",
     your_address: "Alamat IP Anda: {address}",
+    your_address_unknown: "Alamat IP Anda tidak diketahui.",
     not_from_here: "Anda tidak dapat menyiapkannya dari sini. Gunakan jaringan organisasi Anda, atau hubungi administrator.",
     needs_factor: "{app} memerlukan verifikasi dua langkah",
     needs_passkey: "{app} memerlukan kunci sandi",

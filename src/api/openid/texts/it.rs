@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Chiedi l’accesso a un amministratore o usa un altro account.",
     denied_by_policy: "Un criterio della tua organizzazione non consente questo accesso.",
     your_address: "Il tuo indirizzo IP: {address}",
+    your_address_unknown: "Il tuo indirizzo IP è sconosciuto.",
     not_from_here: "Non puoi eseguire questa configurazione da qui. Usa la rete della tua organizzazione o contatta un amministratore.",
     needs_factor: "{app} richiede la verifica in due passaggi",
     needs_passkey: "{app} richiede una passkey",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "管理者にアクセス権を依頼するか、別のアカウントを使用してください。",
     denied_by_policy: "組織のポリシーにより、このアクセスは許可されていません。",
     your_address: "お使いの IP アドレス: {address}",
+    your_address_unknown: "お使いの IP アドレスは不明です。",
     not_from_here: "この場所からは設定できません。組織のネットワークを使用するか、管理者にお問い合わせください。",
     needs_factor: "{app} には 2 段階認証が必要です",
     needs_passkey: "{app} にはパスキーが必要です",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "관리자에게 접근 권한을 요청하거나 다른 계정을 사용하세요.",
     denied_by_policy: "조직의 정책에 따라 이 접근은 허용되지 않습니다.",
     your_address: "내 IP 주소: {address}",
+    your_address_unknown: "IP 주소를 확인할 수 없습니다.",
     not_from_here: "이 위치에서는 설정할 수 없습니다. 조직의 네트워크를 사용하거나 관리자에게 문의하세요.",
     needs_factor: "{app}에는 2단계 인증이 필요합니다",
     needs_passkey: "{app}에는 패스키가 필요합니다",

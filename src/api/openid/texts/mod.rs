@@ -261,6 +261,7 @@ pub struct Texts {
     pub(crate) no_access_hint: &'static str,
     pub denied_by_policy: &'static str,
     pub your_address: &'static str,
+    pub(crate) your_address_unknown: &'static str,
     pub not_from_here: &'static str,
     pub needs_factor: &'static str,
     pub needs_passkey: &'static str,

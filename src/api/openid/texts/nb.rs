@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Be en administrator om tilgang, eller bruk en annen konto.",
     denied_by_policy: "En regel i organisasjonen din tillater ikke denne tilgangen.",
     your_address: "IP-adressen din: {address}",
+    your_address_unknown: "IP-adressen din er ukjent.",
     not_from_here: "Du kan ikke konfigurere dette herfra. Bruk organisasjonens nettverk, eller kontakt en administrator.",
     needs_factor: "{app} krever totrinnsbekreftelse",
     needs_passkey: "{app} krever en passnøkkel",

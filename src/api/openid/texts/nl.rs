@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Vraag een beheerder om toegang of gebruik een ander account.",
     denied_by_policy: "Het beleid van je organisatie staat deze toegang niet toe.",
     your_address: "Je IP-adres: {address}",
+    your_address_unknown: "Je IP-adres is onbekend.",
     not_from_here: "Je kunt dit hiervandaan niet instellen. Gebruik het netwerk van je organisatie of vraag een beheerder om hulp.",
     needs_factor: "{app} vereist verificatie in twee stappen",
     needs_passkey: "{app} vereist een passkey",

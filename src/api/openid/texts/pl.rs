@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Poproś administratora o dostęp lub użyj innego konta.",
     denied_by_policy: "Zasady Twojej organizacji nie zezwalają na ten dostęp.",
     your_address: "Twój adres IP: {address}",
+    your_address_unknown: "Twój adres IP jest nieznany.",
     not_from_here: "Nie można tego skonfigurować z tego miejsca. Użyj sieci organizacji lub skontaktuj się z administratorem.",
     needs_factor: "{app} wymaga weryfikacji dwuetapowej",
     needs_passkey: "{app} wymaga klucza dostępu",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Peça acesso a um administrador ou use outra conta.",
     denied_by_policy: "Uma política da sua organização não permite este acesso.",
     your_address: "Seu endereço IP: {address}",
+    your_address_unknown: "Seu endereço IP é desconhecido.",
     not_from_here: "Não é possível configurar isto daqui. Use a rede da sua organização ou fale com um administrador.",
     needs_factor: "{app} exige a verificação em duas etapas",
     needs_passkey: "{app} exige uma chave de acesso",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Cereți acces unui administrator sau folosiți alt cont.",
     denied_by_policy: "O politică a organizației dvs. nu permite acest acces.",
     your_address: "Adresa dvs. IP: {address}",
+    your_address_unknown: "Adresa dvs. IP este necunoscută.",
     not_from_here: "Nu puteți face această configurare de aici. Folosiți rețeaua organizației sau contactați un administrator.",
     needs_factor: "{app} necesită verificarea în doi pași",
     needs_passkey: "{app} necesită o cheie de acces",

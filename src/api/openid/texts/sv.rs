@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Be en administratör om åtkomst eller använd ett annat konto.",
     denied_by_policy: "En policy i din organisation tillåter inte den här åtkomsten.",
     your_address: "Din IP-adress: {address}",
+    your_address_unknown: "Din IP-adress är okänd.",
     not_from_here: "Du kan inte konfigurera detta härifrån. Använd organisationens nätverk eller kontakta en administratör.",
     needs_factor: "{app} kräver tvåstegsverifiering",
     needs_passkey: "{app} kräver en lösennyckel",

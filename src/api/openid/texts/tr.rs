@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Bir yöneticiden erişim isteyin veya başka bir hesap kullanın.",
     denied_by_policy: "Kuruluşunuzun bir politikası bu erişime izin vermiyor.",
     your_address: "IP adresiniz: {address}",
+    your_address_unknown: "IP adresiniz bilinmiyor.",
     not_from_here: "Bunu buradan ayarlayamazsınız. Kuruluşunuzun ağını kullanın veya bir yöneticiye başvurun.",
     needs_factor: "{app} iki adımlı doğrulama gerektiriyor",
     needs_passkey: "{app} geçiş anahtarı gerektiriyor",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "Hãy đề nghị quản trị viên cấp quyền, hoặc sử dụng tài khoản khác.",
     denied_by_policy: "Chính sách của tổ chức không cho phép lượt truy cập này.",
     your_address: "Địa chỉ IP của bạn: {address}",
+    your_address_unknown: "Không xác định được địa chỉ IP của bạn.",
     not_from_here: "Bạn không thể thiết lập mục này từ đây. Hãy dùng mạng của tổ chức hoặc liên hệ quản trị viên.",
     needs_factor: "{app} yêu cầu xác minh hai bước",
     needs_passkey: "{app} yêu cầu khóa truy cập",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "请向管理员申请访问权限，或使用其他账号。",
     denied_by_policy: "所在组织的策略不允许此次访问。",
     your_address: "当前 IP 地址：{address}",
+    your_address_unknown: "无法确定当前的 IP 地址。",
     not_from_here: "无法从当前位置进行此设置。请使用组织的网络，或联系管理员。",
     needs_factor: "{app} 要求两步验证",
     needs_passkey: "{app} 要求使用通行密钥",

@@ -219,6 +219,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_access_hint: "請向管理員申請存取權，或使用其他帳戶。",
     denied_by_policy: "所屬組織的政策不允許這次存取。",
     your_address: "目前的 IP 位址：{address}",
+    your_address_unknown: "無法確定目前的 IP 位址。",
     not_from_here: "無法從目前的位置進行這項設定。請使用組織的網路，或聯絡管理員。",
     needs_factor: "{app} 需要兩步驟驗證",
     needs_passkey: "{app} 需要密碼金鑰",

@@ -70,6 +70,18 @@ fn repetitions_are_counted_and_a_lockout_names_its_user() {
 }
 
 #[test]
+fn only_the_start_of_a_lockout_is_a_lock_event() {
+    let mut world = World::new(Vec::new());
+    for attempt in 1..=16 {
+        world.guess_password(Origin::default());
+
+        let acts = audit::list(&world.rows, account(), Trail::Acts, 0, usize::MAX).unwrap();
+        let locks = acts.iter().filter(|record| record.action == "user.lock").count();
+        assert_eq!(locks, usize::from(attempt >= 5));
+    }
+}
+
+#[test]
 fn failures_expire_and_go_with_their_user() {
     let mut world = World::new(Vec::new());
     world.observe(ACCESS_DENIED, "client/orders");

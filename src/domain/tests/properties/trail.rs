@@ -23,8 +23,9 @@ use crate::testing::MemoryRows;
 use crate::webhook::WebhookCommand;
 use crate::{AccountId, Action, Reply};
 
-/// The records that a command writes for each credential that it adds or revokes on the way.
-const SIDE_EFFECTS: [&str; 7] = [
+/// The records that a command writes for a lockout, and for each credential that it adds or revokes on the way.
+const SIDE_EFFECTS: [&str; 8] = [
+    "user.lock",
     "app-password.revoke",
     "identity.add",
     "identity.remove",

@@ -28,7 +28,16 @@ impl Kind for AccessPolicies {
     }
 
     fn schema(&self) -> Schema {
-        Schema::of::<AccessPolicySettings>()
+        Schema::of::<AccessPolicySettings>().without(&["name"])
+    }
+
+    /// A forgotten value would widen or weaken the policy.
+    fn reject_null(&self, field: &str) -> Option<&'static str> {
+        match field {
+            "except_groups" => None,
+            "outside" => Some("name a network, or omit the field to apply the policy everywhere"),
+            _ => Some("has no value: add one, or omit the field"),
+        }
     }
 
     fn has(&self, object: &Object) -> bool {
@@ -68,6 +77,9 @@ impl Kind for AccessPolicies {
         let Object::AccessPolicy(name) = object else { return Ok(None) };
         let Some(row) = access_policy::find(scope.rows, scope.account, name)? else { return Ok(None) };
 
+        if row.value.covers_nothing() && change.action != Verb::Delete {
+            return Ok(Some("has no effect: it covers neither an application nor administration".to_owned()));
+        }
         if row.value.state == PolicyState::ReportOnly {
             return Ok(change.fields.contains_key("state").then(|| LIFTED.to_owned()));
         }

@@ -26,7 +26,7 @@ impl Kind for Networks {
     }
 
     fn schema(&self) -> Schema {
-        Schema::of::<NetworkSettings>()
+        Schema::of::<NetworkSettings>().without(&["name"])
     }
 
     fn has(&self, object: &Object) -> bool {
