@@ -15,6 +15,193 @@ from ._events import Event
 class Client(BaseClient):
     """A client of one account, with a method for each operation of `/v1` and AuthZEN. Threads can share it."""
 
+    def delete_access_policy(self, policy: str, **options: Unpack[ConditionalOptions]) -> None:
+        """Deletes an access policy and its report.
+
+        It requires the same as a change. Permission: `iam:settings:write`.
+
+        `policy`: The access policy's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/access-policies/{policy}",
+            ConditionalOptions,
+            options,
+            path_values={"policy": policy},
+        )
+        self._send(call)
+
+    def delete_network(self, network: str, **options: Unpack[ConditionalOptions]) -> None:
+        """Deletes a network.
+
+        It requires the same as a change. The status is 409 `network_in_use` while a policy names it. Permission:
+        `iam:settings:write`.
+
+        `network`: The network's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/networks/{network}",
+            ConditionalOptions,
+            options,
+            path_values={"network": network},
+        )
+        self._send(call)
+
+    def get_access_policy(self, policy: str, **options: Unpack[ReadOptions]) -> types.AccessPolicy:
+        """Shows an access policy.
+
+        Permission: `iam:settings:read`.
+
+        `policy`: The access policy's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-policies/{policy}",
+            ReadOptions,
+            options,
+            path_values={"policy": policy},
+        )
+        return cast("types.AccessPolicy", self._json(call))
+
+    def get_access_policy_report(self, policy: str, **options: Unpack[ReadOptions]) -> types.AccessPolicyReport:
+        """Shows whom an access policy affects.
+
+        It counts the requests of the last 7 days that violated the policy, whether it was enforced or
+        report-only. `details` also requires `iam:audit:read`. Permission: `iam:settings:read`.
+
+        `policy`: The access policy's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-policies/{policy}/report",
+            ReadOptions,
+            options,
+            path_values={"policy": policy},
+        )
+        return cast("types.AccessPolicyReport", self._json(call))
+
+    def get_administration_access(
+        self,
+        *,
+        user: str | None = None,
+        service_account: str | None = None,
+        address: str | None = None,
+        assurance: str | None = None,
+        age_s: int | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.ClientAccessDecision:
+        """Tests whether the access policies allow administration.
+
+        It does not check for administrative permissions. To test others, you must be allowed to read them.
+        Permission: `iam:settings:read`.
+
+        `user`: A user's ID, username or email address. Default: `me`.
+
+        `service_account`: A service account's ID or name, instead of `user`.
+
+        `address`: The IP address of the sign-in, or `unknown` (the default), which is outside every network.
+
+        `assurance`: Its authentication: `aal1` (the default), `aal2` for MFA, or `phr` for a passkey.
+
+        `age_s`: The seconds since that authentication. Default: 0.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/administration/access",
+            ReadOptions,
+            options,
+            query={
+                "user": user,
+                "service_account": service_account,
+                "address": address,
+                "assurance": assurance,
+                "age_s": age_s,
+            },
+        )
+        return cast("types.ClientAccessDecision", self._json(call))
+
+    def get_network(self, network: str, **options: Unpack[ReadOptions]) -> types.Network:
+        """Shows a network.
+
+        Permission: `iam:settings:read`.
+
+        `network`: The network's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/networks/{network}",
+            ReadOptions,
+            options,
+            path_values={"network": network},
+        )
+        return cast("types.Network", self._json(call))
+
+    def list_access_policies(self, **options: Unpack[ReadOptions]) -> types.AccessPolicyPage:
+        """Lists the access policies.
+
+        They are ordered by name. There are at most 100, in one page. Permission: `iam:settings:read`.
+        """
+        call = Call("GET", "/v1/accounts/{account}/access-policies", ReadOptions, options)
+        return cast("types.AccessPolicyPage", self._json(call))
+
+    def list_networks(self, **options: Unpack[ReadOptions]) -> types.NetworkPage:
+        """Lists the networks.
+
+        They are ordered by name. There are at most 100, in one page. Permission: `iam:settings:read`.
+        """
+        call = Call("GET", "/v1/accounts/{account}/networks", ReadOptions, options)
+        return cast("types.NetworkPage", self._json(call))
+
+    def set_access_policy(
+        self,
+        policy: str,
+        body: types.AccessPolicySettings,
+        **options: Unpack[ConditionalOptions],
+    ) -> types.AccessPolicy:
+        """Creates or replaces an access policy.
+
+        An omitted field gets its default, also `state`. You must manage all roles and groups, and have recent
+        MFA. With `administration`, you also need `*`, and the status is 409 `would_lock_out` if this request
+        would lose its rights. Application sessions that violate an enforced policy end at once. Permission:
+        `iam:settings:write`.
+
+        `policy`: The access policy's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/access-policies/{policy}",
+            ConditionalOptions,
+            options,
+            path_values={"policy": policy},
+            json=body,
+        )
+        return cast("types.AccessPolicy", self._json(call))
+
+    def set_network(
+        self,
+        network: str,
+        body: types.NetworkSettings,
+        **options: Unpack[ConditionalOptions],
+    ) -> types.Network:
+        """Creates a network, or replaces its ranges.
+
+        You must manage all roles and groups, and have recent MFA. If a policy with `administration` names the
+        network, you also need `*`, and the status is 409 `would_lock_out` if this request would lose its rights.
+        Application sessions that no longer satisfy a policy end at once. Permission: `iam:settings:write`.
+
+        `network`: The network's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/networks/{network}",
+            ConditionalOptions,
+            options,
+            path_values={"network": network},
+            json=body,
+        )
+        return cast("types.Network", self._json(call))
+
     def create_account(self, body: types.NewAccount, **options: Unpack[WriteOptions]) -> types.OpenedAccount:
         """Creates an account (tenant) with its root user.
 
@@ -55,6 +242,22 @@ class Client(BaseClient):
         call = Call("POST", "/v1/accounts/{account}/signing-keys", ConditionalOptions, options, json=body)
         return cast("types.RotateSigningKeyResponse", self._json(call))
 
+    def dismiss_alert(self, alert: str, **options: Unpack[WriteOptions]) -> None:
+        """Dismisses an alert.
+
+        An attack that continues raises a new alert 24 hours after this one. Permission: `iam:settings:write`.
+
+        `alert`: The alert's ID.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/alerts/{alert}",
+            WriteOptions,
+            options,
+            path_values={"alert": alert},
+        )
+        self._send(call)
+
     def follow_cluster_events(
         self,
         *,
@@ -66,6 +269,9 @@ class Client(BaseClient):
         address: str | None = None,
         after: str | None = None,
         until: int | None = None,
+        trail: Literal["acts", "checks", "denials"] | None = None,
+        format: Literal["conclave", "ocsf"] | None = None,
+        describe: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> Generator[Event, None, None]:
         """Streams the cluster's own audit log, as an operator.
@@ -83,12 +289,20 @@ class Client(BaseClient):
 
         `about`: An ID that appears anywhere in `target`, such as that of a user, a session or a key.
 
-        `address`: The IP address that the request came from.
+        `address`: The IP address that the request came from, or the IPv6 /64 of an alert.
 
         `after`: The `id` of the last event that you have, or the `sequence` of the last record: 0 begins with the
         oldest. By default, the feed begins with the next record.
 
         `until`: Ends the feed with the record of this `sequence`.
+
+        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied
+        sign-ins among those. Each log has its own IDs.
+
+        `format`: With `ocsf`, each record arrives as an event named `ocsf`, with an OCSF event in `data`.
+
+        `describe`: Adds `description`, `changes`, `actor` and `targets` to each record, with the names that you
+        may read.
         """
         call = Call(
             "GET",
@@ -104,6 +318,9 @@ class Client(BaseClient):
                 "address": address,
                 "after": after,
                 "until": until,
+                "trail": trail,
+                "format": format,
+                "describe": describe,
             },
         )
         return self._events(call)
@@ -119,6 +336,9 @@ class Client(BaseClient):
         address: str | None = None,
         after: str | None = None,
         until: int | None = None,
+        trail: Literal["acts", "checks", "denials"] | None = None,
+        format: Literal["conclave", "ocsf"] | None = None,
+        describe: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> Generator[Event, None, None]:
         """Streams the audit log of changes and sign-ins.
@@ -145,12 +365,20 @@ class Client(BaseClient):
 
         `about`: An ID that appears anywhere in `target`, such as that of a user, a session or a key.
 
-        `address`: The IP address that the request came from.
+        `address`: The IP address that the request came from, or the IPv6 /64 of an alert.
 
         `after`: The `id` of the last event that you have, or the `sequence` of the last record: 0 begins with the
         oldest. By default, the feed begins with the next record.
 
         `until`: Ends the feed with the record of this `sequence`.
+
+        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied
+        sign-ins among those. Each log has its own IDs.
+
+        `format`: With `ocsf`, each record arrives as an event named `ocsf`, with an OCSF event in `data`.
+
+        `describe`: Adds `description`, `changes`, `actor` and `targets` to each record, with the names that you
+        may read.
         """
         call = Call(
             "GET",
@@ -166,6 +394,9 @@ class Client(BaseClient):
                 "address": address,
                 "after": after,
                 "until": until,
+                "trail": trail,
+                "format": format,
+                "describe": describe,
             },
         )
         return self._events(call)
@@ -221,10 +452,18 @@ class Client(BaseClient):
         call = Call("GET", "/v1/accounts/{account}/statistics", ReadOptions, options, query={"period": period})
         return cast("types.Statistics", self._json(call))
 
+    def list_alerts(self, **options: Unpack[ReadOptions]) -> types.AlertPage:
+        """Lists the open alerts about failed sign-ins.
+
+        The newest come first. There are at most 100 of each kind, in one page. Permission: `iam:audit:read`.
+        """
+        call = Call("GET", "/v1/accounts/{account}/alerts", ReadOptions, options)
+        return cast("types.AlertPage", self._json(call))
+
     def list_audit(
         self,
         *,
-        trail: Literal["acts", "checks"] | None = None,
+        trail: Literal["acts", "checks", "denials"] | None = None,
         action: str | None = None,
         target: str | None = None,
         by: str | None = None,
@@ -252,7 +491,8 @@ class Client(BaseClient):
         `records_lost`; `first` and `last` are the sequence numbers of the lost records. Continue with `after`.
         Permission: `iam:audit:read`.
 
-        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions.
+        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied
+        sign-ins among those.
 
         `action`: An event type, such as `user.create`; a trailing `*` is a wildcard.
 
@@ -275,11 +515,12 @@ class Client(BaseClient):
 
         `about`: An ID that appears anywhere in `target`, such as that of a user, a session or a key.
 
-        `address`: The IP address that the request came from.
+        `address`: The IP address that the request came from, or the IPv6 /64 of an alert.
 
         `raw`: Adds `hashed` to each record: the bytes that its hash covers.
 
-        `describe`: Adds `description` and `changes` to each record. The hash does not cover them.
+        `describe`: Adds `description`, `changes`, `actor` and `targets` to each record. The hash does not cover
+        them.
 
         `limit`: The page size: 1 to 200, by default 50.
 
@@ -316,7 +557,7 @@ class Client(BaseClient):
     def iter_audit(
         self,
         *,
-        trail: Literal["acts", "checks"] | None = None,
+        trail: Literal["acts", "checks", "denials"] | None = None,
         action: str | None = None,
         target: str | None = None,
         by: str | None = None,
@@ -365,7 +606,7 @@ class Client(BaseClient):
         self,
         *,
         account: str | None = None,
-        trail: Literal["acts", "checks"] | None = None,
+        trail: Literal["acts", "checks", "denials"] | None = None,
         action: str | None = None,
         target: str | None = None,
         by: str | None = None,
@@ -387,7 +628,8 @@ class Client(BaseClient):
 
         `account`: The account ID. Default: the cluster's own audit log.
 
-        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions.
+        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied
+        sign-ins among those.
 
         `action`: An event type, such as `account.create`; a trailing `*` is a wildcard.
 
@@ -444,7 +686,7 @@ class Client(BaseClient):
         self,
         *,
         account: str | None = None,
-        trail: Literal["acts", "checks"] | None = None,
+        trail: Literal["acts", "checks", "denials"] | None = None,
         action: str | None = None,
         target: str | None = None,
         by: str | None = None,
@@ -479,6 +721,269 @@ class Client(BaseClient):
                 "about": about,
                 "address": address,
                 "raw": raw,
+                "limit": limit,
+                "cursor": cursor,
+                "after": after,
+            },
+        )
+        return self._items(call)
+
+    def list_cluster_ocsf_events(
+        self,
+        *,
+        account: str | None = None,
+        trail: Literal["acts", "checks", "denials"] | None = None,
+        action: str | None = None,
+        target: str | None = None,
+        by: str | None = None,
+        success: bool | None = None,
+        since: str | None = None,
+        until: str | None = None,
+        order: Literal["asc", "desc"] | None = None,
+        about: str | None = None,
+        address: str | None = None,
+        raw: bool | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        after: int | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OcsfEventPage:
+        """Reads an audit log as OCSF events, as an operator.
+
+        The events of an account have IDs in place of names. `raw` has no effect.
+
+        `account`: The account ID. Default: the cluster's own audit log.
+
+        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied
+        sign-ins among those.
+
+        `action`: An event type, such as `account.create`; a trailing `*` is a wildcard.
+
+        `target`: The target; a trailing `*` is a wildcard.
+
+        `by`: The actor, as in the account's own audit log.
+
+        `success`: Whether it succeeded, or for a permission check, whether it is allowed.
+
+        `since`: Only records from this time on (RFC 3339).
+
+        `until`: Only records before this time (RFC 3339).
+
+        `order`: `asc` (the default): the oldest first. `desc`: the newest first.
+
+        `about`: An ID that appears anywhere in `target`, such as that of a user, a session or a key.
+
+        `address`: The IP address that the request came from.
+
+        `raw`: Adds `hashed` to each record: the bytes that its hash covers.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+
+        `after`: Instead of a cursor: the sequence number of the last record that you have.
+        """
+        call = Call(
+            "GET",
+            "/v1/cluster/audit/ocsf",
+            ReadOptions,
+            options,
+            query={
+                "account": account,
+                "trail": trail,
+                "action": action,
+                "target": target,
+                "by": by,
+                "success": success,
+                "since": since,
+                "until": until,
+                "order": order,
+                "about": about,
+                "address": address,
+                "raw": raw,
+                "limit": limit,
+                "cursor": cursor,
+                "after": after,
+            },
+        )
+        return cast("types.OcsfEventPage", self._json(call))
+
+    def iter_cluster_ocsf_events(
+        self,
+        *,
+        account: str | None = None,
+        trail: Literal["acts", "checks", "denials"] | None = None,
+        action: str | None = None,
+        target: str | None = None,
+        by: str | None = None,
+        success: bool | None = None,
+        since: str | None = None,
+        until: str | None = None,
+        order: Literal["asc", "desc"] | None = None,
+        about: str | None = None,
+        address: str | None = None,
+        raw: bool | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        after: int | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> Iterator[types.OcsfEvent]:
+        """Yields the items of all pages of `list_cluster_ocsf_events`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/cluster/audit/ocsf",
+            ReadOptions,
+            options,
+            query={
+                "account": account,
+                "trail": trail,
+                "action": action,
+                "target": target,
+                "by": by,
+                "success": success,
+                "since": since,
+                "until": until,
+                "order": order,
+                "about": about,
+                "address": address,
+                "raw": raw,
+                "limit": limit,
+                "cursor": cursor,
+                "after": after,
+            },
+        )
+        return self._items(call)
+
+    def list_ocsf_events(
+        self,
+        *,
+        trail: Literal["acts", "checks", "denials"] | None = None,
+        action: str | None = None,
+        target: str | None = None,
+        by: str | None = None,
+        user: str | None = None,
+        success: bool | None = None,
+        since: str | None = None,
+        until: str | None = None,
+        order: Literal["asc", "desc"] | None = None,
+        about: str | None = None,
+        address: str | None = None,
+        raw: bool | None = None,
+        describe: bool | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        after: int | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OcsfEventPage:
+        """Reads an audit log as OCSF events.
+
+        For a SIEM. The events have the names that you may read. To continue later, send the last
+        `metadata.sequence` as `after`. `raw` and `describe` have no effect. Permission: `iam:audit:read`.
+
+        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied
+        sign-ins among those.
+
+        `action`: An event type, such as `user.create`; a trailing `*` is a wildcard.
+
+        `target`: The target, such as `user/<id>`; a trailing `*` is a wildcard.
+
+        `by`: The actor: the ID, name or email address of a user or service account, or `me`, `anonymous`,
+        `system` or `key-holder`. If a user and a service account have the same name, write `user/by-name/NAME` or
+        `service-account/by-name/NAME`.
+
+        `user`: A user who is the actor or is named in the target: an ID, a username or an email address. With the
+        setting `keep_deleted_logins`, also those of a deleted user.
+
+        `success`: Whether it succeeded, or for a permission check, whether it is allowed.
+
+        `since`: Only records from this time on (RFC 3339).
+
+        `until`: Only records before this time (RFC 3339).
+
+        `order`: `asc` (the default): the oldest first. `desc`: the newest first.
+
+        `about`: An ID that appears anywhere in `target`, such as that of a user, a session or a key.
+
+        `address`: The IP address that the request came from, or the IPv6 /64 of an alert.
+
+        `raw`: Adds `hashed` to each record: the bytes that its hash covers.
+
+        `describe`: Adds `description`, `changes`, `actor` and `targets` to each record. The hash does not cover
+        them.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+
+        `after`: Instead of a cursor: the sequence number of the last record that you have.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/audit/ocsf",
+            ReadOptions,
+            options,
+            query={
+                "trail": trail,
+                "action": action,
+                "target": target,
+                "by": by,
+                "user": user,
+                "success": success,
+                "since": since,
+                "until": until,
+                "order": order,
+                "about": about,
+                "address": address,
+                "raw": raw,
+                "describe": describe,
+                "limit": limit,
+                "cursor": cursor,
+                "after": after,
+            },
+        )
+        return cast("types.OcsfEventPage", self._json(call))
+
+    def iter_ocsf_events(
+        self,
+        *,
+        trail: Literal["acts", "checks", "denials"] | None = None,
+        action: str | None = None,
+        target: str | None = None,
+        by: str | None = None,
+        user: str | None = None,
+        success: bool | None = None,
+        since: str | None = None,
+        until: str | None = None,
+        order: Literal["asc", "desc"] | None = None,
+        about: str | None = None,
+        address: str | None = None,
+        raw: bool | None = None,
+        describe: bool | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        after: int | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> Iterator[types.OcsfEvent]:
+        """Yields the items of all pages of `list_ocsf_events`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/audit/ocsf",
+            ReadOptions,
+            options,
+            query={
+                "trail": trail,
+                "action": action,
+                "target": target,
+                "by": by,
+                "user": user,
+                "success": success,
+                "since": since,
+                "until": until,
+                "order": order,
+                "about": about,
+                "address": address,
+                "raw": raw,
+                "describe": describe,
                 "limit": limit,
                 "cursor": cursor,
                 "after": after,
@@ -792,7 +1297,8 @@ class Client(BaseClient):
     def delete_client(self, client: str, **options: Unpack[ConditionalOptions]) -> None:
         """Deletes a client, its secrets and its sessions.
 
-        Permission: `iam:clients:write`.
+        If an access policy lists it or guards its proxy, this also requires the right to change policies, and
+        recent MFA. Permission: `iam:clients:write`.
 
         `client`: The client's ID (`client_id` in OpenID Connect).
         """
@@ -863,16 +1369,30 @@ class Client(BaseClient):
         client: str,
         *,
         user: str | None = None,
+        service_account: str | None = None,
+        address: str | None = None,
+        assurance: str | None = None,
+        age_s: int | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.ClientAccessDecision:
         """Tests whether a user may use an application.
 
-        It applies the client's own access rule, not those of the APIs that it requests. Permission:
+        With only `user`, it applies the client's own access rule. With any other parameter, it tests a whole
+        sign-in: the rules and access policies of the client and its default APIs. That also requires
+        `iam:settings:read`, and the permission to read the user or service account. Permission:
         `iam:clients:read`.
 
         `client`: The client's ID (`client_id` in OpenID Connect).
 
         `user`: A user's ID, username or email address. Default: `me`.
+
+        `service_account`: A service account's ID or name, instead of `user`.
+
+        `address`: The IP address of the sign-in, or `unknown` (the default), which is outside every network.
+
+        `assurance`: Its authentication: `aal1` (the default), `aal2` for MFA, or `phr` for a passkey.
+
+        `age_s`: The seconds since that authentication. Default: 0.
         """
         call = Call(
             "GET",
@@ -880,7 +1400,13 @@ class Client(BaseClient):
             ReadOptions,
             options,
             path_values={"client": client},
-            query={"user": user},
+            query={
+                "user": user,
+                "service_account": service_account,
+                "address": address,
+                "assurance": assurance,
+                "age_s": age_s,
+            },
         )
         return cast("types.ClientAccessDecision", self._json(call))
 
@@ -1741,6 +2267,23 @@ class Client(BaseClient):
         """
         call = Call("POST", "/v1/cluster/step-down", CallOptions, options, json=body, repeatable=False)
         return cast("types.ChangedMembership", self._json(call))
+
+    def suspend_access_policies(self, account: str, **options: Unpack[WriteOptions]) -> types.Changed:
+        """Suspends an account's access policies for administration.
+
+        For administrators who are locked out. It sets each policy with `administration` to `report_only`, also
+        for the policy's applications, and emails the administrators.
+
+        `account`: The account ID (12 digits), the account's slug, `main` or `default`.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/accounts/{account}/suspend-policies",
+            WriteOptions,
+            options,
+            path_values={"account": account},
+        )
+        return cast("types.Changed", self._json(call))
 
     def update_account(
         self,
@@ -2787,7 +3330,7 @@ class Client(BaseClient):
 
     def get_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         **options: Unpack[ReadOptions],
     ) -> types.MailText:
@@ -2811,11 +3354,12 @@ class Client(BaseClient):
         used | | `codes_locked` | somebody entered the right password, or a code from an email, and then several
         wrong codes | | `sign_in_locked` | somebody entered several wrong passwords | | `new_sign_in` | a user has
         signed in from a new IP address | | `webhook_fails` | the endpoint of a webhook has failed for a day | |
-        `deactivation_overdue` | a provisioned application has not deactivated a user for an hour | | `test` | an
-        administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with | |
-        `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages | |
-        `password_demanded` | an administrator requires a new password in the console | Permission:
-        `iam:settings:read`.
+        `deactivation_overdue` | a provisioned application has not deactivated a user for an hour | |
+        `sign_in_alert` | failed sign-ins have raised an alert | | `policies_suspended` | an operator has
+        suspended the access policies for administration | | `test` | an administrator tests the delivery | |
+        `sign_in` | somebody asks for a code to sign in with | | `step_up_code` | a user needs a code to add or
+        change MFA factors on the hosted pages | | `password_demanded` | an administrator requires a new password
+        in the console | Permission: `iam:settings:read`.
 
         `kind`: The kind of email that the template is for.
 
@@ -2882,7 +3426,7 @@ class Client(BaseClient):
 
     def preview_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         body: types.TriedMailText,
         **options: Unpack[WriteOptions],
@@ -2916,7 +3460,7 @@ class Client(BaseClient):
 
     def reset_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         **options: Unpack[WriteOptions],
     ) -> types.MailText:
@@ -2964,7 +3508,7 @@ class Client(BaseClient):
 
     def set_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         body: types.NewMailText,
         **options: Unpack[WriteOptions],
@@ -3146,6 +3690,7 @@ class Client(BaseClient):
     def delete_group(self, group: str, **options: Unpack[ConditionalOptions]) -> None:
         """Deletes a group; its members stay.
 
+        The status is 409 `would_lock_out` if you can administer only because an access policy exempts it.
         Permission: `iam:groups:write`.
 
         `group`: The group's ID or name.

@@ -87,6 +87,116 @@ class AccessPath(TypedDict):
     """The path for people, such as `Platform > Engineering > Vault`. Its wording may change."""
 
 
+class AccessPolicy(TypedDict):
+    """A condition for using applications, or for administering the account."""
+
+    administration: bool
+    """Whether it covers each use of an administrative permission."""
+    applications: PolicyApplications
+    """The applications and APIs that it covers."""
+    except_groups: list[str]
+    """The IDs of the groups whose members are exempt."""
+    max_age_s: NotRequired[int]
+    """The longest time since authentication, in seconds."""
+    name: str
+    """Its name, which cannot be changed."""
+    outside: NotRequired[list[str]]
+    """It applies only outside these networks. Absent if it applies everywhere."""
+    require: NotRequired[Literal["aal2", "phr", "deny"]]
+    """`aal2` for MFA, `phr` for a passkey, or `deny`."""
+    state: Literal["report_only", "enforced"]
+    """`report_only` or `enforced`."""
+
+
+class AccessPolicyForecast(TypedDict):
+    """The application sessions that violate a policy."""
+
+    is_complete: bool
+    """`false` if the account has too many sessions to read, so that there may be more."""
+    sessions: int
+    """Their number."""
+    users: int
+    """How many users and service accounts have them."""
+
+
+class AccessPolicyPage(TypedDict):
+    """A page of a list."""
+
+    items: list[AccessPolicy]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class AccessPolicyReport(TypedDict):
+    """The violations of a policy in the last 7 days."""
+
+    addresses: int
+    """From how many IP addresses. All unknown ones count as one."""
+    applications: int
+    """In how many applications. Administration counts as one."""
+    details: NotRequired[AccessPolicyReportDetails]
+    """What was counted. Absent without `iam:audit:read`."""
+    is_complete: bool
+    """`false` if a count has reached its limit of 1,000."""
+    users: int
+    """How many users and service accounts have violated it."""
+    would_end: AccessPolicyForecast
+    """What enforcing the policy now would end."""
+
+
+class AccessPolicyReportDetails(TypedDict):
+    """The entries of a report, the newest first."""
+
+    addresses: list[AccessPolicyReportEntry]
+    """IP addresses, or `unknown`."""
+    applications: list[AccessPolicyReportEntry]
+    """`client/ID`, or `administration`."""
+    users: list[AccessPolicyReportEntry]
+    """Users and service accounts, as the audit log names them: `user/ID`."""
+
+
+class AccessPolicyReportEntry(TypedDict):
+    """A user, application or IP address in a report."""
+
+    last_at: str
+    """The time of its last recorded violation (RFC 3339)."""
+    value: str
+    """Which one it is."""
+
+
+class AccessPolicyResult(TypedDict):
+    """What one access policy says about a tested sign-in."""
+
+    name: str
+    """The policy's name."""
+    reason: str
+    """The reason, as a sentence for people. Its wording may change."""
+    result: str
+    """`satisfied`, `violated` or `not_applicable`."""
+    state: str
+    """`report_only` or `enforced`. Only an enforced policy affects `allowed`."""
+
+
+class AccessPolicySettings(TypedDict):
+    """What a policy covers, and what it requires. It needs `require`, `max_age_s` or both."""
+
+    administration: NotRequired[bool | None]
+    """Whether it covers each use of an administrative permission, in the console and in every API. Default: `false`."""
+    applications: NotRequired[PolicyApplications | None]
+    """The applications and APIs that it covers. Required unless `administration` is `true`."""
+    except_groups: NotRequired[list[str] | None]
+    """The groups whose members are exempt, also through other groups: at most 50 names or IDs."""
+    max_age_s: NotRequired[int | None]
+    """The longest time since authentication, in seconds: 5 minutes to 30 days."""
+    outside: NotRequired[list[str] | None]
+    """It applies only outside these networks: 1 to 50 names. By default, it applies everywhere."""
+    require: NotRequired[Literal["aal2", "phr", "deny"] | None]
+    """`aal2` for MFA, `phr` for a passkey, or `deny`."""
+    state: NotRequired[Literal["report_only", "enforced"] | None]
+    """`report_only` (the default) records what the policy would do, and `enforced` does it."""
+
+
 class AccessPreview(TypedDict):
     """Who would gain and lose what."""
 
@@ -237,6 +347,53 @@ class AffectedPrincipal(TypedDict):
     """
 
 
+class Alert(TypedDict):
+    """An attack on passwords or MFA codes."""
+
+    address: str
+    """The IP address of the last attempt. For password spraying from one IPv6 network, its /64."""
+    attempts: int
+    """At least this many attempts have failed."""
+    expires_at: str
+    """When it leaves the list, unless the attack continues (RFC 3339)."""
+    first_at: str
+    """The time of the first attempt (RFC 3339)."""
+    id: str
+    """Its ID, which is the `sequence` of its audit record."""
+    is_summary: bool
+    """Whether it stands for all attacks beyond the limit of 20 alerts an hour."""
+    kind: str
+    """`password_spraying` or `repeated_failures`. Later releases may add others."""
+    last_at: str
+    """The time of the last attempt (RFC 3339)."""
+    user: NotRequired[str]
+    """The ID of the user whose sign-ins have failed repeatedly."""
+    users: int
+    """How many users and unknown logins were tried, counted up to 1,000."""
+
+
+class AlertPage(TypedDict):
+    """A page of a list."""
+
+    items: list[Alert]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class AlertsRule(TypedDict):
+    """When failed sign-ins raise an alert."""
+
+    email: bool
+    """Whether administrators get an email."""
+    spraying_users: int
+    """For how many users the sign-ins from one IP address must fail within an hour: at most 50, by default 10. 0
+    disables this alert.
+    """
+    user_failures: int
+    """How many sign-ins of one user must fail within an hour: at most 100, by default 15. 0 disables this alert."""
+
+
 class ApiAccess(TypedDict):
     """Which of a client's tokens this API accepts."""
 
@@ -381,11 +538,26 @@ class AuditHead(TypedDict):
     """Which audit log: `acts` or `checks`."""
 
 
+class AuditName(TypedDict):
+    """The actor or a target of a record."""
+
+    id: str
+    """Its ID."""
+    login: NotRequired[str]
+    """The username or email address of a user, if you may read it."""
+    name: NotRequired[str]
+    """Its current name, if it has one that you may read."""
+    type: str
+    """Such as `user`, `service_account`, `application`, `group`, `role`, `system` or `anonymous`."""
+
+
 class AuditRecord(TypedDict):
     """A record of an audit log."""
 
     action: str
     """The event type, such as `user.create`."""
+    actor: NotRequired[AuditName]
+    """Who did it, also for a sign-in; only with `describe=true`."""
     address: NotRequired[str]
     """The IP address that the request came from."""
     agent: NotRequired[str]
@@ -418,6 +590,8 @@ class AuditRecord(TypedDict):
     """Whether it succeeded, or for a permission check, whether it is allowed."""
     target: str
     """The target, such as `user/<id>`."""
+    targets: NotRequired[list[AuditName]]
+    """The objects in `target`; only with `describe=true`."""
 
 
 class AuditRecordPage(TypedDict):
@@ -796,7 +970,11 @@ class ClientAccessDecision(TypedDict):
     """Whether a user may use an application."""
 
     allowed: bool
-    """Whether the user is admitted. The sign-in must also reach the rule's `assurance`."""
+    """Whether the user is admitted. Without `policies`, the sign-in must also satisfy the rule's `assurance` and the
+    access policies.
+    """
+    policies: NotRequired[list[AccessPolicyResult]]
+    """The result of each access policy, ordered by name. Absent if only the access rule was tested."""
     reason: str
     """The reason, as a sentence for people. Its wording may change."""
 
@@ -950,8 +1128,8 @@ class ClientPatch(TypedDict):
 
 
 class ClientProxy(TypedDict):
-    """Forward auth for an application behind a reverse proxy. A response has all members, but `allow_preflight` only
-    if it is true.
+    """Forward auth for an application behind a reverse proxy. A response has all members, but the two flags only if
+    they are true.
     """
 
     allow_preflight: NotRequired[bool | None]
@@ -964,6 +1142,10 @@ class ClientProxy(TypedDict):
     """
     public_paths: NotRequired[list[str] | None]
     """Paths that need no sign-in, each with all paths below it: at most 50."""
+    sends_address: NotRequired[bool | None]
+    """Whether access policies judge the IP address of each request, and not only that of the sign-in. The proxy must
+    overwrite `X-Forwarded-For`, and be in `trusted_proxies`. Default: false.
+    """
     session_seconds: NotRequired[int | None]
     """The lifetime of the application's cookie, in seconds: 60 to 2592000, by default 43200."""
 
@@ -2823,6 +3005,33 @@ class NearMiss(TypedDict):
     """The groups through which the subject has the binding, as in `allowed_by`. Missing for the kind `role`."""
 
 
+class Network(TypedDict):
+    """A named set of IP address ranges."""
+
+    name: str
+    """Its name, which cannot be changed."""
+    ranges: list[str]
+    """Its ranges in CIDR notation, sorted."""
+
+
+class NetworkPage(TypedDict):
+    """A page of a list."""
+
+    items: list[Network]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class NetworkSettings(TypedDict):
+    """The ranges of a network."""
+
+    ranges: list[str]
+    """IPv4 and IPv6 addresses, or ranges in CIDR notation without host bits. All networks together have at most
+    2,000.
+    """
+
+
 class NewAccount(TypedDict):
     """The root user of a new account."""
 
@@ -3651,6 +3860,12 @@ class NewUser(TypedDict):
 
 
 class NewWebhook(TypedDict):
+    denials: NotRequired[bool | None]
+    """Whether it also receives all denied sign-ins, whatever `types` says."""
+    describe: NotRequired[bool | None]
+    """Whether records in the format `conclave` have a sentence and names. The caller must be allowed to read them."""
+    format: NotRequired[EventFormat | None]
+    """`conclave` (the default) or `ocsf`. OCSF events have names, so the caller must be allowed to read them."""
     header: NotRequired[WebhookHeader | None]
     """A custom header for every delivery, for receivers that cannot verify signatures."""
     types: NotRequired[list[str]]
@@ -3662,8 +3877,14 @@ class NewWebhook(TypedDict):
 class NewWebhookWithSecret(TypedDict):
     created_at: str
     """When it was created (RFC 3339)."""
+    denials: bool
+    """Whether it also receives denied sign-ins."""
+    describe: bool
+    """Whether records in the format `conclave` have a sentence and names."""
     failing_since: NotRequired[str]
     """Since when all deliveries fail (RFC 3339). The events stay queued."""
+    format: EventFormat
+    """The format of its events."""
     header_name: NotRequired[str]
     """The name of the custom header that deliveries carry. Its value is never shown."""
     id: str
@@ -3684,6 +3905,15 @@ class NewWebhookWithSecret(TypedDict):
     """The `https` URL that receives the events: at most 2000 characters."""
     secret: str
     """The signing secret, with which the receiver verifies events. It is shown only once."""
+
+
+class OcsfEventPage(TypedDict):
+    """A page of a list."""
+
+    items: list[OcsfEvent]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
 
 
 class Offboarding(TypedDict):
@@ -5210,6 +5440,8 @@ class SessionPage(TypedDict):
 
 
 class Settings(TypedDict):
+    alerts: AlertsRule
+    """When failed sign-ins raise an alert."""
     keep_deleted_logins: bool
     """Whether the username and email address of a deleted user are kept for the retention period of the audit log,
     so that the log still shows and finds the user.
@@ -5283,6 +5515,8 @@ class Settings(TypedDict):
 class SettingsPatch(TypedDict):
     """The changes. `null` restores a default."""
 
+    alerts: NotRequired[AlertsRule | None]
+    """When failed sign-ins raise an alert."""
     confirm: NotRequired[bool]
     """Must be `true` to require MFA for everyone, because the older APIs do not support it."""
     keep_deleted_logins: NotRequired[bool | None]
@@ -5383,8 +5617,9 @@ class SignInFailure(TypedDict):
     cause: str
     """`not_allowed`, `mfa_required`, `passkey_required`, `wrong_password`, `wrong_mfa_code`, `wrong_email_code`,
     `locked`, `disabled`, `password_expired`, `no_password`, `not_in_directory`, `provider_required`,
-    `provider_denied`, `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended` or
-    `other`. Later releases may add others.
+    `provider_denied`, `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended`,
+    `denied_by_policy`, `policy_report` (allowed, but a report-only policy would deny it) or `other`. Later
+    releases may add others.
     """
     client_id: NotRequired[str]
     """Its client ID. Requires `iam:clients:read`."""
@@ -6082,8 +6317,14 @@ class VerifiedEmail(TypedDict):
 class Webhook(TypedDict):
     created_at: str
     """When it was created (RFC 3339)."""
+    denials: bool
+    """Whether it also receives denied sign-ins."""
+    describe: bool
+    """Whether records in the format `conclave` have a sentence and names."""
     failing_since: NotRequired[str]
     """Since when all deliveries fail (RFC 3339). The events stay queued."""
+    format: EventFormat
+    """The format of its events."""
     header_name: NotRequired[str]
     """The name of the custom header that deliveries carry. Its value is never shown."""
     id: str
@@ -6127,6 +6368,12 @@ class WebhookPage(TypedDict):
 class WebhookPatch(TypedDict):
     """The changes."""
 
+    denials: NotRequired[bool | None]
+    """Whether it also receives all denied sign-ins, whatever `types` says."""
+    describe: NotRequired[bool | None]
+    """Whether records in the format `conclave` have a sentence and names. The caller must be allowed to read them."""
+    format: NotRequired[EventFormat | None]
+    """`conclave` or `ocsf`. OCSF events have names, so the caller must be allowed to read them."""
     header: NotRequired[WebhookHeader | None]
     """Replaces the custom header; `null` removes it. If the webhook has one, a new `url` requires this field."""
     state: NotRequired[WantedState | None]
@@ -6213,6 +6460,10 @@ EvaluationsSemantic: TypeAlias = Literal["execute_all", "deny_on_first_deny", "p
 """With `deny_on_first_deny` and `permit_on_first_permit`, the response ends with the first such decision."""
 
 
+EventFormat: TypeAlias = Literal["conclave", "ocsf"]
+"""The format of events."""
+
+
 GrantRequest: TypeAlias = Literal["authorization_code", "refresh_token", "urn:ietf:params:oauth:grant-type:device_code", "client_credentials"]
 """An OAuth grant type. Token exchange is enabled by `exchange_to` instead."""
 
@@ -6234,7 +6485,15 @@ McpRequest: TypeAlias = Literal["off", "on"]
 NonceRequest: TypeAlias = Literal["off", "required"]
 
 
+OcsfEvent: TypeAlias = dict[str, Any]
+"""An event of OCSF 1.3.0. `class_uid` says which attributes it has."""
+
+
 PkceRequest: TypeAlias = Literal["required", "optional"]
+
+
+PolicyApplications: TypeAlias = str | list[str]
+"""`"all"`, or at most 50 client IDs. An empty list matches none."""
 
 
 RefreshStyle: TypeAlias = Literal["rotating", "fixed"]

@@ -13,6 +13,104 @@ export abstract class Operations {
   protected abstract follow(operation: c.Operation, options?: EventOptions): EventStream;
 
   /**
+   * Deletes an access policy and its report
+   *
+   * It requires the same as a change. Permission: `iam:settings:write`.
+   */
+  deleteAccessPolicy(policy: string, options?: c.ConditionalOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/access-policies/${policy}`, keyed: true }, options);
+  }
+
+  /**
+   * Deletes a network
+   *
+   * It requires the same as a change. The status is 409 `network_in_use` while a policy names it. Permission:
+   * `iam:settings:write`.
+   */
+  deleteNetwork(network: string, options?: c.ConditionalOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/networks/${network}`, keyed: true }, options);
+  }
+
+  /**
+   * Shows an access policy
+   *
+   * Permission: `iam:settings:read`.
+   */
+  getAccessPolicy(policy: string, options?: c.ReadOptions): c.Call<t.AccessPolicy> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-policies/${policy}`, response: "json" }, options);
+  }
+
+  /**
+   * Shows whom an access policy affects
+   *
+   * It counts the requests of the last 7 days that violated the policy, whether it was enforced or report-only.
+   * `details` also requires `iam:audit:read`. Permission: `iam:settings:read`.
+   */
+  getAccessPolicyReport(policy: string, options?: c.ReadOptions): c.Call<t.AccessPolicyReport> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-policies/${policy}/report`, response: "json" }, options);
+  }
+
+  /**
+   * Tests whether the access policies allow administration
+   *
+   * It does not check for administrative permissions. To test others, you must be allowed to read them.
+   * Permission: `iam:settings:read`.
+   */
+  getAdministrationAccess(query?: t.GetAdministrationAccessQuery, options?: c.ReadOptions): c.Call<t.ClientAccessDecision> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administration/access`, query, response: "json" }, options);
+  }
+
+  /**
+   * Shows a network
+   *
+   * Permission: `iam:settings:read`.
+   */
+  getNetwork(network: string, options?: c.ReadOptions): c.Call<t.Network> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/networks/${network}`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the access policies
+   *
+   * They are ordered by name. There are at most 100, in one page. Permission: `iam:settings:read`.
+   */
+  listAccessPolicies(options?: c.ReadOptions): c.Call<t.AccessPolicyPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-policies`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the networks
+   *
+   * They are ordered by name. There are at most 100, in one page. Permission: `iam:settings:read`.
+   */
+  listNetworks(options?: c.ReadOptions): c.Call<t.NetworkPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/networks`, response: "json" }, options);
+  }
+
+  /**
+   * Creates or replaces an access policy
+   *
+   * An omitted field gets its default, also `state`. You must manage all roles and groups, and have recent MFA.
+   * With `administration`, you also need `*`, and the status is 409 `would_lock_out` if this request would lose
+   * its rights. Application sessions that violate an enforced policy end at once. Permission:
+   * `iam:settings:write`.
+   */
+  setAccessPolicy(policy: string, body: t.AccessPolicySettings, options?: c.ConditionalOptions): c.Call<t.AccessPolicy> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/access-policies/${policy}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Creates a network, or replaces its ranges
+   *
+   * You must manage all roles and groups, and have recent MFA. If a policy with `administration` names the
+   * network, you also need `*`, and the status is 409 `would_lock_out` if this request would lose its rights.
+   * Application sessions that no longer satisfy a policy end at once. Permission: `iam:settings:write`.
+   */
+  setNetwork(network: string, body: t.NetworkSettings, options?: c.ConditionalOptions): c.Call<t.Network> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/networks/${network}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Creates an account (tenant) with its root user
    *
    * The root user may do everything in the account. No other root user can have the same email address.
@@ -50,6 +148,15 @@ export abstract class Operations {
    */
   rotateSigningKey(body?: t.KeyRotation, options?: c.ConditionalOptions): c.Call<t.RotateSigningKeyResponse> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/signing-keys`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Dismisses an alert
+   *
+   * An attack that continues raises a new alert 24 hours after this one. Permission: `iam:settings:write`.
+   */
+  dismissAlert(alert: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/alerts/${alert}`, keyed: true }, options);
   }
 
   /**
@@ -108,6 +215,15 @@ export abstract class Operations {
   }
 
   /**
+   * Lists the open alerts about failed sign-ins
+   *
+   * The newest come first. There are at most 100 of each kind, in one page. Permission: `iam:audit:read`.
+   */
+  listAlerts(options?: c.ReadOptions): c.Call<t.AlertPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/alerts`, response: "json" }, options);
+  }
+
+  /**
    * Reads an audit log
    *
    * Each record contains the hash of the previous one, so a missing or changed record can be detected. A page
@@ -138,6 +254,35 @@ export abstract class Operations {
   /** Yields the items of all pages of `listClusterAudit`. `limit` is the page size. */
   iterClusterAudit(query?: t.ListClusterAuditQuery, options?: c.ReadOptions): AsyncGenerator<t.AuditRecord, void, undefined> {
     return this.items({ method: "GET", path: () => path`/v1/cluster/audit`, query, response: "json" }, options);
+  }
+
+  /**
+   * Reads an audit log as OCSF events, as an operator
+   *
+   * The events of an account have IDs in place of names. `raw` has no effect.
+   */
+  listClusterOcsfEvents(query?: t.ListClusterOcsfEventsQuery, options?: c.ReadOptions): c.Call<t.OcsfEventPage> {
+    return this.call({ method: "GET", path: () => path`/v1/cluster/audit/ocsf`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listClusterOcsfEvents`. `limit` is the page size. */
+  iterClusterOcsfEvents(query?: t.ListClusterOcsfEventsQuery, options?: c.ReadOptions): AsyncGenerator<t.OcsfEvent, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/cluster/audit/ocsf`, query, response: "json" }, options);
+  }
+
+  /**
+   * Reads an audit log as OCSF events
+   *
+   * For a SIEM. The events have the names that you may read. To continue later, send the last `metadata.sequence`
+   * as `after`. `raw` and `describe` have no effect. Permission: `iam:audit:read`.
+   */
+  listOcsfEvents(query?: t.ListOcsfEventsQuery, options?: c.ReadOptions): c.Call<t.OcsfEventPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit/ocsf`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listOcsfEvents`. `limit` is the page size. */
+  iterOcsfEvents(query?: t.ListOcsfEventsQuery, options?: c.ReadOptions): AsyncGenerator<t.OcsfEvent, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit/ocsf`, query, response: "json" }, options);
   }
 
   /**
@@ -335,7 +480,8 @@ export abstract class Operations {
   /**
    * Deletes a client, its secrets and its sessions
    *
-   * Permission: `iam:clients:write`.
+   * If an access policy lists it or guards its proxy, this also requires the right to change policies, and recent
+   * MFA. Permission: `iam:clients:write`.
    */
   deleteClient(client: string, options?: c.ConditionalOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/clients/${client}`, keyed: true }, options);
@@ -372,8 +518,9 @@ export abstract class Operations {
   /**
    * Tests whether a user may use an application
    *
-   * It applies the client's own access rule, not those of the APIs that it requests. Permission:
-   * `iam:clients:read`.
+   * With only `user`, it applies the client's own access rule. With any other parameter, it tests a whole sign-in:
+   * the rules and access policies of the client and its default APIs. That also requires `iam:settings:read`, and
+   * the permission to read the user or service account. Permission: `iam:clients:read`.
    */
   getClientAccess(client: string, query?: t.GetClientAccessQuery, options?: c.ReadOptions): c.Call<t.ClientAccessDecision> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/access`, query, response: "json" }, options);
@@ -943,6 +1090,16 @@ export abstract class Operations {
   }
 
   /**
+   * Suspends an account's access policies for administration
+   *
+   * For administrators who are locked out. It sets each policy with `administration` to `report_only`, also for
+   * the policy's applications, and emails the administrators.
+   */
+  suspendAccessPolicies(account: string, options?: c.WriteOptions): c.Call<t.Changed> {
+    return this.call({ method: "POST", path: () => path`/v1/cluster/accounts/${account}/suspend-policies`, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Sets the slug of an account, or makes it the main account
    *
    * No issuer changes. Former slugs keep leading to the account, and no other account can get them.
@@ -1320,12 +1477,14 @@ export abstract class Operations {
    * created, or one was used | | `codes_locked` | somebody entered the right password, or a code from an email,
    * and then several wrong codes | | `sign_in_locked` | somebody entered several wrong passwords | | `new_sign_in`
    * | a user has signed in from a new IP address | | `webhook_fails` | the endpoint of a webhook has failed for a
-   * day | | `deactivation_overdue` | a provisioned application has not deactivated a user for an hour | | `test` |
-   * an administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with | |
-   * `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages | | `password_demanded`
-   * | an administrator requires a new password in the console | Permission: `iam:settings:read`.
+   * day | | `deactivation_overdue` | a provisioned application has not deactivated a user for an hour | |
+   * `sign_in_alert` | failed sign-ins have raised an alert | | `policies_suspended` | an operator has suspended
+   * the access policies for administration | | `test` | an administrator tests the delivery | | `sign_in` |
+   * somebody asks for a code to sign in with | | `step_up_code` | a user needs a code to add or change MFA factors
+   * on the hosted pages | | `password_demanded` | an administrator requires a new password in the console |
+   * Permission: `iam:settings:read`.
    */
-  getMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.ReadOptions): c.Call<t.MailText> {
+  getMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.ReadOptions): c.Call<t.MailText> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, response: "json" }, options);
   }
 
@@ -1358,7 +1517,7 @@ export abstract class Operations {
    * The link in the preview does not work. `send` requires that your own email address is confirmed. Permission:
    * `iam:settings:write`.
    */
-  previewMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.TriedMailText, options?: c.WriteOptions): c.Call<t.MailPreview> {
+  previewMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.TriedMailText, options?: c.WriteOptions): c.Call<t.MailPreview> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}/preview`, json: body, response: "json", keyed: true }, options);
   }
 
@@ -1376,7 +1535,7 @@ export abstract class Operations {
    *
    * Permission: `iam:settings:write`.
    */
-  resetMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.WriteOptions): c.Call<t.MailText> {
+  resetMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.WriteOptions): c.Call<t.MailText> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, response: "json", keyed: true }, options);
   }
 
@@ -1407,7 +1566,7 @@ export abstract class Operations {
    * for a contact. An English or German template is also sent to users whose language has no template. Permission:
    * `iam:settings:write`.
    */
-  setMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.NewMailText, options?: c.WriteOptions): c.Call<t.MailText> {
+  setMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.NewMailText, options?: c.WriteOptions): c.Call<t.MailText> {
     return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, json: body, response: "json", keyed: true }, options);
   }
 
@@ -1487,7 +1646,8 @@ export abstract class Operations {
   /**
    * Deletes a group; its members stay
    *
-   * Permission: `iam:groups:write`.
+   * The status is 409 `would_lock_out` if you can administer only because an access policy exempts it. Permission:
+   * `iam:groups:write`.
    */
   deleteGroup(group: string, options?: c.ConditionalOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/groups/${group}`, keyed: true }, options);

@@ -76,6 +76,108 @@ export interface AccessPath {
   text: string;
 }
 
+/** A condition for using applications, or for administering the account. */
+export interface AccessPolicy {
+  /** Whether it covers each use of an administrative permission. */
+  administration: boolean;
+  /** The applications and APIs that it covers. */
+  applications: PolicyApplications;
+  /** The IDs of the groups whose members are exempt. */
+  except_groups: string[];
+  /** The longest time since authentication, in seconds. */
+  max_age_s?: number;
+  /** Its name, which cannot be changed. */
+  name: string;
+  /** It applies only outside these networks. Absent if it applies everywhere. */
+  outside?: string[];
+  /** `aal2` for MFA, `phr` for a passkey, or `deny`. */
+  require?: "aal2" | "phr" | "deny";
+  /** `report_only` or `enforced`. */
+  state: "report_only" | "enforced";
+}
+
+/** The application sessions that violate a policy. */
+export interface AccessPolicyForecast {
+  /** `false` if the account has too many sessions to read, so that there may be more. */
+  is_complete: boolean;
+  /** Their number. */
+  sessions: number;
+  /** How many users and service accounts have them. */
+  users: number;
+}
+
+/** A page of a list. */
+export interface AccessPolicyPage {
+  /** The items on this page. */
+  items: AccessPolicy[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** The violations of a policy in the last 7 days. */
+export interface AccessPolicyReport {
+  /** From how many IP addresses. All unknown ones count as one. */
+  addresses: number;
+  /** In how many applications. Administration counts as one. */
+  applications: number;
+  /** What was counted. Absent without `iam:audit:read`. */
+  details?: AccessPolicyReportDetails;
+  /** `false` if a count has reached its limit of 1,000. */
+  is_complete: boolean;
+  /** How many users and service accounts have violated it. */
+  users: number;
+  /** What enforcing the policy now would end. */
+  would_end: AccessPolicyForecast;
+}
+
+/** The entries of a report, the newest first. */
+export interface AccessPolicyReportDetails {
+  /** IP addresses, or `unknown`. */
+  addresses: AccessPolicyReportEntry[];
+  /** `client/ID`, or `administration`. */
+  applications: AccessPolicyReportEntry[];
+  /** Users and service accounts, as the audit log names them: `user/ID`. */
+  users: AccessPolicyReportEntry[];
+}
+
+/** A user, application or IP address in a report. */
+export interface AccessPolicyReportEntry {
+  /** The time of its last recorded violation (RFC 3339). */
+  last_at: string;
+  /** Which one it is. */
+  value: string;
+}
+
+/** What one access policy says about a tested sign-in. */
+export interface AccessPolicyResult {
+  /** The policy's name. */
+  name: string;
+  /** The reason, as a sentence for people. Its wording may change. */
+  reason: string;
+  /** `satisfied`, `violated` or `not_applicable`. */
+  result: string;
+  /** `report_only` or `enforced`. Only an enforced policy affects `allowed`. */
+  state: string;
+}
+
+/** What a policy covers, and what it requires. It needs `require`, `max_age_s` or both. */
+export interface AccessPolicySettings {
+  /** Whether it covers each use of an administrative permission, in the console and in every API. Default: `false`. */
+  administration?: boolean | null;
+  /** The applications and APIs that it covers. Required unless `administration` is `true`. */
+  applications?: PolicyApplications | null;
+  /** The groups whose members are exempt, also through other groups: at most 50 names or IDs. */
+  except_groups?: string[] | null;
+  /** The longest time since authentication, in seconds: 5 minutes to 30 days. */
+  max_age_s?: number | null;
+  /** It applies only outside these networks: 1 to 50 names. By default, it applies everywhere. */
+  outside?: string[] | null;
+  /** `aal2` for MFA, `phr` for a passkey, or `deny`. */
+  require?: "aal2" | "phr" | "deny" | null;
+  /** `report_only` (the default) records what the policy would do, and `enforced` does it. */
+  state?: "report_only" | "enforced" | null;
+}
+
 /** Who would gain and lose what. */
 export interface AccessPreview {
   /**
@@ -222,6 +324,51 @@ export interface AffectedPrincipal {
   name?: string;
 }
 
+/** An attack on passwords or MFA codes. */
+export interface Alert {
+  /** The IP address of the last attempt. For password spraying from one IPv6 network, its /64. */
+  address: string;
+  /** At least this many attempts have failed. */
+  attempts: number;
+  /** When it leaves the list, unless the attack continues (RFC 3339). */
+  expires_at: string;
+  /** The time of the first attempt (RFC 3339). */
+  first_at: string;
+  /** Its ID, which is the `sequence` of its audit record. */
+  id: string;
+  /** Whether it stands for all attacks beyond the limit of 20 alerts an hour. */
+  is_summary: boolean;
+  /** `password_spraying` or `repeated_failures`. Later releases may add others. */
+  kind: string;
+  /** The time of the last attempt (RFC 3339). */
+  last_at: string;
+  /** The ID of the user whose sign-ins have failed repeatedly. */
+  user?: string;
+  /** How many users and unknown logins were tried, counted up to 1,000. */
+  users: number;
+}
+
+/** A page of a list. */
+export interface AlertPage {
+  /** The items on this page. */
+  items: Alert[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** When failed sign-ins raise an alert. */
+export interface AlertsRule {
+  /** Whether administrators get an email. */
+  email: boolean;
+  /**
+   * For how many users the sign-ins from one IP address must fail within an hour: at most 50, by default 10. 0
+   * disables this alert.
+   */
+  spraying_users: number;
+  /** How many sign-ins of one user must fail within an hour: at most 100, by default 15. 0 disables this alert. */
+  user_failures: number;
+}
+
 export type AlgorithmRequest = "RS256" | "ES256";
 
 /** Which of a client's tokens this API accepts. */
@@ -361,10 +508,24 @@ export interface AuditHead {
   trail: TrailName;
 }
 
+/** The actor or a target of a record. */
+export interface AuditName {
+  /** Its ID. */
+  id: string;
+  /** The username or email address of a user, if you may read it. */
+  login?: string;
+  /** Its current name, if it has one that you may read. */
+  name?: string;
+  /** Such as `user`, `service_account`, `application`, `group`, `role`, `system` or `anonymous`. */
+  type: string;
+}
+
 /** A record of an audit log. */
 export interface AuditRecord {
   /** The event type, such as `user.create`. */
   action: string;
+  /** Who did it, also for a sign-in; only with `describe=true`. */
+  actor?: AuditName;
   /** The IP address that the request came from. */
   address?: string;
   /** The `User-Agent` header of the request. */
@@ -397,6 +558,8 @@ export interface AuditRecord {
   success: boolean;
   /** The target, such as `user/<id>`. */
   target: string;
+  /** The objects in `target`; only with `describe=true`. */
+  targets?: AuditName[];
 }
 
 /** A page of a list. */
@@ -763,8 +926,13 @@ export interface ClientAccess {
 
 /** Whether a user may use an application. */
 export interface ClientAccessDecision {
-  /** Whether the user is admitted. The sign-in must also reach the rule's `assurance`. */
+  /**
+   * Whether the user is admitted. Without `policies`, the sign-in must also satisfy the rule's `assurance` and the
+   * access policies.
+   */
   allowed: boolean;
+  /** The result of each access policy, ordered by name. Absent if only the access rule was tested. */
+  policies?: AccessPolicyResult[];
   /** The reason, as a sentence for people. Its wording may change. */
   reason: string;
 }
@@ -927,8 +1095,8 @@ export interface ClientPatch {
 }
 
 /**
- * Forward auth for an application behind a reverse proxy. A response has all members, but `allow_preflight` only
- * if it is true.
+ * Forward auth for an application behind a reverse proxy. A response has all members, but the two flags only if
+ * they are true.
  */
 export interface ClientProxy {
   /**
@@ -943,6 +1111,11 @@ export interface ClientProxy {
   origins?: string[] | null;
   /** Paths that need no sign-in, each with all paths below it: at most 50. */
   public_paths?: string[] | null;
+  /**
+   * Whether access policies judge the IP address of each request, and not only that of the sign-in. The proxy must
+   * overwrite `X-Forwarded-For`, and be in `trusted_proxies`. Default: false.
+   */
+  sends_address?: boolean | null;
   /** The lifetime of the application's cookie, in seconds: 60 to 2592000, by default 43200. */
   session_seconds?: number | null;
 }
@@ -1457,6 +1630,9 @@ export interface EvaluationOptions {
 
 /** With `deny_on_first_deny` and `permit_on_first_permit`, the response ends with the first such decision. */
 export type EvaluationsSemantic = "execute_all" | "deny_on_first_deny" | "permit_on_first_permit";
+
+/** The format of events. */
+export type EventFormat = "conclave" | "ocsf";
 
 /** A decision with its reasons. */
 export interface Explanation {
@@ -2755,6 +2931,31 @@ export interface NearMiss {
   through?: string[];
 }
 
+/** A named set of IP address ranges. */
+export interface Network {
+  /** Its name, which cannot be changed. */
+  name: string;
+  /** Its ranges in CIDR notation, sorted. */
+  ranges: string[];
+}
+
+/** A page of a list. */
+export interface NetworkPage {
+  /** The items on this page. */
+  items: Network[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** The ranges of a network. */
+export interface NetworkSettings {
+  /**
+   * IPv4 and IPv6 addresses, or ranges in CIDR notation without host bits. All networks together have at most
+   * 2,000.
+   */
+  ranges: string[];
+}
+
 /** The root user of a new account. */
 export interface NewAccount {
   /** The root user's email address. No other root user may have it. */
@@ -3603,6 +3804,12 @@ export interface NewUser {
 }
 
 export interface NewWebhook {
+  /** Whether it also receives all denied sign-ins, whatever `types` says. */
+  denials?: boolean | null;
+  /** Whether records in the format `conclave` have a sentence and names. The caller must be allowed to read them. */
+  describe?: boolean | null;
+  /** `conclave` (the default) or `ocsf`. OCSF events have names, so the caller must be allowed to read them. */
+  format?: EventFormat | null;
   /** A custom header for every delivery, for receivers that cannot verify signatures. */
   header?: WebhookHeader | null;
   /** The event types that it receives, such as `user.create` or `user.*`: at most 50. Empty: all. */
@@ -3614,8 +3821,14 @@ export interface NewWebhook {
 export interface NewWebhookWithSecret {
   /** When it was created (RFC 3339). */
   created_at: string;
+  /** Whether it also receives denied sign-ins. */
+  denials: boolean;
+  /** Whether records in the format `conclave` have a sentence and names. */
+  describe: boolean;
   /** Since when all deliveries fail (RFC 3339). The events stay queued. */
   failing_since?: string;
+  /** The format of its events. */
+  format: EventFormat;
   /** The name of the custom header that deliveries carry. Its value is never shown. */
   header_name?: string;
   /** The webhook's ID. */
@@ -3639,6 +3852,17 @@ export interface NewWebhookWithSecret {
 }
 
 export type NonceRequest = "off" | "required";
+
+/** An event of OCSF 1.3.0. `class_uid` says which attributes it has. */
+export type OcsfEvent = { [key: string]: unknown };
+
+/** A page of a list. */
+export interface OcsfEventPage {
+  /** The items on this page. */
+  items: OcsfEvent[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
 
 /** The access of a user to each application. */
 export interface Offboarding {
@@ -4090,6 +4314,9 @@ export interface PhoneRequest {
 }
 
 export type PkceRequest = "required" | "optional";
+
+/** `"all"`, or at most 50 client IDs. An empty list matches none. */
+export type PolicyApplications = string | string[];
 
 /**
  * A precondition. Except on the caller's own resources, it requires a permission to read or change that kind of
@@ -5136,6 +5363,8 @@ export interface SessionPage {
 }
 
 export interface Settings {
+  /** When failed sign-ins raise an alert. */
+  alerts: AlertsRule;
   /**
    * Whether the username and email address of a deleted user are kept for the retention period of the audit log,
    * so that the log still shows and finds the user.
@@ -5219,6 +5448,8 @@ export interface Settings {
 
 /** The changes. `null` restores a default. */
 export interface SettingsPatch {
+  /** When failed sign-ins raise an alert. */
+  alerts?: AlertsRule | null;
   /** Must be `true` to require MFA for everyone, because the older APIs do not support it. */
   confirm?: boolean;
   /**
@@ -5331,8 +5562,9 @@ export interface SignInFailure {
   /**
    * `not_allowed`, `mfa_required`, `passkey_required`, `wrong_password`, `wrong_mfa_code`, `wrong_email_code`,
    * `locked`, `disabled`, `password_expired`, `no_password`, `not_in_directory`, `provider_required`,
-   * `provider_denied`, `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended` or
-   * `other`. Later releases may add others.
+   * `provider_denied`, `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended`,
+   * `denied_by_policy`, `policy_report` (allowed, but a report-only policy would deny it) or `other`. Later
+   * releases may add others.
    */
   cause: string;
   /** Its client ID. Requires `iam:clients:read`. */
@@ -6009,8 +6241,14 @@ export type WantedState = "active" | "paused";
 export interface Webhook {
   /** When it was created (RFC 3339). */
   created_at: string;
+  /** Whether it also receives denied sign-ins. */
+  denials: boolean;
+  /** Whether records in the format `conclave` have a sentence and names. */
+  describe: boolean;
   /** Since when all deliveries fail (RFC 3339). The events stay queued. */
   failing_since?: string;
+  /** The format of its events. */
+  format: EventFormat;
   /** The name of the custom header that deliveries carry. Its value is never shown. */
   header_name?: string;
   /** The webhook's ID. */
@@ -6052,6 +6290,12 @@ export interface WebhookPage {
 
 /** The changes. */
 export interface WebhookPatch {
+  /** Whether it also receives all denied sign-ins, whatever `types` says. */
+  denials?: boolean | null;
+  /** Whether records in the format `conclave` have a sentence and names. The caller must be allowed to read them. */
+  describe?: boolean | null;
+  /** `conclave` or `ocsf`. OCSF events have names, so the caller must be allowed to read them. */
+  format?: EventFormat | null;
   /** Replaces the custom header; `null` removes it. If the webhook has one, a new `url` requires this field. */
   header?: WebhookHeader | null;
   /** `paused` holds events back; `active` resumes delivery. */
@@ -6099,6 +6343,19 @@ export interface WorkflowRun {
   stopped_by?: string | null;
 }
 
+export interface GetAdministrationAccessQuery {
+  /** A user's ID, username or email address. Default: `me`. */
+  user?: string;
+  /** A service account's ID or name, instead of `user`. */
+  service_account?: string;
+  /** The IP address of the sign-in, or `unknown` (the default), which is outside every network. */
+  address?: string;
+  /** Its authentication: `aal1` (the default), `aal2` for MFA, or `phr` for a passkey. */
+  assurance?: string;
+  /** The seconds since that authentication. Default: 0. */
+  age_s?: number;
+}
+
 export interface FollowClusterEventsQuery {
   /** An event type, such as `user.create`; a trailing `*` is a wildcard. */
   action?: string;
@@ -6113,7 +6370,7 @@ export interface FollowClusterEventsQuery {
   success?: boolean;
   /** An ID that appears anywhere in `target`, such as that of a user, a session or a key. */
   about?: string;
-  /** The IP address that the request came from. */
+  /** The IP address that the request came from, or the IPv6 /64 of an alert. */
   address?: string;
   /**
    * The `id` of the last event that you have, or the `sequence` of the last record: 0 begins with the oldest. By
@@ -6122,6 +6379,15 @@ export interface FollowClusterEventsQuery {
   after?: string;
   /** Ends the feed with the record of this `sequence`. */
   until?: number;
+  /**
+   * `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied sign-ins among
+   * those. Each log has its own IDs.
+   */
+  trail?: "acts" | "checks" | "denials";
+  /** With `ocsf`, each record arrives as an event named `ocsf`, with an OCSF event in `data`. */
+  format?: "conclave" | "ocsf";
+  /** Adds `description`, `changes`, `actor` and `targets` to each record, with the names that you may read. */
+  describe?: boolean;
 }
 
 export interface FollowEventsQuery {
@@ -6138,7 +6404,7 @@ export interface FollowEventsQuery {
   success?: boolean;
   /** An ID that appears anywhere in `target`, such as that of a user, a session or a key. */
   about?: string;
-  /** The IP address that the request came from. */
+  /** The IP address that the request came from, or the IPv6 /64 of an alert. */
   address?: string;
   /**
    * The `id` of the last event that you have, or the `sequence` of the last record: 0 begins with the oldest. By
@@ -6147,6 +6413,15 @@ export interface FollowEventsQuery {
   after?: string;
   /** Ends the feed with the record of this `sequence`. */
   until?: number;
+  /**
+   * `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied sign-ins among
+   * those. Each log has its own IDs.
+   */
+  trail?: "acts" | "checks" | "denials";
+  /** With `ocsf`, each record arrives as an event named `ocsf`, with an OCSF event in `data`. */
+  format?: "conclave" | "ocsf";
+  /** Adds `description`, `changes`, `actor` and `targets` to each record, with the names that you may read. */
+  describe?: boolean;
 }
 
 export interface GetAuditHeadQuery {
@@ -6170,8 +6445,11 @@ export interface GetStatisticsQuery {
 }
 
 export interface ListAuditQuery {
-  /** `acts` (the default): changes and sign-ins. `checks`: access decisions. */
-  trail?: "acts" | "checks";
+  /**
+   * `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied sign-ins among
+   * those.
+   */
+  trail?: "acts" | "checks" | "denials";
   /** An event type, such as `user.create`; a trailing `*` is a wildcard. */
   action?: string;
   /** The target, such as `user/<id>`; a trailing `*` is a wildcard. */
@@ -6197,11 +6475,11 @@ export interface ListAuditQuery {
   order?: "asc" | "desc";
   /** An ID that appears anywhere in `target`, such as that of a user, a session or a key. */
   about?: string;
-  /** The IP address that the request came from. */
+  /** The IP address that the request came from, or the IPv6 /64 of an alert. */
   address?: string;
   /** Adds `hashed` to each record: the bytes that its hash covers. */
   raw?: boolean;
-  /** Adds `description` and `changes` to each record. The hash does not cover them. */
+  /** Adds `description`, `changes`, `actor` and `targets` to each record. The hash does not cover them. */
   describe?: boolean;
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
@@ -6214,8 +6492,11 @@ export interface ListAuditQuery {
 export interface ListClusterAuditQuery {
   /** The account ID. Default: the cluster's own audit log. */
   account?: string;
-  /** `acts` (the default): changes and sign-ins. `checks`: access decisions. */
-  trail?: "acts" | "checks";
+  /**
+   * `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied sign-ins among
+   * those.
+   */
+  trail?: "acts" | "checks" | "denials";
   /** An event type, such as `account.create`; a trailing `*` is a wildcard. */
   action?: string;
   /** The target; a trailing `*` is a wildcard. */
@@ -6236,6 +6517,87 @@ export interface ListClusterAuditQuery {
   address?: string;
   /** Adds `hashed` to each record: the bytes that its hash covers. */
   raw?: boolean;
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+  /** Instead of a cursor: the sequence number of the last record that you have. */
+  after?: number;
+}
+
+export interface ListClusterOcsfEventsQuery {
+  /** The account ID. Default: the cluster's own audit log. */
+  account?: string;
+  /**
+   * `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied sign-ins among
+   * those.
+   */
+  trail?: "acts" | "checks" | "denials";
+  /** An event type, such as `account.create`; a trailing `*` is a wildcard. */
+  action?: string;
+  /** The target; a trailing `*` is a wildcard. */
+  target?: string;
+  /** The actor, as in the account's own audit log. */
+  by?: string;
+  /** Whether it succeeded, or for a permission check, whether it is allowed. */
+  success?: boolean;
+  /** Only records from this time on (RFC 3339). */
+  since?: string;
+  /** Only records before this time (RFC 3339). */
+  until?: string;
+  /** `asc` (the default): the oldest first. `desc`: the newest first. */
+  order?: "asc" | "desc";
+  /** An ID that appears anywhere in `target`, such as that of a user, a session or a key. */
+  about?: string;
+  /** The IP address that the request came from. */
+  address?: string;
+  /** Adds `hashed` to each record: the bytes that its hash covers. */
+  raw?: boolean;
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+  /** Instead of a cursor: the sequence number of the last record that you have. */
+  after?: number;
+}
+
+export interface ListOcsfEventsQuery {
+  /**
+   * `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied sign-ins among
+   * those.
+   */
+  trail?: "acts" | "checks" | "denials";
+  /** An event type, such as `user.create`; a trailing `*` is a wildcard. */
+  action?: string;
+  /** The target, such as `user/<id>`; a trailing `*` is a wildcard. */
+  target?: string;
+  /**
+   * The actor: the ID, name or email address of a user or service account, or `me`, `anonymous`, `system` or
+   * `key-holder`. If a user and a service account have the same name, write `user/by-name/NAME` or
+   * `service-account/by-name/NAME`.
+   */
+  by?: string;
+  /**
+   * A user who is the actor or is named in the target: an ID, a username or an email address. With the setting
+   * `keep_deleted_logins`, also those of a deleted user.
+   */
+  user?: string;
+  /** Whether it succeeded, or for a permission check, whether it is allowed. */
+  success?: boolean;
+  /** Only records from this time on (RFC 3339). */
+  since?: string;
+  /** Only records before this time (RFC 3339). */
+  until?: string;
+  /** `asc` (the default): the oldest first. `desc`: the newest first. */
+  order?: "asc" | "desc";
+  /** An ID that appears anywhere in `target`, such as that of a user, a session or a key. */
+  about?: string;
+  /** The IP address that the request came from, or the IPv6 /64 of an alert. */
+  address?: string;
+  /** Adds `hashed` to each record: the bytes that its hash covers. */
+  raw?: boolean;
+  /** Adds `description`, `changes`, `actor` and `targets` to each record. The hash does not cover them. */
+  describe?: boolean;
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
   /** `next` from the previous page. */
@@ -6277,6 +6639,14 @@ export interface WhoCanQuery {
 export interface GetClientAccessQuery {
   /** A user's ID, username or email address. Default: `me`. */
   user?: string;
+  /** A service account's ID or name, instead of `user`. */
+  service_account?: string;
+  /** The IP address of the sign-in, or `unknown` (the default), which is outside every network. */
+  address?: string;
+  /** Its authentication: `aal1` (the default), `aal2` for MFA, or `phr` for a passkey. */
+  assurance?: string;
+  /** The seconds since that authentication. Default: 0. */
+  age_s?: number;
 }
 
 export interface ListClientsQuery {
