@@ -5,6 +5,7 @@ It measures a single node, where no round trip hides the cost of a decision.
 
 from collections import Counter
 from contextlib import ExitStack
+from dataclasses import replace
 from functools import partial
 from typing import Any
 from urllib.parse import urlencode
@@ -30,6 +31,7 @@ OTHER_APPLICATIONS = 10
 USER_NETWORK = 57
 USER_ADDRESS = f"10.{USER_NETWORK}.8.7"
 FORWARDED = {"x-forwarded-for": USER_ADDRESS}
+MOVED = {"x-forwarded-for": f"10.{USER_NETWORK}.8.8"}
 SETTINGS = ADMIN | CHEAP | {"CONCLAVE_TRUSTED_PROXIES": "127.0.0.1"}
 
 WITH = f"{POLICIES} policies"
@@ -52,9 +54,11 @@ class Company(Side):
         provider.sign_in()
         client = provider.client(id="orders")
         form = urlencode(client | {"token": provider.tokens(client)["access_token"]})
+        check = forward_auth.signed_in(url, self.account, **FORWARDED)
         self.requests = {
             "introspection": Ask("POST", f"{provider.path}/introspect", lambda body: body["active"], FORM, form),
-            "forward auth": forward_auth.signed_in(url, self.account, **FORWARDED),
+            "forward auth": check,
+            "forward auth after a move": replace(check, headers=check.headers | MOVED),
         }
 
     def add_policies(self) -> None:

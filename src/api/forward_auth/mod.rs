@@ -201,9 +201,8 @@ impl Check<'_> {
         session: SessionId,
         is_by_cookie: bool,
     ) -> Result<Option<Unmet>, Problem> {
-        // The live session of a cookie has passed them at its own address.
         if !access_policy::has_any(&self.view, site.account)
-            || (is_by_cookie && !sends_address(&self.view, site.account, &site.client.id))
+            || (is_by_cookie && !self.has_moved(site, session)?)
         {
             return Ok(None);
         }
@@ -214,6 +213,15 @@ impl Check<'_> {
             self.address(),
             &self.call.origin(),
         )?)
+    }
+
+    /// Whether another address counts than the one at which a live session has passed the policies already.
+    fn has_moved(&self, site: &Site, session: SessionId) -> Result<bool, Problem> {
+        if !sends_address(&self.view, site.account, &site.client.id) {
+            return Ok(false);
+        }
+        let terms = access_policy::sessions::terms_of(&self.view, site.account, session)?;
+        Ok(!terms.addresses.contains(&self.address()))
     }
 
     fn address(&self) -> Option<IpAddr> {
