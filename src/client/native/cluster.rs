@@ -256,6 +256,16 @@ impl Client {
         Call::reading(self, &proof, Method::GET, query.ask(Target::new("/v1/cluster/audit")), answer)
     }
 
+    /// The same as OCSF events.
+    pub fn cluster_audit_ocsf(
+        &self,
+        operator_token: impl Into<Secret<String>>,
+        query: &AuditQuery,
+    ) -> Call<Answer<Page<serde_json::Value>>, Read> {
+        let proof = Proof::Token(operator_token.into());
+        Call::reading(self, &proof, Method::GET, query.ask(Target::new("/v1/cluster/audit/ocsf")), answer)
+    }
+
     /// Returns the ends of the cluster's own audit log of actions.
     pub fn cluster_audit_head(
         &self,

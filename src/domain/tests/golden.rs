@@ -144,7 +144,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("SourceKind", variants::of::<crate::password_source::SourceKind>().len(), 4),
         ("Why", variants::of::<crate::lockout::Why>().len(), 7),
         ("Trail", variants::of::<Trail>().len(), 2),
-        ("TextKind", variants::of::<TextKind>().len(), 32),
+        ("TextKind", variants::of::<TextKind>().len(), 34),
     ];
     for (name, now, then) in counts {
         assert_eq!(now, then, "{name} has another number of variants: see the head of domain/level.rs");

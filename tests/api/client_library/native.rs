@@ -86,6 +86,7 @@ async fn every_operation_has_a_method_that_works() {
     let of_users = AuditQuery { action: Some("user.*".to_owned()), limit: Some(2), ..AuditQuery::default() };
     let found = account.audit().search(&of_users).await.unwrap().value;
     assert!(found.items.iter().all(|record| record.action.starts_with("user.")) && found.next.is_some());
+    assert_eq!(account.audit().ocsf(&of_users).await.unwrap().items[0]["class_uid"], 3001);
     assert!(account.audit().head(Trail::Acts).await.unwrap().sequence >= 3);
     assert_eq!(account.statistics(StatisticsPeriod::Year).await.unwrap().parts.len(), 12);
     crate::events::by_library(&client, &account).await;
@@ -138,6 +139,7 @@ async fn of_operators(client: &Client) {
     assert!(head.sequence > 0);
     let query = AuditQuery { action: Some("cluster.install-secrets".to_owned()), ..AuditQuery::default() };
     assert_eq!(client.cluster_audit(operator(), &query).await.unwrap().items[0].by, "system");
+    assert_eq!(client.cluster_audit_ocsf(operator(), &query).await.unwrap().items[0]["status"], "Success");
     let username = format!("admin-{}", unique());
     let password = PASSWORD.to_owned().into();
     let made =

@@ -113,7 +113,7 @@ async fn settings_begin_with_defaults_and_change_one_by_one() {
         assert_eq!(account.send(&world, 1, "PATCH", "/settings", body).await.is(200).tag(), tag);
     }
     let records = account.ask(&world, 2, "GET", "/audit?action=settings.update").await.is(200);
-    assert_eq!(records.items().len(), 22);
+    assert_eq!(records.items().len(), 23);
 }
 
 #[tokio::test]

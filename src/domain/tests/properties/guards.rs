@@ -121,9 +121,10 @@ fn finds_in_earlier_release(
     let mut runner = TestRunner::deterministic();
     let histories = history(moves::PROMOTIONS);
 
-    (0..1_000).any(|_| {
+    let drawn = (0..10_000).map(|_| histories.new_tree(&mut runner).unwrap().current());
+    drawn.filter(|moves| moves.iter().any(is_meant)).any(|moves| {
         let mut company = Company::at_level(crate::level::CREDENTIAL_REVIEWS - 1);
-        histories.new_tree(&mut runner).unwrap().current().iter().any(|one| {
+        moves.iter().any(|one| {
             let is_judged = is_meant(one) && oracle(&mut company).is_ok();
             company.make(one);
             is_judged && oracle(&mut company).is_err()
