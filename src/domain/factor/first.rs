@@ -32,7 +32,9 @@ use crate::rows::tables;
 use crate::session::{self, First, NewFactor, NewKind};
 use crate::sign_in::{Kind, check_allowed};
 use crate::user::{self, User};
-use crate::{AccountId, Context, Principal, Read, Rejection, SessionId, Timestamp, UserId, mail, sms};
+use crate::{
+    AccountId, Context, Principal, Read, Rejection, SessionId, Timestamp, UserId, audit, level, mail, sms,
+};
 
 /// Whether the user of a session has signed in within 10 minutes. A browser that was left open must not add a way to sign in.
 pub fn is_new_sign_in(
@@ -239,5 +241,11 @@ pub(crate) fn enrol(
     let (id, label) = (new.factor, new.label.clone());
     save(context, whose, &Factor { id, label, created_at: at, used_at: Some(at), kind })?;
     attempts::succeeded(context, whose)?;
+
+    // The command's own record is only that of a sign-in.
+    if context.level >= level::SIEM_EVENTS {
+        let target = format!("{} factor/{id}", Principal::User(whose));
+        audit::append_beside(context, "factor.confirm", target, "")?;
+    }
     notify(context, whose, Notice::FactorAdded(new.label.clone()))
 }

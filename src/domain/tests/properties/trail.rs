@@ -24,8 +24,9 @@ use crate::webhook::WebhookCommand;
 use crate::{AccountId, Action, Reply};
 
 /// The records that a command writes for a lockout, and for each credential that it adds or revokes on the way.
-const SIDE_EFFECTS: [&str; 8] = [
+const SIDE_EFFECTS: [&str; 9] = [
     "user.lock",
+    "factor.confirm",
     "app-password.revoke",
     "identity.add",
     "identity.remove",
