@@ -346,7 +346,8 @@ pub(crate) fn select_giving_rights(
     Ok(giving)
 }
 
-/// Those of the groups in which membership gives an administrative permission, or makes a manager.
+/// Those of the groups in which membership gives an administrative permission, makes a manager, or exempts from an access
+/// policy for administration.
 pub(crate) fn select_administrative(
     rows: &dyn Read,
     account: AccountId,
@@ -354,8 +355,14 @@ pub(crate) fn select_administrative(
 ) -> Result<BTreeSet<GroupId>, Rejection> {
     let groups: BTreeSet<_> = groups.into_iter().collect();
     let mut administrative = AdministrativeRoles::new(rows, account);
+    let has_policies = !groups.is_empty() && access_policy::has_any(rows, account);
 
     nested::select_within(rows, account, &groups, |one| {
+        if has_policies
+            && access_policy::index::exempts_from_administration(rows, account, std::iter::once(one))?
+        {
+            return Ok(true);
+        }
         for (name, _) in binding::roles_on(rows, account, &Grantee::Group(one), &binding::Target::all())? {
             if administrative.contains(&name)? {
                 return Ok(true);

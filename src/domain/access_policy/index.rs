@@ -93,9 +93,29 @@ pub fn has_any(rows: &dyn Read, account: AccountId) -> bool {
 }
 
 pub(crate) fn has_enforced(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
-    // Guards also run during a restore, in which `read_head` fails.
+    Ok(read_head_for_guards(rows, account)?.enforced != 0)
+}
+
+/// Whether a policy for administration exempts one of the groups, also a policy that only reports.
+pub(crate) fn exempts_from_administration(
+    rows: &dyn Read,
+    account: AccountId,
+    mut groups: impl Iterator<Item = GroupId>,
+) -> Result<bool, Rejection> {
+    let head = read_head_for_guards(rows, account)?;
+    let policies = head.administration & head.with_groups;
+    if policies == 0 {
+        return Ok(false);
+    }
+
+    let exempt = read_groups(rows, account)?;
+    Ok(groups.any(|group| (exempt.select_exempting(group) & policies) != 0))
+}
+
+/// Guards also run during a restore, in which [`read_head`] fails.
+fn read_head_for_guards(rows: &dyn Read, account: AccountId) -> Result<Head<'_>, Rejection> {
     let bytes = read(rows, account, HEAD)?;
-    Ok(!bytes.is_empty() && from_bytes::<Head<'_>>(bytes)?.enforced != 0)
+    if bytes.is_empty() { Ok(Head::default()) } else { from_bytes(bytes) }
 }
 
 /// How many cases one request may evaluate. Its read budget charges the whole size of these rows for each of them.

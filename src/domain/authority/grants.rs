@@ -6,11 +6,13 @@
 //! | manages it | yes, if the caller holds its administrative permissions |
 //! | holds `*` | yes |
 //!
-//! A role that manages others can be given only by a caller who manages at least the same.
+//! A role that manages others can be given only by a caller who manages at least the same. A group that is exempt from an
+//! access policy for administration requires `*`, as a change of that policy does.
 
 use std::collections::BTreeSet;
 
 use super::{Me, permission};
+use crate::access_policy::index::exempts_from_administration;
 use crate::binding::{self, Grantee};
 use crate::delegation::{self, Manages};
 use crate::group::{self, nested};
@@ -233,7 +235,7 @@ impl Me<'_> {
         Err(Rejection::Forbidden(format!("being in or managing the group {group} (`strict_delegation`)")))
     }
 
-    /// The roles of the group and of all groups that contain it, on any target.
+    /// The roles of the group and of all groups that contain it, on any target, and their exemptions from policies.
     fn give_roles_of(&self, group: GroupId) -> Result<(), Rejection> {
         if self.holds(permission::EVERYTHING)? {
             return Ok(());
@@ -244,6 +246,11 @@ impl Me<'_> {
             parents.retain(|parent| !self.known.givable_groups.borrow().contains(&(*parent, is_managed)));
             Ok(parents)
         })?;
+        if exempts_from_administration(self.rows, self.account, above.ids())? {
+            let needed = "`*`, for a group that is exempt from an access policy for administration";
+            return Err(Rejection::Forbidden(needed.to_owned()));
+        }
+
         let roles = self.bound_roles(above.ids().map(Grantee::Group))?;
         roles.iter().try_for_each(|role| self.give_role(role, is_managed))?;
 

@@ -120,6 +120,44 @@ fn changes_require_a_manager_of_all_and_for_administration_everything() {
 }
 
 #[test]
+fn a_lesser_administrator_exempts_nobody_from_a_policy_for_administration() {
+    let mut world = World::new();
+    world.address = OFFICE.parse().ok();
+    let role = RoleName::parse("lesser").unwrap();
+    let permissions = [permission::WRITE_GROUPS, permission::ASSIGN_ROLES, permission::WRITE_USERS]
+        .map(|one| Permission::parse(one).unwrap());
+    world.run(Action::CreateRole(NewRole {
+        name: role.clone(),
+        description: None,
+        permissions: permissions.into(),
+    }));
+    world.run(Action::AssignRole { principal: person(ANN), role });
+    world.run(Action::CreateUser(new_user(3)));
+    world.create_group(3);
+    let root = world.sign_in(ROOT);
+    let ann = world.sign_in(ANN);
+
+    let add =
+        |who, number| Action::Group(GroupCommand::AddMember { group: team(number), member: person(who) });
+    let nest = |number| Action::Group(GroupCommand::AddGroup { group: team(1), member: team(number) });
+    world.change(SetPolicy(office_only())).unwrap();
+    world.execute(&ann, add(3, 1)).unwrap();
+    world.execute(&ann, nest(2)).unwrap();
+
+    world.change(SetPolicy(AccessPolicy { administration: true, ..office_only() })).unwrap();
+    let password = PasswordHash::new("other".to_owned());
+    let take_over = Action::SetPassword { user: new_user(3).id, password, history: 0 };
+    for action in [add(ANN, 1), add(ANN, 2), nest(3), take_over] {
+        assert!(matches!(world.execute(&ann, action), Err(Rejection::Forbidden(_))));
+    }
+    world.execute(&ann, add(ANN, 3)).unwrap();
+    world.execute(&root, add(ANN, 1)).unwrap();
+
+    let reviewed = group::select_administrative(&world.rows, acme(), [team(2), team(3)]).unwrap();
+    assert_eq!(reviewed, BTreeSet::from([team(2)]));
+}
+
+#[test]
 fn nobody_locks_out_their_own_request() {
     let mut world = World::new();
     let root = world.sign_in(ROOT);
