@@ -189,6 +189,8 @@ class AccessPolicySettings(TypedDict):
     """The groups whose members are exempt, also through other groups: at most 50 names or IDs."""
     max_age_s: NotRequired[int | None]
     """The longest time since authentication, in seconds: 5 minutes to 30 days."""
+    name: NotRequired[str | None]
+    """The name in the path, so that a response can be sent back. It cannot be changed."""
     outside: NotRequired[list[str] | None]
     """It applies only outside these networks: 1 to 50 names. By default, it applies everywhere."""
     require: NotRequired[Literal["aal2", "phr", "deny"] | None]
@@ -379,6 +381,19 @@ class AlertPage(TypedDict):
     """The items on this page."""
     next: NotRequired[str]
     """The cursor of the next page; missing on the last."""
+
+
+class AlertsPatch(TypedDict):
+    """Changes of the alert settings. An absent field stays as it is, and `null` restores its default."""
+
+    email: NotRequired[bool | None]
+    """Whether administrators get an email."""
+    spraying_users: NotRequired[int | None]
+    """For how many users the sign-ins from one IP address must fail within an hour. Default: 10. 0 disables this
+    alert.
+    """
+    user_failures: NotRequired[int | None]
+    """How many sign-ins of one user must fail within an hour. Default: 15. 0 disables this alert."""
 
 
 class AlertsRule(TypedDict):
@@ -3026,6 +3041,8 @@ class NetworkPage(TypedDict):
 class NetworkSettings(TypedDict):
     """The ranges of a network."""
 
+    name: NotRequired[str | None]
+    """The name in the path, so that a response can be sent back. It cannot be changed."""
     ranges: list[str]
     """IPv4 and IPv6 addresses, or ranges in CIDR notation without host bits. All networks together have at most
     2,000.
@@ -5515,7 +5532,7 @@ class Settings(TypedDict):
 class SettingsPatch(TypedDict):
     """The changes. `null` restores a default."""
 
-    alerts: NotRequired[AlertsRule | None]
+    alerts: NotRequired[AlertsPatch | None]
     """When failed sign-ins raise an alert."""
     confirm: NotRequired[bool]
     """Must be `true` to require MFA for everyone, because the older APIs do not support it."""

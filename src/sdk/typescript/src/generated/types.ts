@@ -170,6 +170,8 @@ export interface AccessPolicySettings {
   except_groups?: string[] | null;
   /** The longest time since authentication, in seconds: 5 minutes to 30 days. */
   max_age_s?: number | null;
+  /** The name in the path, so that a response can be sent back. It cannot be changed. */
+  name?: string | null;
   /** It applies only outside these networks: 1 to 50 names. By default, it applies everywhere. */
   outside?: string[] | null;
   /** `aal2` for MFA, `phr` for a passkey, or `deny`. */
@@ -354,6 +356,19 @@ export interface AlertPage {
   items: Alert[];
   /** The cursor of the next page; missing on the last. */
   next?: string;
+}
+
+/** Changes of the alert settings. An absent field stays as it is, and `null` restores its default. */
+export interface AlertsPatch {
+  /** Whether administrators get an email. */
+  email?: boolean | null;
+  /**
+   * For how many users the sign-ins from one IP address must fail within an hour. Default: 10. 0 disables this
+   * alert.
+   */
+  spraying_users?: number | null;
+  /** How many sign-ins of one user must fail within an hour. Default: 15. 0 disables this alert. */
+  user_failures?: number | null;
 }
 
 /** When failed sign-ins raise an alert. */
@@ -2949,6 +2964,8 @@ export interface NetworkPage {
 
 /** The ranges of a network. */
 export interface NetworkSettings {
+  /** The name in the path, so that a response can be sent back. It cannot be changed. */
+  name?: string | null;
   /**
    * IPv4 and IPv6 addresses, or ranges in CIDR notation without host bits. All networks together have at most
    * 2,000.
@@ -5449,7 +5466,7 @@ export interface Settings {
 /** The changes. `null` restores a default. */
 export interface SettingsPatch {
   /** When failed sign-ins raise an alert. */
-  alerts?: AlertsRule | null;
+  alerts?: AlertsPatch | null;
   /** Must be `true` to require MFA for everyone, because the older APIs do not support it. */
   confirm?: boolean;
   /**
