@@ -121,10 +121,9 @@ fn finds_in_earlier_release(
     let mut runner = TestRunner::deterministic();
     let histories = history(moves::PROMOTIONS);
 
-    let drawn = (0..10_000).map(|_| histories.new_tree(&mut runner).unwrap().current());
-    drawn.filter(|moves| moves.iter().any(is_meant)).any(|moves| {
+    (0..1_000).any(|_| {
         let mut company = Company::at_level(crate::level::CREDENTIAL_REVIEWS - 1);
-        moves.iter().any(|one| {
+        histories.new_tree(&mut runner).unwrap().current().iter().any(|one| {
             let is_judged = is_meant(one) && oracle(&mut company).is_ok();
             company.make(one);
             is_judged && oracle(&mut company).is_err()

@@ -270,7 +270,8 @@ impl Company {
 
     /// The company under the rules of an earlier release, without the rows that it does not know.
     pub(super) fn at_level(level: u32) -> Self {
-        let mut company = Self::new();
+        // Earlier releases reject a command that has an address.
+        let mut company = Self { address: None, ..Self::new() };
         let prefix = prefix_of(acme());
         let rows = &mut company.world.rows;
 
