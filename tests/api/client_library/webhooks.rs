@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 
 use conclave_client::Session;
-use conclave_client::native::{NewWebhook, WebhookChanges, WebhookHeader, WebhookState};
+use conclave_client::native::{NewWebhook, WebhookChanges, WebhookHeader, WebhookOptions, WebhookState};
 
 pub(super) async fn all(root: &Session) {
     let receiver = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -34,6 +34,14 @@ pub(super) async fn all(root: &Session) {
     assert_eq!(webhooks.header(id).await.unwrap().value.name.as_deref(), Some("Authorization"));
     webhooks.update_with_header(id, &WebhookChanges::default(), None).await.unwrap();
     assert_eq!(webhooks.header(id).await.unwrap().value.name, None);
+    webhooks.delete(id).await.unwrap();
+
+    let options = WebhookOptions::for_siem();
+    let created = webhooks.create_with_options(&NewWebhook::at(&address), &options, None).await.unwrap();
+    let id = created.value.webhook.id;
+    let without = WebhookOptions { format: None, describe: None, denials: Some(false) };
+    let stored = webhooks.set_options(id, &without).await.unwrap().value;
+    assert_eq!((stored.format, stored.denials), (options.format, without.denials));
     webhooks.delete(id).await.unwrap();
     assert!(receiver.accept().is_err(), "a node has connected to it");
 }
