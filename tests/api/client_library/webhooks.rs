@@ -39,7 +39,9 @@ pub(super) async fn all(root: &Session) {
     let options = WebhookOptions::for_siem();
     let created = webhooks.create_with_options(&NewWebhook::at(&address), &options, None).await.unwrap();
     let id = created.value.webhook.id;
-    let without = WebhookOptions { format: None, describe: None, denials: Some(false) };
+    let mut without = WebhookOptions::for_siem();
+    without.format = None;
+    without.denials = Some(false);
     let stored = webhooks.set_options(id, &without).await.unwrap().value;
     assert_eq!((stored.format, stored.denials), (options.format, without.denials));
     webhooks.delete(id).await.unwrap();
