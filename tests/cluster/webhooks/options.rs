@@ -32,7 +32,8 @@ async fn denials_and_names_reach_only_the_webhooks_that_ask_for_them() {
         account.send(&cluster, 0, "POST", "/webhooks", new).await.is(201);
     }
 
-    account.send(&cluster, 0, "POST", "/users", json!({"name": "ivan"})).await.is(201);
+    let ivan = json!({"name": "ivan", "passwordless": true});
+    account.send(&cluster, 0, "POST", "/users", ivan).await.is(201);
     account.sign_in(&cluster, 1, "ivan", PASSWORD).await.is(401);
 
     let denial = wait_for(&described, "/type", "session.deny").await;
