@@ -23,8 +23,8 @@ const SECTIONS: &[(&str, &[&str], &[&str])] = &[
     ("directories", &["directories", "directories/{directory}"], &["name"]),
     ("webhooks", &["webhooks", "webhooks/{webhook}"], &["url"]),
     ("email_templates", &["mail/texts/{kind}/{language}"], &[]),
-    ("networks", &["networks/{network}"], &[]),
-    ("access_policies", &["access-policies/{policy}"], &[]),
+    ("networks", &["networks/{network}"], &["name"]),
+    ("access_policies", &["access-policies/{policy}"], &["name"]),
     ("sms", &["sms"], &[]),
     ("password_source", &["password-source"], &[]),
 ];
