@@ -10,7 +10,7 @@ use crate::openid::assurance::Assurance;
 use crate::openid::client::ClientId;
 use crate::openid::session as client_session;
 use crate::session::Session;
-use crate::{AccountId, Lifetime, Principal, Read, Rejection, Timestamp, directory, factor};
+use crate::{AccountId, Lifetime, Principal, Read, Rejection, Timestamp, directory};
 
 /// Who wants to use what, and how.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,11 +107,8 @@ impl Circumstances {
         now: Timestamp,
     ) -> Result<Self, Rejection> {
         let assurance = Assurance::of(&client_session::factors(rows, account, session.id)?);
-        // A sign-in without the factor that its user needs, as on a remembered device, satisfies no `max_age`.
-        if let Principal::User(user) = session.principal
-            && assurance == Assurance::Password
-            && factor::is_on(rows, account, user, now)?
-        {
+        if assurance.lacks_factor(rows, account, session.principal, now)? {
+            // Such a sign-in satisfies no `max_age`.
             return Ok(Self { assurance, address, authenticated: Authenticated::At(Timestamp(0)), now });
         }
 

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::session::Factor;
+use crate::{AccountId, Principal, Read, Rejection, Timestamp, factor};
 
 /// A level of assurance. Each satisfies those before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -29,6 +30,20 @@ impl Assurance {
 
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|level| level.name() == name)
+    }
+
+    /// Whether a sign-in at this level lacks the factor that its user needs, as on a remembered device.
+    pub fn lacks_factor(
+        self,
+        rows: &dyn Read,
+        account: AccountId,
+        who: Principal,
+        now: Timestamp,
+    ) -> Result<bool, Rejection> {
+        match who {
+            Principal::User(user) if self == Self::Password => factor::is_on(rows, account, user, now),
+            Principal::User(_) | Principal::Service(_) | Principal::Subject(_) => Ok(false),
+        }
     }
 
     /// The level that these factors reach.

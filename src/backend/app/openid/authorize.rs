@@ -17,7 +17,6 @@ use crate::app::{App, Done, Failure, Request};
 use crate::auth::sealed_value::{self, Purpose};
 use crate::auth::token;
 use crate::domain::credential::Basis;
-use crate::domain::factor::is_on;
 use crate::domain::openid::client::{ClientId, ClientType};
 use crate::domain::openid::session::{self as client_session, CODE_LIFETIME};
 use crate::domain::openid::{OpenIdCommand, consent};
@@ -134,12 +133,7 @@ impl App {
         let authenticated_at = client_session::authenticated_at(view, account, &session)?;
         let assurance = Assurance::of(&client_session::factors(view, account, session.id)?);
         let within_reach = super::assurance::within_reach(view, account, session.principal)?;
-        let lacks_factor = match session.principal {
-            Principal::User(user) if assurance == Assurance::Password => {
-                is_on(view, account, user, self.now(view))?
-            }
-            Principal::User(_) | Principal::Service(_) | Principal::Subject(_) => false,
-        };
+        let lacks_factor = assurance.lacks_factor(view, account, session.principal, self.now(view))?;
         let needs_provider = !Basis::of_single_sign_on(&session).holds(view, account, self.now(view))?;
         Ok(Browser { session, authenticated_at, assurance, within_reach, lacks_factor, needs_provider })
     }
