@@ -1,6 +1,6 @@
 //! The methods for the options of an application.
 
-use conclave_client::native::{Account, ApplicationOptions, NewApplication, SharedGroups};
+use conclave_client::native::{Account, ApplicationOptions, NewApplication, SharedGroups, TestedSignIn};
 use serde_json::json;
 
 pub(super) async fn call_all(account: &Account) {
@@ -38,6 +38,12 @@ pub(super) async fn call_all(account: &Account) {
     let id = applications.create_with(&new, &options).await.unwrap().value.application.id;
     assert_eq!(applications.options(&id).await.unwrap().value, options);
     assert!(applications.test_access(&id, "me").await.unwrap().value.allowed);
+    let mut sign_in = TestedSignIn::default();
+    for (assurance, is_allowed) in [("aal1", false), ("aal2", true)] {
+        sign_in.assurance = Some(assurance.to_owned());
+        let decision = account.access_policies().test_application(&id, &sign_in).await.unwrap().value;
+        assert_eq!(decision.allowed, is_allowed, "{assurance}");
+    }
     assert_eq!(applications.launcher_of("me").await.unwrap().value.items[0].url, "https://wiki.stories.test");
 
     let mut changes = ApplicationOptions::default();

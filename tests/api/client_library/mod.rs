@@ -8,6 +8,7 @@ mod application_options;
 mod bindings;
 mod configuration;
 mod delegation;
+mod denials;
 mod directories;
 mod effective_access;
 mod end_dates;

@@ -61,6 +61,7 @@ async fn every_operation_has_a_method_that_works() {
     super::app_passwords::manage(&root.account()).await;
     super::offboarding::call_all(&root.account()).await;
     super::alerts::call_all(&root.account()).await;
+    super::denials::call_all(&root.account()).await;
     super::access_policies::call_all(&root.account()).await;
     super::providers::manage(&root.account()).await;
     super::directories::manage(&root.account()).await;
