@@ -16,7 +16,7 @@ mod store;
 pub use command::EndDateCommand;
 pub use expiry::{EXPIRED, MAX_PRINCIPALS, list_due};
 pub(crate) use store::{
-    clear_past, forget, forget_expiry, index_all, inherit, keep_after_deletion, note_work,
+    clear_past, forget, forget_expiry, index_all, inherit, keep_after_deletion, keep_out, note_work,
 };
 
 use uuid::Uuid;

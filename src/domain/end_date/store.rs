@@ -3,7 +3,9 @@
 use super::{Expiring, Pending, has_passed};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
-use crate::{AccountId, Audited, Context, Principal, Rejection, Rows, Timestamp, UserId, audit, level, user};
+use crate::{
+    AccountId, Audited, Context, GroupId, Principal, Rejection, Rows, Timestamp, UserId, audit, level, user,
+};
 
 /// Replaces the date, also one that has been applied.
 pub(super) fn set(context: &mut Context<'_>, of: Expiring, date: Option<Timestamp>) -> Result<(), Rejection> {
@@ -54,6 +56,15 @@ pub(crate) fn forget(context: &mut Context<'_>, of: Expiring) -> Result<(), Reje
     tables::END_DATE_DUE.delete(context.rows, account, &pending.due_key());
     tables::PRINCIPAL_END_DATE.delete(context.rows, account, &pending.principal_key());
     note_work(context.rows, account)
+}
+
+/// Call this after the removal of a member whom no restore may bring back. It holds until somebody adds the member again.
+pub(crate) fn keep_out(
+    context: &mut Context<'_>,
+    group: GroupId,
+    member: Principal,
+) -> Result<(), Rejection> {
+    tables::EXPIRY.put(context.rows, context.account, &Expiring::Member(group, member).key(), &context.at)
 }
 
 /// Call this when somebody grants anew what has expired.
