@@ -177,6 +177,7 @@ PRIVILEGES: dict[str, object] = {
     "backchannel_logout_uri": "https://rp.example/signed-out",
     "claims": [{"name": "role", "from": "attributes.role"}],
     "consent": "never",
+    "contact_url": "https://rp.example/help",
     "default_resource": "https://api.example",
     "default_scopes": ["iam:users:write"],
     "dpop_bound_access_tokens": True,

@@ -45,6 +45,14 @@ pub struct Lister<R> {
     pub listing: Listing<R>,
 }
 
+/// A caller that lists invitations: all with `iam:users:read`, or else its own with `iam:users:invite`.
+#[derive(Debug)]
+pub struct InvitationLister {
+    pub signed: Signed,
+    /// The caller, if it may see only its own.
+    pub inviter: Option<Principal>,
+}
+
 /// A caller with permission for one kind of read about the user or service account in the path. Every caller may read
 /// about itself.
 #[derive(Debug)]
@@ -121,6 +129,8 @@ impl AnyWriter {
 /// A kind of write.
 pub trait Writing: Send + Sync {
     const NEED: Need;
+    /// A permission that allows a part of these writes. The command decides which.
+    const LESSER: Option<&'static str> = None;
 }
 
 /// Declares kinds of writes.
@@ -157,7 +167,16 @@ writing! {
     WriteImports = permission::WRITE_IMPORTS;
 }
 
-/// The same, but the principal in the path needs no permission.
+/// Requires `iam:users:write`, or `iam:users:invite` for the invitations of a manager.
+#[derive(Clone, Copy, Debug)]
+pub struct WriteInvitations;
+
+impl Writing for WriteInvitations {
+    const NEED: Need = Need::Permission(permission::WRITE_USERS);
+    const LESSER: Option<&'static str> = Some(permission::INVITE_USERS);
+}
+
+/// A kind of write for which the principal in the path needs no permission.
 #[derive(Clone, Copy, Debug)]
 pub struct OrOwn<W>(PhantomData<W>);
 
@@ -221,6 +240,16 @@ impl<R: Reading + Send + Sync> Authorized for Lister<R> {
     }
 }
 
+impl Authorized for InvitationLister {
+    const ACCESS: Access = Access::Bearer(Need::Permission(permission::READ_USERS));
+
+    async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+        let signed = Signed::authorize(api, call).await?;
+        let inviter = signed.caller.authorize_invitations(&signed.now)?;
+        Ok(Self { signed, inviter })
+    }
+}
+
 impl<R: Reading + Send + Sync> Authorized for ReaderOf<R> {
     const ACCESS: Access = Access::Bearer(Need::PermissionForOthers(R::PERMISSION));
 
@@ -257,14 +286,19 @@ impl<W: Writing> Authorized for Writer<W> {
     const ACCESS: Access = Access::Bearer(W::NEED);
 
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
-        Ok(Self { writer: AnyWriter::authorize(api, call, W::NEED).await?, writing: PhantomData })
+        Ok(Self { writer: AnyWriter::authorize(api, call, W::NEED, W::LESSER).await?, writing: PhantomData })
     }
 }
 
 impl AnyWriter {
     /// The state of this node is enough to allow a request, because the permission is checked again in log order. A
     /// denial needs a linearizable read.
-    async fn authorize(api: &Api, call: &Call, need: Need) -> Result<Self, Problem> {
+    async fn authorize(
+        api: &Api,
+        call: &Call,
+        need: Need,
+        lesser: Option<&'static str>,
+    ) -> Result<Self, Problem> {
         let caller = api.known(call, call.bearer()?).await?;
         must_be_of_path(&caller, call)?;
         let request = call.request(caller.account().as_str(), &caller.principal().to_string())?;
@@ -272,6 +306,8 @@ impl AnyWriter {
             && !may(&api.app.cluster.view(), call, &caller, need, permission)?
         {
             let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
+            let held = lesser.filter(|one| caller.holds_ignoring_policies(&view, one) == Ok(true));
+            let permission = held.unwrap_or(permission);
             let denial = caller.explain_denial(&view, permission)?;
             // A retry gets its first reply, even if the first request removed the permission.
             let is_retry = !denial.is_by_policy() && api.app.was_decided(&view, &request);

@@ -3,6 +3,7 @@
 //! No page offers `add-role` and `remove-role`, which change the direct roles of each current member. They stay for the forms of
 //! earlier releases, which a browser can still send during an upgrade.
 
+mod direct_grants;
 mod form;
 pub(super) mod member;
 mod related;

@@ -19,7 +19,6 @@ use super::users::{GroupFields, LanguageField, RoleFields};
 use crate::api::names::given;
 use crate::api::people::{addresses, must_be_free, must_be_new};
 use crate::api::{Answer, Route};
-use crate::app::permit::ReadUsers;
 use crate::app::{Done, Failure, Request};
 use crate::domain::authority::permission;
 use crate::domain::mail::invitation::profile::{self, Profile};
@@ -34,8 +33,8 @@ use crate::http::query::{self, encode};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        page!(GET "/console/{account}/invitations", permission::READ_USERS => invitations),
-        page!(POST "/console/{account}/invitations/send", permission::WRITE_USERS => send),
+        page!(GET "/console/{account}/invitations", by_handler => invitations),
+        page!(POST "/console/{account}/invitations/send", by_handler => send),
         page!(POST "/console/{account}/invitations/again", by_handler => send_again),
         page!(POST "/console/{account}/invitations/withdraw", by_handler => revoke),
     ]
@@ -45,7 +44,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[template(path = "invitations.html", config = "pages/askama.toml")]
 struct Invitations {
     frame: Frame,
-    may_write: bool,
+    rights: Rights,
     has_mail: bool,
     /// Whether the user is an operator, who can configure the SMTP server.
     is_operator: bool,
@@ -66,6 +65,35 @@ struct Invitations {
     links: Vec<(String, String)>,
     list: Vec<Invited>,
     next: Option<String>,
+}
+
+/// What the signed-in user may do here.
+struct Rights {
+    may_read_users: bool,
+    may_invite: bool,
+    /// Whether the user invites only as the manager of a group.
+    is_manager: bool,
+}
+
+impl Rights {
+    fn of(page: &Page<'_>) -> Result<Self, Problem> {
+        let may_write = page.holds(permission::WRITE_USERS)?;
+        let is_manager = !may_write && page.holds(permission::INVITE_USERS)?;
+        Ok(Self {
+            may_read_users: page.holds(permission::READ_USERS)?,
+            may_invite: may_write || is_manager,
+            is_manager,
+        })
+    }
+
+    /// Rejects a user who may not invite.
+    fn of_inviter(page: &Page<'_>) -> Result<Self, Problem> {
+        let rights = Self::of(page)?;
+        if !rights.is_manager {
+            page.require(permission::WRITE_USERS)?;
+        }
+        Ok(rights)
+    }
 }
 
 /// The fields for a username and attributes.
@@ -131,14 +159,21 @@ async fn invitations(page: &Page<'_>) -> Answer {
 impl Invitations {
     /// `text` is a submitted form.
     async fn new(page: &Page<'_>, view: &View, text: &str) -> Result<Self, Problem> {
-        let permit = page.permit_at::<ReadUsers>(view)?;
-        let (rows, account, now) = (permit.rows(), permit.account(), page.now());
+        let inviter = page.caller.authorize_invitations(page.view)?;
+        let rights = Rights::of(page)?;
+        let has_all_fields = !rights.is_manager;
+        let section = if rights.may_read_users { Section::Users } else { Section::Invitations };
+
+        let (rows, account, now) = (view, page.account, page.now());
         let Cursor { after } = page.call.query()?;
         let after = after.and_then(|after| after.parse().ok());
         let scanned = rows.clone();
         let listing = page.app.scans.run(account, move || {
-            let valid = invitation::list(&scanned, account, after, PAGE + 1, now)?;
-            expired::list(&scanned, account, after, PAGE + 1, now).map(|expired| [valid, expired].concat())
+            let read = |are_expired| {
+                invitation::list_by(&scanned, account, (inviter, are_expired), after, PAGE + 1, now)
+            };
+            let valid = read(false)?;
+            read(true).map(|expired| [valid, expired].concat())
         });
         let mut found = listing.await??;
         found.sort_unstable_by_key(|one| one.id);
@@ -154,8 +189,8 @@ impl Invitations {
             may_set_attributes: page.holds(permission::ASSIGN_ROLES)?,
         };
         Ok(Self {
-            frame: Frame::new(page, Section::Users, "Invitations")?,
-            may_write: page.holds(permission::WRITE_USERS)?,
+            frame: Frame::new(page, section, "Invitations")?,
+            rights,
             has_mail: mail::is_configured(rows)?,
             is_operator: operator::rights_in(rows, account, &page.caller.principal(), page.caller.session())?
                 .is_some(),
@@ -165,8 +200,9 @@ impl Invitations {
             roles: RoleFields::new(page, text)?,
             groups,
             language: LanguageField::new(text),
-            profile: (level::of(rows)? >= level::INVITATION_PROFILES).then_some(profile),
-            end: (level::of(rows)? >= level::INVITATION_END_DATES).then(|| EndField::in_form(text, &END)),
+            profile: (has_all_fields && level::of(rows)? >= level::INVITATION_PROFILES).then_some(profile),
+            end: (has_all_fields && level::of(rows)? >= level::INVITATION_END_DATES)
+                .then(|| EndField::in_form(text, &END)),
             errors: Errors::default(),
             links: Vec::new(),
             list,
@@ -201,9 +237,13 @@ impl Invitations {
 }
 
 async fn send(page: &Page<'_>) -> Answer {
+    let rights = Rights::of_inviter(page)?;
     let mut template = Invitations::new(page, page.view, page.call.form_text()?).await?;
     let (roles, request) = (template.roles.resolve(page)?, page.request()?);
     let groups = template.groups.resolve(page)?;
+    if rights.is_manager && groups.is_empty() && template.groups.picker.is_valid() {
+        template.groups.picker.set_error(Some("Select at least one of your groups.".to_owned()));
+    }
     let language = template.language.resolve()?;
     let emails = match people(page, &template.emails, &request) {
         Err(problem) if problem.status().is_server_error() => return Err(problem),
@@ -347,7 +387,7 @@ impl Report {
 
 /// The selected invitations that are still listed.
 fn chosen(page: &Page<'_>, request: &Request) -> Result<Vec<Invitation>, Problem> {
-    page.require(permission::WRITE_USERS)?;
+    let rights = Rights::of_inviter(page)?;
     let (rows, now) = (page.rows_for(&request.step(1)), page.now());
     let mut found = Vec::new();
     for id in query::split_off(page.call.form_text()?, "invitation").0.iter().filter_map(|id| id.parse().ok())
@@ -355,6 +395,7 @@ fn chosen(page: &Page<'_>, request: &Request) -> Result<Vec<Invitation>, Problem
         found.extend(invitation::find(&rows, page.account, id, now)?);
         found.extend(expired::find(&rows, page.account, id, now)?);
     }
+    found.retain(|one| !rights.is_manager || one.by == Some(page.caller.principal()));
     Ok(found)
 }
 

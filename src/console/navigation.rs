@@ -18,6 +18,8 @@ use crate::http::problem::Problem;
 pub(super) enum Section {
     Overview,
     Users,
+    /// For those who may invite, but not open [`Section::Users`].
+    Invitations,
     Groups,
     Roles,
     Services,
@@ -87,6 +89,7 @@ const GROUPS: [(&str, &[Link]); 5] = [
         "Identities",
         &[
             link(Section::Users, "/users", "Users", "user", permission::READ_USERS),
+            link(Section::Invitations, "/invitations", "Invitations", "mail", permission::INVITE_USERS),
             link(Section::Groups, "/groups", "Groups", "group", permission::READ_GROUPS),
             link(Section::Roles, "/roles", "Roles", "role", permission::READ_ROLES),
             link(
@@ -223,6 +226,9 @@ fn groups(
     for (heading, all) in GROUPS {
         let mut links = Vec::new();
         for link in all {
+            if link.section == Section::Invitations && holds(permission::READ_USERS)? {
+                continue;
+            }
             if managed.replaces_for_some(link.permission) || holds(link.permission)? {
                 links.push(link);
             }

@@ -8,11 +8,13 @@
 //! # Why an expiry leaves a row
 //! A restore would otherwise bring back for good what an older backup has without a date.
 
+mod asserted;
 mod command;
 mod expiry;
 pub(crate) mod guard;
 mod store;
 
+pub use asserted::Asserted;
 pub use command::EndDateCommand;
 pub use expiry::{EXPIRED, MAX_PRINCIPALS, list_due};
 pub(crate) use store::{
@@ -172,7 +174,8 @@ pub fn earliest(
     Ok(None)
 }
 
-/// `end`, or the earliest date of the principal if that comes first. Whatever is verified offline must end by then.
+/// `end`, or the earliest date of the principal if that comes first. Whatever is verified offline must end by then,
+/// unless it is for certain applications: see [`Asserted`].
 pub fn cap(
     rows: &dyn Read,
     account: AccountId,

@@ -209,6 +209,10 @@ pub const LARGE_LOGOS: u32 = 8;
 pub const FIRST_PASSWORDS: u32 = 8;
 /// An invitation applies to the user whom a provider creates.
 pub const INVITATIONS_BY_SSO: u32 = 8;
+/// The permission `iam:users:invite`.
+pub const INVITATIONS_BY_MANAGERS: u32 = 8;
+/// The contact link on the denial page of an application.
+pub const CONTACT_URLS: u32 = 8;
 /// The log of denials, and the options of webhooks.
 pub const SIEM_EVENTS: u32 = 8;
 /// Networks and access policies, and the address beside a command.

@@ -140,6 +140,8 @@ fn the_page_on_permissions_lists_them_with_their_calls() {
             calls.entry(permission).or_default().push(format!("`{} {path}`{mark}", route.method));
         }
     }
+    // No route requires it: it allows a part of what other permissions do.
+    calls.insert(permission::INVITE_USERS, vec!["the routes of `/invitations`, for your own".to_owned()]);
     let page = include_str!("../../docs/reference/permissions.md");
     let named = page.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next());
     assert_eq!(named.collect::<BTreeSet<_>>(), BTreeSet::from(permission::ALL));

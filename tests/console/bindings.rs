@@ -129,3 +129,22 @@ async fn attributes_are_edited_as_rows_and_a_change_of_somebody_else_is_not_lost
     form.with(&[("attributes.1.remove", "on")]).submit(&mut ada).await.says("were saved");
     assert_eq!(account.ask(&world, 1, "GET", &path).await.is(200).json, json!({"sites": ["Oslo", "Bergen"]}));
 }
+
+#[tokio::test]
+async fn a_removal_from_a_group_lists_the_direct_grants_that_stay() {
+    let world = World::new();
+    let account = world.account().await;
+    account.role(&world, "deployer", &["deploy:production"]).await;
+    let ann = account.user(&world, "ann", &["deployer"]).await;
+    let team = account.send(&world, 0, "POST", "/groups", json!({"name": "Team"})).await.is(201).text("id");
+    account.ask(&world, 0, "PUT", "/groups/Team/members/users/ann").await.is(200);
+    let binding = json!({"principal": "users/ann", "role": "deployer", "on": "site/shop"});
+    account.send(&world, 0, "POST", "/bindings", binding).await.is(201);
+    let client = json!({"name": "Ledger", "access": {"users": ["ann"]}});
+    account.send(&world, 0, "POST", "/clients", client).await.is(201);
+
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let question = ada.post(&format!("/users/{}/remove-group", ann.id), &[("group", &team)]).await;
+    let question = question.says("which stay: deployer, deployer on ").says("site/shop").says("Ledger");
+    question.confirm(&mut ada).await.says("was removed from");
+}

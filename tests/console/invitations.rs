@@ -154,3 +154,33 @@ async fn an_invitation_keeps_its_end_date_when_it_is_sent_again() {
     ada.post("/invitations/again", &[("invitation", &first)]).await.says("ida@x.example");
     assert_ne!(read_id().await, first);
 }
+
+#[tokio::test]
+async fn a_manager_invites_into_her_group_and_sees_only_her_invitations() {
+    let (own, mailbox) = (Own::start(1, "").await, Mailbox::open().await);
+    send_mails_to(&own.nodes[0], &mailbox.url()).await;
+    let account = Account::open(&own).await;
+    let team = account.send(&own, 0, "POST", "/groups", json!({"name": "Team"})).await.is(201).text("id");
+    let role = json!({"name": "lead", "permissions": ["iam:users:invite"], "manages": {"groups": [team]}});
+    account.send(&own, 0, "POST", "/roles", role).await.is(201);
+    let token = account.user(&own, "lena", &["lead"]).await.token;
+    let other =
+        account.send(&own, 0, "POST", "/invitations", json!({"emails": ["bo@x.example"]})).await.is(201);
+    let other = other.items()[0]["id"].as_str().unwrap();
+
+    let mut lena = Visitor::enter(&own, &account, "lena").await;
+    lena.get("/groups").await.says("Invitations</a>");
+    assert!(!lena.get("/invitations").await.says(&team).text.contains("bo@x.example"));
+    lena.post("/invitations/send", &[("emails", "ann@x.example")]).await.answers(422, "one of your groups");
+    let sent = lena.post("/invitations/send", &[("emails", "ann@x.example"), ("groups", &team)]).await;
+    sent.says("Invited by you").says("<bdi>Team</bdi></a>");
+    lena.post("/invitations/again", &[("invitation", other)]).await.says("Nothing was sent");
+    lena.post("/invitations/withdraw", &[("invitation", other)]).await.says("Nothing was changed");
+
+    let listed = own.get(0, account.at("/invitations")).by(&token).await.is(200);
+    assert_eq!(listed.items().len(), 1);
+    for (id, status) in [(other, 404), (listed.items()[0]["id"].as_str().unwrap(), 204)] {
+        let path = account.at(&format!("/invitations/{id}"));
+        own.ask(0, "DELETE", &path).by(&token).await.is(status);
+    }
+}

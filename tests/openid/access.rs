@@ -5,6 +5,7 @@ mod failures;
 use std::sync::Arc;
 use std::time::Duration;
 
+use conclave::clock::{Clock, LogTime, SystemClock, rfc3339};
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 use support::browser::{Browser, hidden, posted};
@@ -100,6 +101,40 @@ async fn a_denied_user_gets_a_page_and_can_use_another_account() {
         company.get("/audit?trail=checks&action=client.refuse-access").await.items().first().cloned()
     });
     assert_eq!(record.await["target"], format!("client/{}", orders.id));
+}
+
+#[tokio::test]
+async fn the_denial_page_links_to_the_contact_and_to_my_apps() {
+    let company = Company::new().await;
+    for url in ["javascript:alert(1)", "http://desk.example", "https://", "mailto:", "//desk.example"] {
+        company.change(json!({"contact_url": url})).await.is(400);
+    }
+
+    for url in [Some("https://desk.example/new#orders"), Some("mailto:it@example.com?subject=Orders"), None] {
+        company.change(json!({"contact_url": url})).await.is(200);
+        let page = denied(company.sign_in(&mut Browser::new(&company.world), "ben").await, NO_ACCESS);
+        assert!(page.contains(&format!("/me/{}/applications", company.account.id)), "{page}");
+        assert_eq!(page.contains("Contact support"), url.is_some());
+        assert!(url.is_none_or(|url| page.contains(url)), "{page}");
+    }
+}
+
+#[tokio::test]
+async fn a_token_ends_only_with_a_membership_that_its_application_uses() {
+    let company = Company::new().await;
+    let Company { world, account, orders, .. } = &company;
+    let end = rfc3339(LogTime(SystemClock.now().0 + 300_000));
+    account.send(world, 0, "POST", "/groups", json!({"name": "Ops"})).await.is(201);
+    account
+        .send(world, 0, "POST", "/groups/Ops/members", json!({"member": "users/ann", "expires_at": end}))
+        .await
+        .is(200);
+
+    for (group, is_capped) in [("Staff", false), ("Ops", true)] {
+        company.change(json!({"access": {"groups": [group]}})).await.is(200);
+        let tokens = orders.redeem(0, &orders.sign_in(&mut Browser::new(world), "ann").await).await.is(200);
+        assert_eq!(tokens.json["expires_in"].as_u64().unwrap() < 600, is_capped, "{group}");
+    }
 }
 
 #[tokio::test]

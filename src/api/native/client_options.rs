@@ -123,6 +123,10 @@ pub(super) struct OptionsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     recipe: Option<String>,
+    /// Where a user without access can ask for it: an `https` or `mailto` URL.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    contact_url: Option<String>,
     /// `fapi2` if the FAPI 2.0 Security Profile is enforced.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -147,6 +151,7 @@ impl OptionsView {
             refresh_idle_seconds: integration.refresh_idle.map(Lifetime::seconds),
             allow_http: integration.allows_http.then_some(true),
             recipe: integration.recipe.as_ref().map(ToString::to_string),
+            contact_url: options.contact_url.as_ref().map(ToString::to_string),
             profile: options.profile.map(|profile| profile.name().to_owned()),
             compatibility: compatibility::CompatibilityView::new(options),
         }

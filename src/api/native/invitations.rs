@@ -13,7 +13,6 @@ use crate::access::Anonymous;
 use crate::app::App;
 use crate::app::links::NewPerson;
 use crate::app::passwords::WantedPassword;
-use crate::app::permit::ReadUsers;
 use crate::call::bad_id;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::invitation::profile::{self, Profile};
@@ -30,7 +29,7 @@ use crate::names::given;
 use crate::people::{addresses, must_be_free, must_be_new};
 use crate::reply::{Page, PageQuery};
 use crate::secret::Secret;
-use crate::signed::{Reader, WriteUsers, Writer, account_id};
+use crate::signed::{InvitationLister, WriteInvitations, Writer, account_id};
 
 pub(super) fn operations() -> Vec<Operation> {
     let people = "Ann Lee <ann@example.com>, bob@example.com";
@@ -44,14 +43,18 @@ pub(super) fn operations() -> Vec<Operation> {
                  days, as long as you could give its roles, groups and attributes. A new invitation replaces earlier ones to \
                  the same address. An address gets at most 3 in 15 minutes, and 10 a day; `skipped` lists the \
                  addresses beyond that. An account can invite at most 1,000 people a day. If the cluster has no \
-                 SMTP server, the response contains the links, which you pass on yourself.",
+                 SMTP server, the response contains the links, which you pass on yourself. With only `iam:users:invite`, \
+                 you can send `emails`, `language`, and `groups` that you manage. That requires an SMTP server, and \
+                 replaces only your own invitations.",
             )
             .example(json!({"emails": [people], "roles": ["developer"]}))
             .refuses(&[409]),
         route!(GET "/v1/accounts/{account}/invitations" => list)
-            .read("listInvitations", "Lists the pending invitations"),
+            .read("listInvitations", "Lists the pending invitations")
+            .about("With only `iam:users:invite`, you get your own."),
         route!(DELETE "/v1/accounts/{account}/invitations/{invitation}" => withdraw, invitation)
-            .write("withdrawInvitation", "Revokes an invitation: its link no longer works"),
+            .write("withdrawInvitation", "Revokes an invitation: its link no longer works")
+            .about("With only `iam:users:invite`, you can revoke your own."),
         route!(POST "/v1/accounts/{account}/invitations/accept" => accept, account)
             .write("acceptInvitation", "Accepts an invitation and creates its user")
             .about(
@@ -199,7 +202,7 @@ enum InvitationStatus {
 }
 
 async fn invite(
-    by: Writer<WriteUsers>,
+    by: Writer<WriteInvitations>,
     body: Json<'_, NewInvitations>,
 ) -> Result<Issued<SentInvitations>, Problem> {
     let body = body.parse()?;
@@ -240,11 +243,11 @@ async fn invite(
 }
 
 async fn list(
-    by: Reader<ReadUsers>,
+    by: InvitationLister,
     api: &Api,
     query: Query<'_, InvitationQuery>,
 ) -> Result<Listed<InvitationView>, Problem> {
-    let Reader { signed, permit } = &by;
+    let InvitationLister { signed, inviter } = by;
     let InvitationQuery { status, limit, cursor } = query.parse()?;
     let page = PageQuery { limit, cursor };
     let limit = page.limit()?;
@@ -252,19 +255,17 @@ async fn list(
     let now = api.app.now(&signed.rows);
 
     // A page can skip any number of invitations that have the other status.
-    let (rows, account) = (permit.rows().clone(), permit.account());
-    let list = move || match status {
-        Some(InvitationStatus::Expired) => invitation::expired::list(&rows, account, after, limit + 1, now),
-        None => invitation::list(&rows, account, after, limit + 1, now),
-    };
+    let (rows, account) = (signed.rows.clone(), signed.caller.account());
+    let are_expired = matches!(status, Some(InvitationStatus::Expired));
+    let list = move || invitation::list_by(&rows, account, (inviter, are_expired), after, limit + 1, now);
     let found = api.app.scans.run(account, list).await??;
 
-    let views = found.iter().map(|one| InvitationView::new(&api.app, permit.rows(), permit.account(), one));
+    let views = found.iter().map(|one| InvitationView::new(&api.app, &signed.rows, account, one));
     let page = Page::new(views.collect::<Result<Vec<_>, _>>()?, limit, |one| one.id.clone(), |one| one);
     Ok(Listed::new(signed.rows.revision(), &page))
 }
 
-async fn withdraw(by: Writer<WriteUsers>, invitation: &str) -> Result<NoContent, Problem> {
+async fn withdraw(by: Writer<WriteInvitations>, invitation: &str) -> Result<NoContent, Problem> {
     let invitation = invitation.parse::<ItemId>().map_err(|_| bad_id())?;
     let action = Action::Link(LinkCommand::Uninvite { invitation });
     Ok(NoContent(by.execute(action).await?.revision))

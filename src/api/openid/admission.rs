@@ -21,6 +21,7 @@ use crate::domain::access_policy::{Authenticated, Unmet};
 use crate::domain::openid::access::Denial;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::client_case::ClientCase;
+use crate::domain::openid::options;
 use crate::domain::openid::session::CODE_LIFETIME;
 use crate::domain::sign_in::{Kind, allows};
 use crate::http::problem::Problem;
@@ -60,8 +61,21 @@ pub(super) struct Denied<'p> {
     pub(super) text: Option<&'p str>,
     /// The URL and the text of the button that solves the problem.
     pub(super) remedy: Option<(String, &'p str)>,
+    /// The other ways on: see [`list_links`].
+    pub(super) links: Vec<(String, &'static str)>,
     pub(super) signed_in_as: String,
     pub(super) other_account: &'p str,
+}
+
+/// The URL and the text of each link that a denial page has: the application's contact, and My apps.
+pub(super) fn list_links(
+    visit: &Visit<'_>,
+    client: &ClientId,
+) -> Result<Vec<(String, &'static str)>, Problem> {
+    let contact = options::contact_url(&visit.view, visit.account, client)?;
+    let contact = contact.map(|url| (url.to_string(), visit.texts.contact_support));
+    let my_apps = (format!("{}/applications", visit.me()), visit.texts.my_apps);
+    Ok(contact.into_iter().chain([my_apps]).collect())
 }
 
 impl Admission<'_> {
@@ -179,6 +193,7 @@ impl Admission<'_> {
             title: fill(title, &[("app", self.name)]),
             text,
             remedy,
+            links: list_links(visit, self.client)?,
             signed_in_as: signed_in_as(visit, browser)?,
             other_account: sign_in,
         };

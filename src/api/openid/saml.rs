@@ -6,7 +6,7 @@ use conclave_saml::{Error, Form, Incoming, Status};
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::admission::Denied;
+use super::admission::{Denied, list_links};
 use super::authorize::{InvalidRequest, invalid_request_page, open, ready, signed_in_as};
 use super::pages::{FormPost, show_form_post};
 use super::texts::fill;
@@ -139,6 +139,7 @@ fn ask_for_email(
         title: t.confirm_address.to_owned(),
         text: (!may_confirm).then_some(t.no_access_hint),
         remedy: may_confirm.then_some((confirm, t.proceed)),
+        links: list_links(visit, &application.client.id)?,
         signed_in_as: signed_in_as(visit, browser)?,
         other_account: &visit.at("sign-in", &[("r", &app.seal_authorization(visit.account, authorization)?)]),
     };

@@ -172,6 +172,18 @@ impl Caller {
         })
     }
 
+    /// Permits the caller to list invitations. Returns the caller if it may see only its own.
+    ///
+    /// # Errors
+    /// [`Rejection::Forbidden`] naming the permission.
+    pub fn authorize_invitations(&self, now: &View) -> Result<Option<Principal>, Rejection> {
+        let is_limited = !self.holds_ignoring_policies(now, permission::READ_USERS)?
+            && self.holds_ignoring_policies(now, permission::INVITE_USERS)?;
+
+        self.require(now, if is_limited { permission::INVITE_USERS } else { permission::READ_USERS })?;
+        Ok(is_limited.then(|| self.principal()))
+    }
+
     /// Those of `roles` that the caller may give to others.
     pub fn assignable(&self, now: &View, roles: &[Stored<Role>]) -> Result<BTreeSet<RoleName>, Rejection> {
         if self.is_withheld(now)? {

@@ -54,6 +54,9 @@ pub struct ApplicationOptions {
     /// The recipe whose instructions the console shows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipe: Option<String>,
+    /// Where a user without access can ask for it: an `https` or `mailto` URL.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub contact_url: Option<String>,
     /// `fapi2` enforces the FAPI 2.0 Security Profile. Setting it revokes its secrets and sessions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub profile: Option<String>,

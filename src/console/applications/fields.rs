@@ -43,6 +43,7 @@ pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32, is_fapi:
     fields.retain(|_| tab != Tab::Compatibility || level >= level::IMPORTS);
     fields.retain(|field| field.name != proxy::ALLOW_PREFLIGHT.name || level >= level::GUARDS);
     fields.retain(|field| field.name != proxy::SENDS_ADDRESS.name || level >= level::ACCESS_POLICIES);
+    fields.retain(|field| field.name != CONTACT_URL.name || level >= level::CONTACT_URLS);
     fields.retain(|field| field.name != PROFILE.name || level >= level::CLIENT_PROFILES);
 
     if is_fapi {
@@ -97,11 +98,12 @@ const FIXED_BY_FAPI: [&str; 8] = [
     compatibility::REDIRECT_PREFIXES.name,
 ];
 
-const ALL: [(Tab, Field); 55] = [
+const ALL: [(Tab, Field); 56] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
     (Tab::Flows, HOME_PAGE),
+    (Tab::Flows, CONTACT_URL),
     (Tab::Flows, REDIRECT_URIS),
     (Tab::Flows, LOGOUT_URIS),
     (Tab::Flows, BACKCHANNEL_LOGOUT_URI),
@@ -191,6 +193,12 @@ pub(super) const HOME_PAGE: Field = Field::new(
     "Home page URL",
     Code("https://orders.example.com"),
     "Where users open the application. Its tile in My apps, hosted pages and emails lead here.",
+);
+pub(super) const CONTACT_URL: Field = Field::new(
+    "contact_url",
+    "Contact URL",
+    Code("mailto:it@example.com"),
+    "Users without access get this link, such as to your service desk. It begins with https:// or mailto:.",
 );
 pub(super) const REDIRECT_URIS: Field = Field::new(
     "redirect_uris",

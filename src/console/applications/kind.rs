@@ -4,9 +4,9 @@ use conclave_cluster::state::View;
 use serde_json::{Value, json};
 
 use super::fields::{
-    ALLOW_HTTP, AUTHENTICATION, BACKCHANNEL_LOGOUT_URI, CLIENT_SECRET, CONSENT, DEFAULT_RESOURCE, HOME_PAGE,
-    ID, JWKS, JWKS_URI, LOGOUT_URIS, NAME, NEW_SERVICE_ACCOUNT, OPEN_SCOPES, PKCE, PROFILE, REDIRECT_URIS,
-    RESOURCES, ROLES, SCOPES, SERVICE_ACCOUNT,
+    ALLOW_HTTP, AUTHENTICATION, BACKCHANNEL_LOGOUT_URI, CLIENT_SECRET, CONSENT, CONTACT_URL,
+    DEFAULT_RESOURCE, HOME_PAGE, ID, JWKS, JWKS_URI, LOGOUT_URIS, NAME, NEW_SERVICE_ACCOUNT, OPEN_SCOPES,
+    PKCE, PROFILE, REDIRECT_URIS, RESOURCES, ROLES, SCOPES, SERVICE_ACCOUNT,
 };
 use super::first_rule::{ALLOW, ALLOWED_GROUPS, Rule};
 use super::ldap::POSIX;
@@ -195,14 +195,22 @@ impl Kind {
     /// The fields of the application's first tab.
     pub(super) const fn main_fields(self) -> &'static [Field] {
         match self {
-            Self::Web | Self::Browser => {
-                &[NAME, HOME_PAGE, REDIRECT_URIS, LOGOUT_URIS, BACKCHANNEL_LOGOUT_URI, PKCE, CONSENT]
-            }
+            Self::Web | Self::Browser => &[
+                NAME,
+                HOME_PAGE,
+                CONTACT_URL,
+                REDIRECT_URIS,
+                LOGOUT_URIS,
+                BACKCHANNEL_LOGOUT_URI,
+                PKCE,
+                CONSENT,
+            ],
             Self::Machine => &[NAME, SERVICE_ACCOUNT, DEFAULT_RESOURCE],
             Self::Api => &[NAME, RESOURCES, OPEN_SCOPES],
-            Self::Device => &[NAME, HOME_PAGE, SCOPES, CONSENT],
-            Self::Saml | Self::Ldap => &[NAME, HOME_PAGE],
-            Self::Proxy => &[NAME, HOME_PAGE, CONSENT],
+            Self::Device => &[NAME, HOME_PAGE, CONTACT_URL, SCOPES, CONSENT],
+            Self::Saml => &[NAME, HOME_PAGE, CONTACT_URL],
+            Self::Ldap => &[NAME, HOME_PAGE],
+            Self::Proxy => &[NAME, HOME_PAGE, CONTACT_URL, CONSENT],
         }
     }
 

@@ -4,7 +4,7 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::{GroupLink, existing, page_of};
+use super::{GroupLink, direct_grants, existing, page_of};
 use crate::api::Answer;
 use crate::app::Failure;
 use crate::domain::end_date::{self, EndDateCommand};
@@ -169,7 +169,8 @@ impl<'p> Membership<'p> {
             undo,
             resource: None,
         };
-        change.confirm_and_execute(self.page, self.question(&self.group_name, false)).await
+        let notes = if self.exists { direct_grants::describe(self.page, self.member)? } else { Vec::new() };
+        change.confirm_with_notes(self.page, self.question(&self.group_name, false), notes).await
     }
 
     async fn set_end(&self, field: EndField, end: Option<End>) -> Answer {

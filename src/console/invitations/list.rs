@@ -53,6 +53,9 @@ impl Invited {
                 roles: invitation.roles.clone(),
                 groups,
                 by: match &invitation.by {
+                    Some(by) if *by == page.caller.principal() && !page.holds(permission::READ_USERS)? => {
+                        "Invited by you".to_owned()
+                    }
                     Some(by) => format!("Invited by {}", names.of(by)?.name),
                     None => "Self-registration".to_owned(),
                 },

@@ -5,6 +5,8 @@ pub const EVERYTHING: &str = "*";
 
 pub const READ_USERS: &str = "iam:users:read";
 pub const WRITE_USERS: &str = "iam:users:write";
+/// A part of [`WRITE_USERS`]: inviting people into the groups that the caller manages.
+pub const INVITE_USERS: &str = "iam:users:invite";
 pub const READ_SERVICES: &str = "iam:service-accounts:read";
 pub const WRITE_SERVICES: &str = "iam:service-accounts:write";
 pub const READ_ROLES: &str = "iam:roles:read";
@@ -35,9 +37,10 @@ pub fn is_administrative(permission: &str) -> bool {
 }
 
 /// All `iam:` permissions.
-pub const ALL: [&str; 24] = [
+pub const ALL: [&str; 25] = [
     READ_USERS,
     WRITE_USERS,
+    INVITE_USERS,
     READ_SERVICES,
     WRITE_SERVICES,
     READ_ROLES,

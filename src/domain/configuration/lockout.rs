@@ -24,7 +24,10 @@ impl Rights {
             .chain(permission::ALL)
             .chain([permission::EVERYTHING]);
         let mut permissions = BTreeSet::new();
-        for one in candidates.filter(|one| permission::is_administrative(one)) {
+        // Earlier releases do not know `iam:users:invite`, and must name the same loss. No plan requires it.
+        for one in
+            candidates.filter(|one| permission::is_administrative(one) && *one != permission::INVITE_USERS)
+        {
             if me.holds(one)? {
                 permissions.insert(one.to_owned());
             }

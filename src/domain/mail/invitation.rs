@@ -4,6 +4,7 @@
 //! Both links prove the same thing: that the person reads the emails to this address. An existing user never gets an
 //! invitation, because a stranger may have entered the address.
 
+pub(super) mod by_manager;
 pub mod by_provider;
 pub(crate) mod deleted_roles;
 pub mod expired;
@@ -13,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use self::profile::Profile;
 use super::link::{self, LinkCommand, Purpose};
-use super::outbox::{self, Content};
+use super::outbox::{self, Content, MailState};
 use super::queue::{self, Recipient};
 use super::sent::{self, DAY, Kind};
 use super::{ItemId, address, author, is_configured, must_be_configured, must_have_address, password};
@@ -115,6 +116,26 @@ pub fn list(
     list_matching(rows, account, after, limit, |invitation| is_valid(rows, account, invitation, now))
 }
 
+/// Like [`list`] or [`expired::list`]. With an `inviter`, it lists only the invitations of that principal.
+pub fn list_by(
+    rows: &dyn Read,
+    account: AccountId,
+    (inviter, are_expired): (Option<Principal>, bool),
+    after: Option<ItemId>,
+    limit: usize,
+    now: Timestamp,
+) -> Result<Vec<Invitation>, Rejection> {
+    list_matching(rows, account, after, limit, |invitation| {
+        if inviter.is_some() && invitation.by != inviter {
+            Ok(false)
+        } else if are_expired {
+            expired::is_expired(rows, account, invitation, now)
+        } else {
+            is_valid(rows, account, invitation, now)
+        }
+    })
+}
+
 fn list_matching(
     rows: &dyn Read,
     account: AccountId,
@@ -204,7 +225,14 @@ fn may_give(
     if level::of(rows)? >= level::ADDRESSES {
         let groups = groups_of(rows, account, invitation.id)?;
         let profile = profile::of(rows, account, invitation.id)?;
-        let invite = LinkCommand::invite(Vec::new(), invitation.roles.clone(), groups, None, profile, None);
+        let roles = invitation.roles.clone();
+        let mail = outbox::find(rows, account, invitation.id)?;
+        let invite = if mail.is_some_and(|mail| matches!(mail.state, MailState::Shown { .. })) {
+            // The inviter knows the link, which a manager must not. No manager may send this command.
+            LinkCommand::InviteWithProfile { emails: Vec::new(), roles, groups, language: None, profile }
+        } else {
+            LinkCommand::invite(Vec::new(), roles, groups, None, profile, None)
+        };
         let is_administrative = || gives_administration(rows, account, invitation);
         return author::may_repeat(rows, account, (invitation.id, by), &invite, is_administrative, now);
     }

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::invitation::by_manager;
 use super::invitation::profile::Profile;
 use super::outbox::Content;
 use super::sent::{self, DAY, Kind};
@@ -233,6 +234,17 @@ impl Rule for LinkCommand {
                 me.take_over_user(*user)
             }
             Self::RefuseCode { user, .. } | Self::AskStepUpCode { user, .. } => me.must_be(*user),
+            Self::Invite { emails, roles, .. } if roles.is_empty() && by_manager::applies_to(me)? => {
+                by_manager::may_invite(me, emails, &[])
+            }
+            Self::InviteToGroups { emails, roles, groups, .. }
+                if roles.is_empty() && by_manager::applies_to(me)? =>
+            {
+                by_manager::may_invite(me, emails, groups)
+            }
+            Self::Uninvite { invitation } if by_manager::applies_to(me)? => {
+                by_manager::may_revoke(me, *invitation)
+            }
             Self::Invite { roles, .. } => may_invite(me, roles, &[]),
             Self::InviteToGroups { roles, groups, .. } => may_invite(me, roles, groups),
             Self::InviteWithProfile { roles, groups, profile, .. }

@@ -182,6 +182,9 @@ pub enum ClientSetting {
 
 /// The feature level that these settings require.
 pub fn level_of(settings: &[ClientSetting]) -> u32 {
+    if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::ContactUrl(_)))) {
+        return level::CONTACT_URLS;
+    }
     if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::SendsAddress(_))))
     {
         return level::ACCESS_POLICIES;

@@ -47,6 +47,8 @@ pub struct Options {
     /// They are removed with `keycloak`.
     pub keycloak_extras: KeycloakExtras,
     pub profile: Option<SecurityProfile>,
+    /// See [`contact_url`].
+    pub contact_url: Option<Label>,
 }
 
 /// The groups that an application is told about. New variants go at the end.
@@ -106,6 +108,7 @@ pub enum ClientOption {
     KeycloakExtra(ExtraSetting),
     Profile(Option<SecurityProfile>),
     SendsAddress(bool),
+    ContactUrl(Option<Label>),
 }
 
 impl Options {
@@ -154,6 +157,7 @@ impl Options {
             }
             ClientOption::Keycloak(setting) => self.keycloak.get_or_insert_default().set(setting),
             ClientOption::Profile(profile) => self.profile = profile,
+            ClientOption::ContactUrl(url) => self.contact_url = url,
             ClientOption::AllowsPreflights(does) => self.allows_preflights = does,
             ClientOption::SendsAddress(does) => self.sends_address = does,
             ClientOption::KeycloakExtra(setting) => {
@@ -329,6 +333,7 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         keycloak: keycloak::of(rows, account, client)?,
         keycloak_extras: keycloak::extras_of(rows, account, client)?,
         profile: profile::of(rows, account, client)?,
+        contact_url: contact_url(rows, account, client)?,
     })
 }
 
@@ -340,6 +345,15 @@ pub fn trusts_names(rows: &dyn Read, account: AccountId) -> bool {
         || provisioning::is_used(rows, account)
         || keycloak::subject::list_sources(rows, account)
             .is_ok_and(|all| all.contains(&mapping::Source::Login))
+}
+
+/// Where a user without access can ask for it: an `https` or `mailto` URL.
+pub fn contact_url(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+) -> Result<Option<Label>, Rejection> {
+    Ok(tables::CLIENT_CONTACT.get(rows, account, client.as_str().as_bytes())?.map(|row| row.value))
 }
 
 pub fn integration(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Integration, Rejection> {
@@ -416,7 +430,7 @@ pub fn clients_naming_role(
 }
 
 /// The clients whose access rule names the user.
-pub(crate) fn clients_naming_user(
+pub fn clients_naming_user(
     rows: &dyn Read,
     account: AccountId,
     user: UserId,
@@ -552,6 +566,7 @@ pub(super) fn store(
         keycloak,
         keycloak_extras,
         profile,
+        contact_url,
     } = options;
     saml::store(context, client, saml.as_ref())?;
     keycloak::subject::set_source(context, client, keycloak_extras.subject.as_ref())?;
@@ -567,6 +582,7 @@ pub(super) fn store(
     tables::CLIENT_PREFLIGHTS.set(rows, account, key, allows_preflights.then_some(&()))?;
     tables::CLIENT_SENDS_ADDRESS.set(rows, account, key, sends_address.then_some(&()))?;
     tables::CLIENT_PROFILE.set(rows, account, key, profile.as_ref())?;
+    tables::CLIENT_CONTACT.set(rows, account, key, contact_url.as_ref())?;
     tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
     tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;
     tables::CLIENT_INTEGRATION.set(rows, account, key, unless_default(integration))?;

@@ -45,6 +45,7 @@ use crate::lease::Roster;
 use crate::lease::exemptions::{self, Exemption};
 use crate::level::ACCESS_POLICIES;
 use crate::level::ALERTS;
+use crate::level::CONTACT_URLS;
 use crate::level::KEYCLOAK_MAPPERS;
 use crate::level::PARALLEL_REFRESHES;
 use crate::level::PROVISIONING;
@@ -592,6 +593,8 @@ tables! {
     CLIENT_PREFLIGHTS: () = 0xd8, since GUARDS, restore FromBackup, times none;
     /// By client ID.
     CLIENT_PROFILE: SecurityProfile = 0xf5, since CLIENT_PROFILES, restore FromBackup, times none;
+    /// By client ID: the link on its denial page.
+    CLIENT_CONTACT: Label = 0x47, since CONTACT_URLS, restore FromBackup, times none;
     /// By client id.
     CLIENT_LDAP: Ldap = 0xe7, since LDAP, restore FromBackup, times none;
     /// By user id, then the id of the app password.

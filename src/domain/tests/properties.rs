@@ -27,6 +27,7 @@ mod isolation;
 mod leases;
 mod links;
 mod mails;
+mod manager_invitations;
 mod offboarding;
 mod onboarding;
 mod pools;

@@ -104,6 +104,7 @@ scripts!(
     directory_users,
     earlier_levels,
     end_dates,
+    end_dates_asserted,
     expectations,
     factors,
     families,

@@ -10,7 +10,8 @@ use super::choices::{
 };
 use super::declare::{Bounds, Context, Member, Shape, client_fields};
 use super::values::{
-    backchannel, home_page, lifetime, name, prefixes, resource, resources, scopes, service, unchanged, uris,
+    backchannel, contact_url, home_page, lifetime, name, prefixes, resource, resources, scopes, service,
+    unchanged, uris,
 };
 use crate::app::openid::keys::MAX_ACCESS_SECS;
 use crate::domain::openid::client::{ClientSetting, ClientType};
@@ -128,6 +129,9 @@ client_fields! {
         backchannel_logout_uri: String, Bounds::NONE, backchannel => ClientSetting::NoticeUri;
         /// The application's URL, which hosted pages link back to. Default: the origin of the redirect URI.
         home_page: String, Bounds::NONE, home_page => ClientSetting::HomePage;
+        /// Where a user without access can ask for it: an `https` or `mailto` URL of at most 200 characters. The denial page
+        /// links to it.
+        contact_url: String, Bounds::NONE, contact_url => |url| ClientSetting::Option(ClientOption::ContactUrl(url));
         /// The ID or name of the service account that the client acts as with client credentials.
         service_account: String, Bounds::NONE, service => ClientSetting::ActsAs;
         /// The audience of access tokens if a request names no `resource`. Default: the issuer.

@@ -3,7 +3,7 @@
 use super::declare::Member;
 use crate::domain::openid::prefix;
 use crate::domain::openid::redirect::RedirectUri;
-use crate::domain::{Label, Lifetime, Permission, Rejection, ServiceId};
+use crate::domain::{Email, Label, Lifetime, Permission, Rejection, ServiceId};
 use crate::http::problem::Problem;
 use crate::native::client_options::{each, label};
 use crate::permissions::must_exist;
@@ -62,6 +62,16 @@ pub(super) fn backchannel(text: &str, member: &Member<'_>) -> Result<RedirectUri
 
 pub(super) fn home_page(text: &str, member: &Member<'_>) -> Result<Label, Problem> {
     Ok(web_page(text, member.name)?)
+}
+
+pub(super) fn contact_url(text: &str, member: &Member<'_>) -> Result<Label, Problem> {
+    let target = text.split(['?', '#']).next().unwrap_or_default();
+    let is_link = https(target, member.name).is_ok()
+        || target.strip_prefix("mailto:").is_some_and(|address| Email::parse(address).is_ok());
+
+    let url = Label::parse(text).ok().filter(|_| is_link && !text.contains(char::is_whitespace));
+    let rule = "must be an https:// URL, or mailto: and an email address, with at most 200 characters";
+    url.ok_or_else(|| Rejection::invalid(member.name, rule).into())
 }
 
 pub(in crate::native) fn permissions(texts: &[String], field: &str) -> Result<Vec<Permission>, Problem> {

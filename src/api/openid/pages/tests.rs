@@ -387,6 +387,7 @@ impl Reader {
             title: fill(t.needs_factor, &[("app", "Orders")]),
             text: Some(t.must_add_factor),
             remedy: Some((self.address.clone(), t.proceed)),
+            links: vec![(self.address.clone(), t.contact_support), (self.address.clone(), t.my_apps)],
             signed_in_as: signed_in_as(),
             other_account: &self.address,
         };

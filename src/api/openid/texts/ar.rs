@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "لا توجد تطبيقات تطابق بحثك.",
     no_access: "ليس لديك حق الوصول إلى {app}",
     no_access_hint: "اطلب حق الوصول من أحد المسؤولين، أو استخدم حسابًا آخر.",
+    contact_support: "التواصل مع الدعم",
     denied_by_policy: "لا تسمح سياسة مؤسستك بهذا الوصول.",
     your_address: "عنوان IP: {address}",
     your_address_unknown: "عنوان IP الخاص بك غير معروف.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Hledání neodpovídá žádná aplikace.",
     no_access: "Nemáte přístup k aplikaci {app}",
     no_access_hint: "Požádejte správce o přístup, nebo použijte jiný účet.",
+    contact_support: "Kontaktovat podporu",
     denied_by_policy: "Zásady vaší organizace tento přístup nepovolují.",
     your_address: "Vaše IP adresa: {address}",
     your_address_unknown: "Vaše IP adresa není známa.",

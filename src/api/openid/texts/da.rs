@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Ingen apps matcher din søgning.",
     no_access: "Du har ikke adgang til {app}",
     no_access_hint: "Bed en administrator om adgang, eller brug en anden konto.",
+    contact_support: "Kontakt support",
     denied_by_policy: "En politik i din organisation tillader ikke denne adgang.",
     your_address: "Din IP-adresse: {address}",
     your_address_unknown: "Din IP-adresse er ukendt.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Keine App passt zu Ihrer Suche.",
     no_access: "Sie haben keinen Zugriff auf {app}",
     no_access_hint: "Bitten Sie einen Administrator um Zugriff, oder verwenden Sie ein anderes Konto.",
+    contact_support: "Support kontaktieren",
     denied_by_policy: "Eine Richtlinie Ihrer Organisation erlaubt diesen Zugriff nicht.",
     your_address: "Ihre IP-Adresse: {address}",
     your_address_unknown: "Ihre IP-Adresse ist unbekannt.",

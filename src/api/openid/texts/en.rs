@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "No apps match your search.",
     no_access: "You do not have access to {app}",
     no_access_hint: "Ask an administrator for access, or use another account.",
+    contact_support: "Contact support",
     denied_by_policy: "A policy of your organization does not allow this access.",
     your_address: "Your IP address: {address}",
     your_address_unknown: "Your IP address is unknown.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Ninguna aplicación coincide con la búsqueda.",
     no_access: "No tienes acceso a {app}",
     no_access_hint: "Pide acceso a un administrador o usa otra cuenta.",
+    contact_support: "Contactar con soporte",
     denied_by_policy: "Una política de tu organización no permite este acceso.",
     your_address: "Tu dirección IP: {address}",
     your_address_unknown: "Se desconoce tu dirección IP.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Mikään sovellus ei vastaa hakua.",
     no_access: "Sinulla ei ole pääsyä sovellukseen {app}",
     no_access_hint: "Pyydä käyttöoikeutta ylläpitäjältä tai käytä toista tiliä.",
+    contact_support: "Ota yhteyttä tukeen",
     denied_by_policy: "Organisaatiosi käytäntö ei salli tätä pääsyä.",
     your_address: "IP-osoitteesi: {address}",
     your_address_unknown: "IP-osoitteesi ei ole tiedossa.",

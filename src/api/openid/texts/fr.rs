@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Aucune application ne correspond à votre recherche.",
     no_access: "Vous n’avez pas accès à {app}",
     no_access_hint: "Demandez l’accès à un administrateur ou utilisez un autre compte.",
+    contact_support: "Contacter l’assistance",
     denied_by_policy: "Une règle de votre organisation n’autorise pas cet accès.",
     your_address: "Votre adresse IP est {address}.",
     your_address_unknown: "Votre adresse IP est inconnue.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "אין אפליקציות שתואמות לחיפוש.",
     no_access: "אין לך גישה אל {app}",
     no_access_hint: "אפשר לבקש גישה ממנהל המערכת, או להשתמש בחשבון אחר.",
+    contact_support: "פנייה לתמיכה",
     denied_by_policy: "מדיניות הארגון שלך אינה מאפשרת את הגישה הזו.",
     your_address: "כתובת IP: {address}",
     your_address_unknown: "כתובת ה-IP שלך אינה ידועה.",

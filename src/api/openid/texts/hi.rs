@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "आपकी खोज से कोई ऐप्लिकेशन मेल नहीं खाता।",
     no_access: "आपके पास {app} का ऐक्सेस नहीं है",
     no_access_hint: "एडमिन से ऐक्सेस मांगें या दूसरा खाता इस्तेमाल करें।",
+    contact_support: "सहायता टीम से संपर्क करें",
     denied_by_policy: "आपके संगठन की नीति इस ऐक्सेस की अनुमति नहीं देती।",
     your_address: "आपका IP पता: {address}",
     your_address_unknown: "आपका IP पता अज्ञात है।",

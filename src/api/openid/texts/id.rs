@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Tidak ada aplikasi yang cocok dengan pencarian Anda.",
     no_access: "Anda tidak memiliki akses ke {app}",
     no_access_hint: "Minta akses kepada administrator, atau gunakan akun lain.",
+    contact_support: "Hubungi dukungan",
     denied_by_policy: "Kebijakan organisasi Anda tidak mengizinkan akses ini.",
     your_address: "Alamat IP Anda: {address}",
     your_address_unknown: "Alamat IP Anda tidak diketahui.",

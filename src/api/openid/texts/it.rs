@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Nessuna app corrisponde alla ricerca.",
     no_access: "Non hai accesso a {app}",
     no_access_hint: "Chiedi l’accesso a un amministratore o usa un altro account.",
+    contact_support: "Contatta l’assistenza",
     denied_by_policy: "Un criterio della tua organizzazione non consente questo accesso.",
     your_address: "Il tuo indirizzo IP: {address}",
     your_address_unknown: "Il tuo indirizzo IP è sconosciuto.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "一致するアプリはありません。",
     no_access: "{app} へのアクセス権がありません",
     no_access_hint: "管理者にアクセス権を依頼するか、別のアカウントを使用してください。",
+    contact_support: "サポートに問い合わせる",
     denied_by_policy: "組織のポリシーにより、このアクセスは許可されていません。",
     your_address: "お使いの IP アドレス: {address}",
     your_address_unknown: "お使いの IP アドレスは不明です。",

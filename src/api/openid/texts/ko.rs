@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "검색과 일치하는 앱이 없습니다.",
     no_access: "{app}에 대한 접근 권한이 없습니다",
     no_access_hint: "관리자에게 접근 권한을 요청하거나 다른 계정을 사용하세요.",
+    contact_support: "지원팀에 문의",
     denied_by_policy: "조직의 정책에 따라 이 접근은 허용되지 않습니다.",
     your_address: "내 IP 주소: {address}",
     your_address_unknown: "IP 주소를 확인할 수 없습니다.",

@@ -259,6 +259,7 @@ pub struct Texts {
     pub no_match: &'static str,
     pub no_access: &'static str,
     pub(crate) no_access_hint: &'static str,
+    pub(crate) contact_support: &'static str,
     pub denied_by_policy: &'static str,
     pub your_address: &'static str,
     pub(crate) your_address_unknown: &'static str,

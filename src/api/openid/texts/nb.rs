@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Ingen apper samsvarer med søket.",
     no_access: "Du har ikke tilgang til {app}",
     no_access_hint: "Be en administrator om tilgang, eller bruk en annen konto.",
+    contact_support: "Kontakt brukerstøtte",
     denied_by_policy: "En regel i organisasjonen din tillater ikke denne tilgangen.",
     your_address: "IP-adressen din: {address}",
     your_address_unknown: "IP-adressen din er ukjent.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Geen apps gevonden.",
     no_access: "Geen toegang tot {app}",
     no_access_hint: "Vraag een beheerder om toegang of gebruik een ander account.",
+    contact_support: "Contact opnemen met support",
     denied_by_policy: "Het beleid van je organisatie staat deze toegang niet toe.",
     your_address: "Je IP-adres: {address}",
     your_address_unknown: "Je IP-adres is onbekend.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Żadna aplikacja nie pasuje do wyszukiwania.",
     no_access: "Nie masz dostępu do aplikacji {app}",
     no_access_hint: "Poproś administratora o dostęp lub użyj innego konta.",
+    contact_support: "Skontaktuj się z pomocą",
     denied_by_policy: "Zasady Twojej organizacji nie zezwalają na ten dostęp.",
     your_address: "Twój adres IP: {address}",
     your_address_unknown: "Twój adres IP jest nieznany.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Nenhum aplicativo corresponde à pesquisa.",
     no_access: "Você não tem acesso a {app}",
     no_access_hint: "Peça acesso a um administrador ou use outra conta.",
+    contact_support: "Falar com o suporte",
     denied_by_policy: "Uma política da sua organização não permite este acesso.",
     your_address: "Seu endereço IP: {address}",
     your_address_unknown: "Seu endereço IP é desconhecido.",

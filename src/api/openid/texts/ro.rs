@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Nicio aplicație nu corespunde căutării.",
     no_access: "Nu aveți acces la {app}",
     no_access_hint: "Cereți acces unui administrator sau folosiți alt cont.",
+    contact_support: "Contactați asistența",
     denied_by_policy: "O politică a organizației dvs. nu permite acest acces.",
     your_address: "Adresa dvs. IP: {address}",
     your_address_unknown: "Adresa dvs. IP este necunoscută.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Inga appar matchar sökningen.",
     no_access: "Du har inte åtkomst till {app}",
     no_access_hint: "Be en administratör om åtkomst eller använd ett annat konto.",
+    contact_support: "Kontakta supporten",
     denied_by_policy: "En policy i din organisation tillåter inte den här åtkomsten.",
     your_address: "Din IP-adress: {address}",
     your_address_unknown: "Din IP-adress är okänd.",

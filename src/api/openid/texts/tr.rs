@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Aramanızla eşleşen uygulama yok.",
     no_access: "{app} uygulamasına erişiminiz yok",
     no_access_hint: "Bir yöneticiden erişim isteyin veya başka bir hesap kullanın.",
+    contact_support: "Destek ekibine ulaşın",
     denied_by_policy: "Kuruluşunuzun bir politikası bu erişime izin vermiyor.",
     your_address: "IP adresiniz: {address}",
     your_address_unknown: "IP adresiniz bilinmiyor.",

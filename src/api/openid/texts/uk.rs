@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Застосунків за вашим запитом не знайдено.",
     no_access: "У вас немає доступу до {app}",
     no_access_hint: "Попросіть доступ в адміністратора або використайте інший обліковий запис.",
+    contact_support: "Звернутися до підтримки",
     denied_by_policy: "Політика вашої організації не дозволяє цей доступ.",
     your_address: "Ваша IP-адреса: {address}",
     your_address_unknown: "Ваша IP-адреса невідома.",

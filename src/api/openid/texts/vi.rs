@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "Không có ứng dụng nào khớp với tìm kiếm.",
     no_access: "Bạn không có quyền truy cập {app}",
     no_access_hint: "Hãy đề nghị quản trị viên cấp quyền, hoặc sử dụng tài khoản khác.",
+    contact_support: "Liên hệ bộ phận hỗ trợ",
     denied_by_policy: "Chính sách của tổ chức không cho phép lượt truy cập này.",
     your_address: "Địa chỉ IP của bạn: {address}",
     your_address_unknown: "Không xác định được địa chỉ IP của bạn.",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "没有匹配的应用。",
     no_access: "无权访问 {app}",
     no_access_hint: "请向管理员申请访问权限，或使用其他账号。",
+    contact_support: "联系支持人员",
     denied_by_policy: "所在组织的策略不允许此次访问。",
     your_address: "当前 IP 地址：{address}",
     your_address_unknown: "无法确定当前的 IP 地址。",

@@ -217,6 +217,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_match: "沒有相符的應用程式。",
     no_access: "沒有 {app} 的存取權",
     no_access_hint: "請向管理員申請存取權，或使用其他帳戶。",
+    contact_support: "聯絡支援人員",
     denied_by_policy: "所屬組織的政策不允許這次存取。",
     your_address: "目前的 IP 位址：{address}",
     your_address_unknown: "無法確定目前的 IP 位址。",

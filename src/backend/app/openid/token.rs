@@ -275,7 +275,17 @@ impl App {
         let expires_at = idle::deadline(view, account, &own.client, session)?
             .map_or(expires_at, |idle| idle.min(expires_at));
         // A lost role sets no bit in a status list.
-        let expires_at = end_date::cap(view, account, &session.principal, expires_at)?;
+        let expires_at = if keycloak.is_some() || is_for_api {
+            // Any group or role may shape these tokens.
+            end_date::cap(view, account, &session.principal, expires_at)?
+        } else {
+            describe_tokens(&client.row, &resources, &scopes).cap(
+                view,
+                account,
+                &session.principal,
+                expires_at,
+            )?
+        };
         let ahead = self.ahead(view);
         let lists = Lists::read(view, account, &session.principal, &scope, &client.row, MAX_ROLES_IN_TOKEN)?;
         let shown = if is_user { Some(client_session::factors(view, account, session.id)?) } else { None };
@@ -328,6 +338,22 @@ impl App {
 
         let has_id_token = has("openid") && is_user && !own.is_delegated;
         Ok(Draft { access, has_id_token, omitted, lists, resources })
+    }
+}
+
+/// What tokens with these scopes assert. A scope that is not built in may be a permission, and so depend on any role.
+fn describe_tokens<'a>(
+    row: &'a client::Client,
+    resources: &'a [Label],
+    scopes: &[String],
+) -> end_date::Asserted<'a> {
+    let uses_roles = |scope: &str| matches!(scope, "roles" | "groups") || !SCOPES.contains(&scope);
+    end_date::Asserted::Tokens {
+        client: &row.id,
+        resources,
+        has_roles: scopes.iter().map(String::as_str).any(uses_roles),
+        has_groups: row.groups_claim == client::GroupsClaim::Groups
+            && scopes.iter().any(|scope| scope == "groups"),
     }
 }
 

@@ -140,7 +140,11 @@ impl App {
         let class = to.saml().and_then(|saml| saml.class(Assurance::of(&factors)));
         let (ahead, key) = (self.ahead(view), self.signing_key_of(view, application)?);
         let ends_at = session.opened_at.plus(application.settings.session).min(session.expires_at);
-        let ends_at = end_date::cap(view, account, &session.principal, ends_at)?;
+        let asserted = end_date::Asserted::Saml {
+            client: &application.client.id,
+            attributes: &application.settings.attributes,
+        };
+        let ends_at = asserted.cap(view, account, &session.principal, ends_at)?;
         let ends_at = terms_of(view, account, session.id)?.cap(ends_at);
         let assertion = Assertion {
             id: &new_id()?,

@@ -157,6 +157,7 @@ fn of_options(options: &Options) -> Facts {
         keycloak,
         keycloak_extras,
         profile,
+        contact_url,
     } = options;
     let no_rule = Access { everyone: true, ..Access::default() };
     let shared_groups = match shared_groups {
@@ -186,6 +187,7 @@ fn of_options(options: &Options) -> Facts {
         .with_optional("refresh_idle_seconds", refresh_idle.map(Lifetime::seconds))
         .with_flag("allow_http", *allows_http)
         .with_optional("profile", profile.map(SecurityProfile::name))
+        .with_value("contact_url", contact_url.as_ref().map(Value::public_url))
         .with_optional("recipe", recipe.as_ref())
         .with_values("redirect_prefixes", redirect.iter().map(Value::public_url))
         .with_values("logout_prefixes", logout.iter().map(Value::public_url))

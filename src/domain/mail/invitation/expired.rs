@@ -34,7 +34,7 @@ pub fn list(
     list_matching(rows, account, after, limit, |invitation| is_expired(rows, account, invitation, now))
 }
 
-fn is_expired(
+pub(super) fn is_expired(
     rows: &dyn Read,
     account: AccountId,
     invitation: &Invitation,

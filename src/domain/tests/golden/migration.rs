@@ -109,6 +109,7 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::KeycloakExtra(ExtraSetting::HasCompleteClaims(true)),
         ClientOption::Profile(Some(SecurityProfile::Fapi2)),
         ClientOption::SendsAddress(true),
+        ClientOption::ContactUrl(Some(label())),
     ]
 }
 

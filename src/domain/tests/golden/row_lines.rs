@@ -277,6 +277,7 @@ pub(super) fn lines(text: &mut String) {
         SIGN_IN_TERMS(b"key") = super::access_policies::sign_in_terms();
         POLICY_REPORT(b"key") = crate::access_policy::report::LastSeen(sample::at());
         CLIENT_SENDS_ADDRESS(b"id") = ();
+        CLIENT_CONTACT(b"id") = sample::label();
     }
     cluster_rows(rows, text);
     let chain = Chain { account, trail: Trail::Acts };

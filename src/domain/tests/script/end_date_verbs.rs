@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use super::runner::listed;
 use super::words::{Labels, Words, moment};
 use crate::end_date::{self, EndDateCommand};
-use crate::{AccountId, Action, Read, Timestamp};
+use crate::openid::client::ClientId;
+use crate::openid::mapping::Source;
+use crate::saml::application::Attribute;
+use crate::{AccountId, Action, Label, Read, Timestamp};
 
 /// The action of the line, if it is about end dates.
 pub(super) fn action(words: &Words<'_>, labels: &mut Labels) -> Option<Action> {
@@ -38,6 +41,19 @@ pub(super) fn answer(
         "user-date" => end_date::of_user(rows, account, labels.user(first)),
         "member-date" => end_date::of_member(rows, account, labels.group(first), &labels.principal(second)),
         "earliest-date" => end_date::earliest(rows, account, &labels.principal(first)),
+        // The end of a SAML session of 9000 seconds, whose one attribute has this source.
+        "saml-end" => {
+            let source = match second {
+                "groups" => Source::Groups,
+                "roles" => Source::Roles,
+                _ => Source::Email,
+            };
+            let if_group = words.option("if").map(|name| labels.group(name));
+            let attributes = [Attribute { name: Label::parse("a").unwrap(), source, if_group }];
+            let client = ClientId::parse("wiki").unwrap();
+            let asserted = end_date::Asserted::Saml { client: &client, attributes: &attributes };
+            asserted.cap(rows, account, &labels.principal(first), moment("9000")).map(Some)
+        }
         "due" => {
             let due = end_date::list_due(rows, account, at, &BTreeSet::new()).unwrap();
             return Some(listed(due.iter().map(|principal| labels.principal_name(principal))));

@@ -47,7 +47,8 @@ pub(super) struct Start {
 /// The number of clients that the commands are about.
 pub(super) const CLIENTS: u8 = 2;
 
-const POWERS: [&str; 11] = [
+const POWERS: [&str; 12] = [
+    permission::INVITE_USERS,
     permission::WRITE_RESOURCES,
     "folder:*",
     permission::WRITE_GROUPS,
