@@ -425,6 +425,12 @@ impl<'a> Me<'a> {
         }
     }
 
+    /// Like [`Self::must_be`], but accepts an application with all rights of the user, such as the CLI.
+    pub(super) fn act_fully_as(&self, user: UserId) -> Result<(), Rejection> {
+        let has_all_rights = self.limit.as_ref().is_some_and(|limit| limit.covers(permission::EVERYTHING));
+        if self.is(user) && has_all_rights { Ok(()) } else { self.must_be(user) }
+    }
+
     /// Rejects an application that acts for the user.
     pub(super) fn act_in_person(&self) -> Result<(), Rejection> {
         if self.limit.is_none() { Ok(()) } else { Err(api_access::not_in_person()) }

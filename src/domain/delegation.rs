@@ -5,6 +5,7 @@
 //! # Why this is a field of a role, not a permission
 //! A new `iam:` permission would go to every holder of `iam:*`.
 
+mod managers;
 mod template;
 
 use std::collections::BTreeSet;
@@ -18,6 +19,7 @@ use crate::{
     AccountId, Context, GroupId, Principal, Read, Rejection, Reply, Resource, RoleName, effective, group,
     level, role,
 };
+pub use managers::{MAX_MANAGERS, list_managers};
 pub use template::{Template, create_role};
 
 /// What the holders of a role manage. New variants go at the end.

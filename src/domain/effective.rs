@@ -13,6 +13,7 @@
 mod audience;
 pub(crate) mod grantor;
 mod group_graph;
+mod mfa;
 mod path;
 pub mod preview;
 mod protocol;
@@ -23,6 +24,7 @@ use std::sync::Arc;
 
 pub use audience::{Audience, Entitlement, Roster, count_users, users_of};
 pub use grantor::{Granted, Grantor, Source};
+pub use mfa::Mfa;
 #[cfg(any(test, feature = "testing"))]
 pub use path::paths_to;
 pub use path::{MAX_LISTED_STEPS, Path, PathGoal, Step, Tracer};
@@ -32,6 +34,7 @@ pub use user_access::{
     list_role_pages,
 };
 
+use crate::access_request::eligibility::GuardWalk;
 use crate::authority::permission::is_administrative;
 use crate::binding::{self, Binding, Filter, Grantee, Target};
 use crate::group::nested;
@@ -288,7 +291,7 @@ pub(crate) fn give_on(
     Ok(false)
 }
 
-/// Whether the user is an operator, holds an administrative permission, or manages roles or groups.
+/// Whether the user is an operator, holds an administrative permission, or manages roles or groups, or may activate that.
 pub(crate) fn is_privileged(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
     has_administrative_rights(rows, account, &Principal::User(id))
 }
@@ -306,5 +309,6 @@ pub(crate) fn has_administrative_rights(
     }
 
     Ok(operator::rights(rows, account, principal)?.is_some()
+        || GuardWalk::new(rows, account).reaches_administration(principal)?
         || delegation::of_principal(rows, account, principal)? != delegation::Managed::default())
 }

@@ -321,7 +321,7 @@ pub fn groups_of(
 }
 
 /// Whether membership gives something: the group, or one that contains it, has a binding, is named by a client, or is exempt from
-/// an access policy.
+/// an access policy. So does one that its members may activate.
 pub fn gives_rights(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<bool, Rejection> {
     Ok(select_giving_rights(rows, account, [group])?.contains(&group))
 }
@@ -486,6 +486,7 @@ pub(crate) fn delete(context: &mut Context<'_>, id: GroupId) -> Result<Reply, Re
     configuration::forget(context, &Object::Group(id))?;
     options::forget_group(context, id)?;
     access_policy::references::forget_group(context, id)?;
+    crate::access_request::settings::forget_group(context, id)?;
     directory::groups::set_managed(context, id, None)?;
     purge::hide_if_large(context, &Range::GroupMembers(id))?;
     for member in members_of(context.rows, context.account, id, None, usize::MAX)? {

@@ -7,6 +7,7 @@
 //! | a changed provider or directory in `default` | [`sources::record_author`] |
 //! | a new username, email address or attribute | [`trust::record_caller`] |
 //! | new administrative rights | [`promotion::review`] |
+//! | lost eligibility for an activated or requested group | [`Lapses`] |
 //! | lost access, or a tighter rule | [`Review`] |
 //! | a new or removed member | [`members::find_unrecorded`] |
 //! | a new or removed grant | [`grantor::record`] |
@@ -22,6 +23,7 @@ mod members;
 
 pub(crate) use journal::{Change, Diff};
 
+use crate::access_request::guard::Lapses;
 use crate::authority::administrators;
 use crate::credential::origin::sources;
 use crate::credential::{machine, origin, promotion, redirects};
@@ -69,6 +71,10 @@ pub(crate) fn run<T>(
         redirects::record_authors(context, targets)?;
         source.map_or(Ok(()), |change| sources::record_author(context, change))?;
         promotion::review(context, &promotions)?;
+    }
+    if context.level >= level::ACCESS_REQUESTS {
+        let lapses = Lapses::of(&journal.diff())?;
+        lapses.enforce(&mut Context { rows: &mut journal, ..*context })?;
     }
 
     let diff = journal.diff();

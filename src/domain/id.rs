@@ -48,6 +48,10 @@ id!(
     UserId
 );
 id!(
+    /// A request for a group.
+    AccessRequestId
+);
+id!(
     /// A service account.
     ServiceId
 );

@@ -219,6 +219,10 @@ pub const SIEM_EVENTS: u32 = 8;
 pub const ACCESS_POLICIES: u32 = 8;
 /// Alerts about password spraying and repeated failures.
 pub const ALERTS: u32 = 8;
+/// Access reviews.
+pub const ACCESS_REVIEWS: u32 = 8;
+/// Requests for groups, and just-in-time access.
+pub const ACCESS_REQUESTS: u32 = 8;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

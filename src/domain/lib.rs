@@ -7,6 +7,8 @@
 //! This module must not know HTTP, Raft, encoded tokens or plaintext passwords.
 
 pub mod access_policy;
+pub mod access_request;
+pub mod access_review;
 pub mod account;
 mod address;
 pub mod alert;
@@ -110,8 +112,9 @@ use factor::FactorCommand;
 use group::GroupCommand;
 use holder::Recovery;
 pub use id::{
-    AccountId, ApiKeyId, AppPasswordId, DeviceId, FactorId, GroupId, IdentityId, ImportId, ProviderUid,
-    ProvisioningId, RestoreId, SamlKeyId, ServiceId, SessionId, StatusListId, SubjectId, UserId, WebhookId,
+    AccessRequestId, AccountId, ApiKeyId, AppPasswordId, DeviceId, FactorId, GroupId, IdentityId, ImportId,
+    ProviderUid, ProvisioningId, RestoreId, SamlKeyId, ServiceId, SessionId, StatusListId, SubjectId, UserId,
+    WebhookId,
 };
 pub use ip_range::{BadIpRange, IpRange};
 use key::NewSigningKey;
@@ -429,6 +432,10 @@ pub enum Action {
     AccessPolicy(access_policy::AccessPolicyCommand),
     /// Alerts about failed sign-ins.
     Alert(alert::AlertCommand),
+    /// Requests for groups, and just-in-time access.
+    AccessRequest(access_request::AccessRequestCommand),
+    /// Access reviews, and their decisions.
+    AccessReview(access_review::AccessReviewCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

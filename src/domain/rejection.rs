@@ -156,6 +156,12 @@ pub enum Rejection {
     /// What all policies for administration require together.
     #[error("an access policy requires a stronger or more recent sign-in")]
     StepUpByPolicy { assurance: Assurance, max_age: Option<Lifetime> },
+    #[error("you have a pending request for this group")]
+    AlreadyRequested,
+    #[error("you are in this group already")]
+    AlreadyMember,
+    #[error("this has been decided already, or has ended")]
+    AlreadyDecided,
 }
 
 /// The kinds of resources that can be missing.
@@ -190,6 +196,9 @@ pub enum Noun {
     Network,
     AccessPolicy,
     Alert,
+    AccessRequest,
+    AccessReview,
+    ReviewItem,
 }
 
 impl std::fmt::Display for Noun {
@@ -206,6 +215,9 @@ impl std::fmt::Display for Noun {
             Self::JoinToken => "join token",
             Self::TenantToken => "tenant creation token",
             Self::Alert => "alert",
+            Self::AccessRequest => "access request",
+            Self::AccessReview => "access review",
+            Self::ReviewItem => "item in this access review",
             Self::Group => "group",
             Self::Client => "client",
             Self::DeviceRequest => "device with that code",
@@ -304,6 +316,9 @@ impl Rejection {
             Self::TooManyAncestors => "too_many_ancestors",
             Self::DeniedByPolicy(_) => "denied_by_policy",
             Self::NetworkInUse(_) => "network_in_use",
+            Self::AlreadyRequested => "already_requested",
+            Self::AlreadyMember => "already_member",
+            Self::AlreadyDecided => "already_decided",
         }
     }
 }

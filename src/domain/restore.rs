@@ -239,6 +239,18 @@ pub fn renew(
         }
         if matches!(why, Renewal::Restored { .. }) {
             drop_recovery_codes(rows, account)?;
+            crate::access_review::cancel_all(rows, account)?;
+            let mut context = Context {
+                rows,
+                level,
+                account,
+                at,
+                revision,
+                caller: &caller,
+                origin: &origin,
+                address: None,
+            };
+            crate::access_request::guard::conclude_restore(&mut context)?;
         }
         dropped.recovery_secrets += u64::from(drop_recovery(rows, account)?);
         webhook::renew(rows, account, at, matches!(why, Renewal::Restored { .. }))?;
@@ -509,6 +521,8 @@ fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     if context.level >= level::ACCESS_POLICIES {
         crate::access_policy::references::conclude_restore(context)?;
     }
+    crate::access_request::guard::conclude_restore(context)?;
+    crate::access_review::cancel_all(context.rows, context.account)?;
     provisioning::restore::conclude(context, is_known)?;
     crate::purge::note_work(context)?;
     end_date::note_work(context.rows, context.account)?;

@@ -122,6 +122,8 @@ impl Action {
             Self::Lease(command) => Some(command),
             Self::AccessPolicy(command) => Some(command),
             Self::Alert(command) => Some(command),
+            Self::AccessReview(command) => Some(command),
+            Self::AccessRequest(command) => Some(command),
             // This list is closed: a new command goes into an enum that implements `Rule`.
             Self::InstallSecrets(_)
             | Self::CreateAccount(_)

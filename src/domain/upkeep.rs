@@ -17,6 +17,7 @@ mod tests;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::access_request::{self, AccessRequestCommand};
 use crate::offboarding::{self, OffboardingCommand};
 use crate::openid::expiry;
 use crate::openid::secret::ClientSecret;
@@ -72,6 +73,11 @@ pub fn find_action(rows: &dyn Read, account: AccountId, now: Timestamp) -> Resul
     let users = offboarding::upkeep::find_outdated(rows, account, now)?;
     if !users.is_empty() {
         return Ok(Some(Action::Offboarding(OffboardingCommand::Reconcile { users })));
+    }
+
+    let requests = access_request::upkeep::find_due(rows, account, now)?;
+    if !requests.is_empty() {
+        return Ok(Some(Action::AccessRequest(AccessRequestCommand::ClearUp { requests })));
     }
 
     Ok(find(rows, account, now)?.map(Action::ClearUp))

@@ -27,6 +27,8 @@ async fn from_outside_the_root_user_can_do_on_each_route_what_a_user_without_rol
     routes.retain(|route| {
         matches!(route.access, Access::Bearer(_) | Access::BearerOrBody) && !SPENDING.contains(&route.name)
     });
+    // The sample is the administrator's own request.
+    routes.retain(|route| !route.pattern.ends_with("{request}/cancel"));
     routes.sort_by_key(|route| (route.pattern, route.method));
     assert!(routes.len() > 150);
 

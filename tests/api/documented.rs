@@ -1,6 +1,8 @@
 //! A node answers as its API document says; its browser is there; a scrape shows its figures.
 
 mod access_policies;
+mod access_requests;
+mod access_reviews;
 mod alerts;
 mod app_passwords;
 mod applications;
@@ -163,6 +165,8 @@ async fn a_node_answers_as_the_document_says() {
     app_passwords::ask_all(&mut asker).await;
     offboarding::ask_all(&mut asker).await;
     alerts::ask_all(&mut asker).await;
+    access_reviews::ask_all(&mut asker).await;
+    access_requests::ask_all(&mut asker).await;
     access_policies::ask_all(&mut asker).await;
     providers::ask_all(&mut asker).await;
     directories::ask_all(&mut asker).await;

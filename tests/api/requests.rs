@@ -65,6 +65,8 @@ pub(crate) struct Things {
     leaver: String,
     /// The id of an open alert, for the route that needs one.
     alert: String,
+    /// The id of a pending access request, for the routes that need one.
+    access_request: String,
     /// The id of a directory, and of its key.
     pub(crate) directory: (String, String),
     /// The id of an identity provider, and of an identity of the user there.
@@ -115,6 +117,7 @@ impl Things {
             app_password: None,
             leaver: "nobody".to_owned(),
             alert: "1".to_owned(),
+            access_request: "00000000-0000-4000-8000-000000000000".to_owned(),
             directory,
             provider,
             webhook,
@@ -194,6 +197,9 @@ impl Things {
         if route.pattern.contains("/app-passwords") {
             self.app_password = Some(new_app_password(client, &account, &self.user).await);
         }
+        if route.pattern.contains("/access-requests") {
+            self.renew_access_request(client, route).await;
+        }
         if route.pattern.contains("{alert}") {
             self.alert = crate::alerts::open_alert(client, &account).await;
         }
@@ -256,6 +262,22 @@ impl Things {
         }
     }
 
+    async fn renew_access_request(&mut self, client: &Client, route: &Route) {
+        let account = &self.account;
+        self.group = new_group(client, account).await;
+        let settings = json!({"requests": {"eligible": "everyone", "max_duration_s": 3600}});
+        account.send(client, 0, "PATCH", &format!("/groups/{}", self.group), settings).await.is(200);
+        if !route.pattern.contains("{request}") {
+            return;
+        }
+
+        let is_own = route.pattern.ends_with("/cancel");
+        let token = if is_own { account.token.clone() } else { person(client, account).await.token };
+        let body = json!({"group": self.group, "reason": "Incident", "duration_s": 3600});
+        let created = client.ask(0, "POST", account.at("/access-requests")).by(&token).json(&body).await;
+        self.access_request = created.is(201).text("id");
+    }
+
     async fn renew_federated_credential(&mut self, client: &Client) {
         // The default audience is made from the URL. A cluster with a key of its own has set it itself.
         let discovery = format!("/oidc/{}/.well-known/openid-configuration", self.account.id);
@@ -296,6 +318,8 @@ impl Things {
             .replace("{network}", "sample")
             .replace("{policy}", "sample")
             .replace("{alert}", &self.alert)
+            .replace("{review}", "1")
+            .replace("{request}", &self.access_request)
             .replace("{import}", "00000000-0000-4000-8000-000000000000")
             .replace("{kind}/{language}", "invitation/en")
             .replace("{service}", &self.service.id)
@@ -348,6 +372,16 @@ impl Things {
             ("POST", "config/plan" | "config/apply") => {
                 json!({"config": {"version": 1, "roles": {"configured": {}}}})
             }
+            ("POST", "access-requests") => {
+                json!({"group": self.group, "reason": "Incident", "duration_s": 3600})
+            }
+            // The group is empty. A review that starts would write in the background of other tests.
+            ("POST", "access-reviews") => {
+                json!({"name": "Q1", "groups": [self.inner_group], "due_at": "2099-03-31"})
+            }
+            ("POST", "access-reviews/{review}/decisions") => {
+                json!({"items": [{"id": "1-u-00000000-0000-4000-8000-000000000000", "decision": "keep"}]})
+            }
             ("PUT", "networks/{network}") => json!({"ranges": ["198.51.100.0/24"]}),
             ("PUT", "access-policies/{policy}") => json!({"applications": [], "require": "phr"}),
             ("PUT", "password-source") => json!({"kind": "okta", "url": "https://login.stories.test"}),
@@ -390,7 +424,10 @@ impl Things {
         let email = format!("{name}@stories.test");
         let account = &self.account;
         let credentials = json!({"email": account.email, "password": PASSWORD});
-        if route.pattern.contains("/provisioning/") || route.pattern.ends_with("/confirm-credentials") {
+        if route.pattern.contains("/provisioning/")
+            || route.pattern.contains("{request}")
+            || route.pattern.ends_with("/confirm-credentials")
+        {
             return None;
         }
         let verb = route.pattern.rsplit('/').next().unwrap();
@@ -401,7 +438,7 @@ impl Things {
                 "disable" | "enable" | "signing-keys" | "reload" | "restore" | "promote" | "demote"
                 | "rotate" | "secrets" | "rotate-keys" | "recovery-codes" | "reset" | "reset-factors"
                 | "suspend-policies" | "imports" | "stop" | "test" | "retry" | "options" | "password-link"
-                | "secret" | "recover",
+                | "secret" | "recover" | "close" | "repeat",
             )
             | ("PUT", "{role}" | "deletion") => return None,
             ("POST", _) if route.pattern.contains("/saml/keys") => return None,

@@ -161,8 +161,9 @@ async fn every_route_that_changes_something_leaves_exactly_one_record() {
             "/sign-in/sms",
         ];
         let is_of_mails = is_of_mails.iter().any(|part| route.pattern.contains(part));
-        // These write a record for each object: see `imports` and `configuration`.
-        let is_bulk = route.pattern.contains("/imports") || route.pattern.ends_with("/config/apply");
+        // These write a record for each object: see `imports`, `configuration` and `access_reviews`.
+        let is_bulk =
+            ["/imports", "/config/apply", "/access-reviews"].iter().any(|part| route.pattern.contains(part));
         if of_keystone(route) || is_bulk || is_of_cluster || is_of_old || takes_code || is_of_mails {
             continue;
         }
@@ -193,6 +194,9 @@ async fn every_route_that_changes_something_leaves_exactly_one_record() {
             let actions: Vec<&str> = new.iter().map(|record| record.action.as_str()).collect();
             assert_eq!(actions, ["session.open", "user.set-password", "session.end"]);
             continue;
+        }
+        if route.pattern.ends_with("{request}/approve") {
+            new.retain(|record| record.action != "group.add-member");
         }
         if route.pattern.ends_with("{user}/recover") {
             new.pop_if(|record| record.action == "user.delete-password");

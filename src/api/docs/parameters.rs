@@ -55,6 +55,8 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "network" => ("The network's name: 1 to 64 letters, digits and `_ - .`.", "office"),
         "policy" => ("The access policy's name: 1 to 64 letters, digits and `_ - .`.", "mfa-outside"),
         "alert" => ("The alert's ID.", "1042"),
+        "review" => ("The access review's ID.", "1"),
+        "request" => ("The access request's ID.", ID),
         "list" => {
             ("The status list's ID, from the claim `status` of a token.", "7d1f0c52a9e84b36c0de5a17b3f29e48")
         }
@@ -86,7 +88,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "id" => json!({"type": "string", "pattern": REGISTERED_ID}),
         "list" => json!({"type": "string", "pattern": "^[0-9a-f]{32}$"}),
         "binding" => json!({"type": "string", "pattern": "^[A-Za-z0-9_-]{1,540}$"}),
-        "node" | "alert" => json!({"type": "string", "pattern": "^[1-9][0-9]{0,18}$"}),
+        "node" | "alert" | "review" => json!({"type": "string", "pattern": "^[1-9][0-9]{0,18}$"}),
         "invitation" | "mail" => json!({"type": "string", "pattern": "^[0-9]{1,20}-[0-9]{1,5}$"}),
         "kind" => json!({"type": "string", "enum": TextKind::ALL.map(TextKind::name).as_slice()}),
         "language" => json!({"type": "string", "enum": languages().collect::<Vec<_>>()}),

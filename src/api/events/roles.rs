@@ -6,6 +6,27 @@ pub(super) const SECTION: Section = Section { title: "Groups and roles", events:
 
 #[rustfmt::skip]
 const EVENTS: &[Event] = &[
+    Event::new("access-request.activate", "Access activated", "group")
+        .target("access-request/ID group/ID user/ID")
+        .done("{actor} activated their membership in {the group}"),
+    Event::new("access-request.approve", "Access request approved", "group")
+        .target("access-request/ID group/ID user/ID")
+        .done("{actor} approved the request of {user} for {the group}"),
+    Event::new("access-request.cancel", "Access request canceled", "group")
+        .target("access-request/ID group/ID user/ID")
+        .done("{actor} canceled the request of {other} for {the group} | {actor} canceled their request for {the group}"),
+    Event::new("access-request.create", "Access requested", "group")
+        .target("access-request/ID group/ID user/ID")
+        .done("{user} requested {the group}"),
+    Event::new("access-request.deny", "Access request denied", "group")
+        .target("access-request/ID group/ID user/ID")
+        .done("{actor} denied the request of {user} for {the group}"),
+    Event::new("access-request.expire", "Access request expired", "group")
+        .target("access-request/ID group/ID user/ID")
+        .done("The request of {user} for {the group} expired"),
+    Event::new("access-request.export", "Access requests exported", "group")
+        .target("access-requests")
+        .done("{actor} exported access requests"),
     Event::new("binding.create", "Role binding created", "role")
         .target("group/ID role/editor on record/42")
         .done("{actor} assigned {the role} on {resource} to {user} | {actor} assigned {the role} on {resource} to {the group} | {actor} assigned {the role} to {the group}")

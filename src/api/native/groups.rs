@@ -6,12 +6,15 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
+use super::access_requests::settings::RequestsField;
 use super::memberships::{Changed, PrincipalView, Reach, parse_principal};
 use super::transactions::named;
 use super::{Api, Operation, end_dates, location, route};
 use crate::app::App;
 use crate::app::permit::ReadGroups;
 use crate::call::bad_id;
+use crate::domain::access_request::{self, AccessRequestCommand};
+use crate::domain::authority::permission;
 use crate::domain::group::ldap_name::LdapNames;
 use crate::domain::group::{self, Group, GroupChanges, GroupCommand, NewGroup, nested};
 use crate::domain::{
@@ -23,7 +26,7 @@ use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::names::given;
 use crate::reply::{Page, PageQuery};
-use crate::signed::{Lister, Reader, ReaderOf, WriteGroups, Writer};
+use crate::signed::{Lister, Reader, ReaderOf, WriteGroups, Writer, atomically};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new_group = json!({"name": "Engineering", "description": "Builds the shop"});
@@ -42,6 +45,10 @@ pub(super) fn operations() -> Vec<Operation> {
             .read("getGroup", "Shows a group"),
         route!(PATCH "/v1/accounts/{account}/groups/{group}" => change, group)
             .write("updateGroup", "Changes a group")
+            .about(
+                "A change of `requests` requires step-up, the right to add members, and `*` or a role that manages all groups. It \
+                 is 409 `managed_elsewhere` if a directory or a group mapping sets the members.",
+            )
             .guarded()
             .example(patch)
             .refuses(&[409]),
@@ -112,6 +119,10 @@ pub(super) struct GroupView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     expires_at: Option<Rfc3339>,
+    /// Present if users can request the group.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    requests: Option<RequestsField>,
 }
 
 const LDAP_WARNING: &str = "LDAP cannot tell this name from that of another group, so LDAP applications see this group under its \
@@ -129,6 +140,7 @@ impl GroupView {
             managed_by: directory::groups::manager_of(rows, account, group.id)?.map(UuidText::new),
             warning: (!has_own_name).then(|| LDAP_WARNING.to_owned()),
             expires_at: None,
+            requests: access_request::settings::of(rows, account, group.id)?.as_ref().map(RequestsField::new),
         })
     }
 
@@ -178,6 +190,10 @@ struct GroupPatch {
     #[serde(default)]
     #[schema(value_type = Option<LabelText>)]
     description: Patch<String>,
+    /// Lets users request the group. It is replaced as a whole. `null` removes it, which cancels pending requests and activations.
+    #[serde(default)]
+    #[schema(value_type = Option<RequestsField>)]
+    requests: Patch<RequestsField>,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -267,12 +283,31 @@ async fn change(
     };
     let group = resolve_for_writing(&by, group).await?;
 
-    let action = Action::Group(GroupCommand::Update { group, changes });
-    let done = by.execute_on(Resource::Group(group), action).await?;
+    let mut actions = vec![Action::Group(GroupCommand::Update { group, changes })];
+    actions.extend(parse_requests(&by, group, &body.requests).await?);
+    let done = by.execute_on(Resource::Group(group), atomically(actions)).await?;
 
     let stored = group::find(&done.view, by.account(), group)?.ok_or_else(bad_id)?;
     let view = GroupView::new(&done.view, by.account(), &stored.value)?;
     Ok(Tagged::new(done.revision, stored.revision, &view))
+}
+
+async fn parse_requests(
+    by: &Writer<WriteGroups>,
+    group: GroupId,
+    field: &Patch<RequestsField>,
+) -> Result<Option<Action>, Problem> {
+    let settings = match field {
+        Patch::Keep => return Ok(None),
+        Patch::Remove => None,
+        Patch::Set(field) => {
+            let rows = by.read_rows().await?;
+            // The manager of this group must not learn which others exist.
+            by.caller.require(&rows, permission::WRITE_GROUPS)?;
+            Some(field.parse(&rows, by.account())?)
+        }
+    };
+    Ok(Some(Action::AccessRequest(AccessRequestCommand::Configure { group, settings })))
 }
 
 async fn remove(by: Writer<WriteGroups>, group: &str) -> Result<NoContent, Problem> {

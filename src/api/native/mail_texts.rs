@@ -75,6 +75,11 @@ const KINDS: &str = "\
 | `deactivation_overdue` | a provisioned application has not deactivated a user for an hour |
 | `sign_in_alert` | failed sign-ins have raised an alert |
 | `policies_suspended` | an operator has suspended the access policies for administration |
+| `access_requested` | a user has requested a group; to its managers, or else to administrators |
+| `access_approved` | a request for a group was approved |
+| `access_not_approved` | a request for a group was denied, or has expired |
+| `review_started` | an access review starts |
+| `review_reminder` | an access review with open items is due in 3 days |
 | `test` | an administrator tests the delivery |
 | `sign_in` | somebody asks for a code to sign in with |
 | `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages |

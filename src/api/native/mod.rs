@@ -5,6 +5,8 @@
 
 pub mod access_policies;
 mod access_preview;
+pub mod access_requests;
+pub mod access_reviews;
 mod accounts;
 mod admins;
 mod alerts;
@@ -187,6 +189,11 @@ fn identity_sections() -> Vec<Section> {
             [groups::operations(), end_dates::operations()].concat(),
         ),
         section(
+            "Access requests",
+            "Requests for groups, approvals and just-in-time access.",
+            access_requests::operations(),
+        ),
+        section(
             "Identity providers",
             "Sign-in with Google, Entra ID, GitHub, Apple, any OpenID Provider, or a password in LDAP or Active Directory.",
             [
@@ -238,6 +245,7 @@ fn access_sections() -> Vec<Section> {
             "Who has an application, group or role, why, and who granted it; previews of changes.",
             [effective_access::operations(), access_preview::operations()].concat(),
         ),
+        section("Access reviews", "Who has confirmed or removed each grant.", access_reviews::operations()),
         section(
             "Access policies",
             "Conditional access: restrict applications and administration by network, MFA and the age of a sign-in.",

@@ -51,10 +51,10 @@ pub(super) const ACTIVITIES: &[(Class, u32, &str, &str)] = &[
     (Class::GroupManagement, 4, "Remove User", "group.remove-member"),
     (Class::GroupManagement, 5, "Delete", "group.delete"),
     (Class::GroupManagement, 6, "Create", "group.create"),
-    (Class::GroupManagement, OTHER, "Other", "group.*"),
+    (Class::GroupManagement, OTHER, "Other", "group.* access-request.activate access-request.approve access-request.cancel access-request.create access-request.deny access-request.expire"),
     (Class::UserAccess, 1, "Assign Privileges", "role.assign role.set binding.create operator.set"),
     (Class::UserAccess, 2, "Revoke Privileges", "role.unassign binding.delete operator.remove"),
-    (Class::Api, 2, "Read", "check.* list.* read.* audit.read token.introspect access.export account.export"),
+    (Class::Api, 2, "Read", "check.* list.* read.* audit.read token.introspect access.export access-review.export access-request.export account.export"),
     (Class::Api, OTHER, "Other", "denied access-policy.deny"),
 ];
 

@@ -89,7 +89,7 @@ pub(super) fn insert_names(names: &Names<'_>, changes: &mut Changes) -> Result<(
 /// In other fields, a text such as `user/<id>` is only a text.
 fn has_references(field: &str) -> bool {
     matches!(field, "access.groups" | "access.users" | "shared_groups" | "service_account" | "manages")
-        || matches!(field, "applications" | "except_groups")
+        || matches!(field, "applications" | "except_groups" | "requests.eligible")
         || field.starts_with("groups.map.")
         || field.rsplit('.').next() == Some("if_group")
 }

@@ -187,7 +187,7 @@ impl AccessReader {
 
     fn open_roster(&self, audience: &Audience) -> Result<Option<Roster<'_>>, Rejection> {
         let has_users = self.check_audience(audience)?;
-        has_users.then(|| Roster::of(self.rows(), self.account(), audience)).transpose()
+        has_users.then(|| Roster::with_eligible(self.rows(), self.account(), audience)).transpose()
     }
 
     fn read_page(
@@ -243,7 +243,7 @@ impl AccessReader {
             return Ok(None);
         }
 
-        let tracer = Tracer::new(rows, account, id)?;
+        let tracer = Tracer::with_eligible(rows, account, id)?;
         let all = tracer.list_paths(goal, steps_left)?;
         let are_paths_cut = all.is_none();
         let paths = self.name_paths(match all {

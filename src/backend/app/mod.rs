@@ -11,6 +11,8 @@
 //! Hundreds of handlers await them. For each one, the compiler would check and lay out all their nested futures again.
 
 pub mod access_preview;
+pub mod access_requests;
+pub mod access_reviews;
 pub mod accounts;
 mod acknowledged;
 pub mod administration;

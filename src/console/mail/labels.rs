@@ -4,7 +4,7 @@ use crate::domain::mail::text::TextKind as K;
 
 /// All kinds that can have a template, by topic. The most common one comes first.
 #[rustfmt::skip]
-pub(super) const TOPICS: [(&str, &[K]); 5] = [
+pub(super) const TOPICS: [(&str, &[K]); 7] = [
     ("Invitations and self-registration", &[
         K::Invitation, K::FirstPassword, K::Registration, K::ApprovalRequested, K::ApprovalPending, K::ApprovalGranted,
         K::ApprovalDenied,
@@ -19,6 +19,8 @@ pub(super) const TOPICS: [(&str, &[K]); 5] = [
     ("Email addresses", &[
         K::ConfirmAddress, K::AddressChanged, K::AddressReplaced, K::UnconfirmedAddressChanged, K::AddressRestored,
     ]),
+    ("Access requests", &[K::AccessRequested, K::AccessApproved, K::AccessNotApproved]),
+    ("Access reviews", &[K::ReviewStarted, K::ReviewReminder]),
     ("For administrators", &[K::WebhookFails, K::DeactivationOverdue, K::SignInAlert, K::PoliciesSuspended, K::Test]),
 ];
 
@@ -56,6 +58,11 @@ pub(super) const fn of(kind: K) -> (&'static str, &'static str) {
         K::DeactivationOverdue => ("Deactivation overdue", "a provisioned application has not deactivated a user for an hour"),
         K::SignInAlert => ("Security alert", "failed sign-ins have raised an alert"),
         K::PoliciesSuspended => ("Access policies suspended", "an operator has suspended the access policies for administration"),
+        K::AccessRequested => ("Access requested", "a user has requested a group"),
+        K::AccessApproved => ("Access approved", "a request for a group was approved"),
+        K::AccessNotApproved => ("Access not approved", "a request for a group was denied, or has expired"),
+        K::ReviewStarted => ("Review started", "an access review starts; it goes to reviewers"),
+        K::ReviewReminder => ("Review reminder", "an access review with open items is due in 3 days"),
         K::ApprovalRequested => ("Approval requested", "a registration needs approval; it goes to administrators"),
         K::ApprovalPending => ("Approval pending", "a user who awaits approval requests a link or a code"),
         K::ApprovalGranted => ("Registration approved", "an administrator approves a registration"),
@@ -75,6 +82,8 @@ pub(super) fn placeholder(name: &str) -> &'static str {
         "factor" => "The name of the factor or identity provider",
         "left" => "The number of unused recovery codes",
         "place" => "Browser, system and IP address",
+        "due" => "When the access review is due",
+        "group" => "Name of the requested group",
         "link" => "The button. Required, on its own line",
         "code" => "The code. Required, on its own line",
         _ => "",

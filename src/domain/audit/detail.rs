@@ -14,9 +14,9 @@ use crate::rule::{Audited, Effect, NamedObject};
 use crate::session::Proof;
 use crate::user::{self, attributes, deleted_logins};
 use crate::{
-    AccountId, Action, Context, Principal, ProviderUid, Read, Rejection, ServiceId, binding, delegation,
-    end_date, group, lease, level, mail, membership, operator, password_source, provisioning, role, service,
-    settings, sign_up, slug, sms, status_list, webhook,
+    AccountId, Action, Context, GroupId, Principal, ProviderUid, Read, Rejection, ServiceId, binding,
+    delegation, end_date, group, lease, level, mail, membership, operator, password_source, provisioning,
+    role, service, settings, sign_up, slug, sms, status_list, webhook,
 };
 
 /// The current values of the object that the action changes.
@@ -58,6 +58,15 @@ pub(super) fn describe(context: &Context<'_>, before: &Facts, after: &Facts) -> 
     changes::write(&before.list_changes(after))
 }
 
+fn read_group(rows: &dyn Read, account: AccountId, id: GroupId) -> Result<Option<Facts>, Rejection> {
+    let managed = tables::MANAGED_GROUP.get(rows, account, id.uuid().as_bytes())?;
+    let external_id = managed.and_then(|row| row.value.external_id).map(Value::withheld);
+    let requests = crate::access_request::settings::of(rows, account, id)?.as_ref().map(Facts::of_requests);
+
+    let facts = group::find(rows, account, id)?.map(|row| Facts::of_group(&row.value));
+    Ok(facts.map(|facts| facts.with_value("externalId", external_id).with_section("requests", requests)))
+}
+
 fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Facts>, Rejection> {
     let rows: &dyn Read = context.rows;
     let account = context.account;
@@ -86,12 +95,7 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         Audited::Binding(key) => {
             binding::find(rows, account, key)?.map(|found| Facts::of_binding(found.validity))
         }
-        Audited::Group(id) => {
-            let managed = tables::MANAGED_GROUP.get(rows, account, id.uuid().as_bytes())?;
-            let external_id = managed.and_then(|row| row.value.external_id).map(Value::withheld);
-            let found = group::find(rows, account, id)?;
-            found.map(|row| Facts::of_group(&row.value).with_value("externalId", external_id))
-        }
+        Audited::Group(id) => read_group(rows, account, id)?,
         Audited::ServiceAccount(id) => {
             service::find(rows, account, id)?.map(|row| Facts::of_service(&row.value))
         }

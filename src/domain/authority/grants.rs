@@ -8,11 +8,14 @@
 //!
 //! A role that manages others can be given only by a caller who manages at least the same. A group that is exempt from an
 //! access policy for administration requires `*`, as a change of that policy does.
+//!
+//! Giving a group also gives each group that its members may activate, and requires the same for these.
 
 use std::collections::BTreeSet;
 
 use super::{Me, permission};
 use crate::access_policy::index::exempts_from_administration;
+use crate::access_request::eligibility::GuardWalk;
 use crate::binding::{self, Grantee};
 use crate::delegation::{self, Manages};
 use crate::group::{self, nested};
@@ -194,10 +197,13 @@ impl Me<'_> {
 
     /// Adding a principal or a group to a group.
     pub(crate) fn add_to_group(&self, group: GroupId) -> Result<(), Rejection> {
-        if !self.managed()?.groups.contains(&group) {
-            self.write_group(group)?;
+        for one in self.with_activatable(vec![group])? {
+            if !self.managed()?.groups.contains(&one) {
+                self.write_group(one)?;
+            }
+            self.give_membership(one)?;
         }
-        self.give_group(group)
+        Ok(())
     }
 
     /// Nesting affects the inner group too: the managers of the outer one see its members, and changing them may require more.
@@ -212,7 +218,10 @@ impl Me<'_> {
             return Ok(());
         }
         self.write_group(group)?;
-        if self.is_strict()? { self.give_roles_of(group) } else { Ok(()) }
+        if !self.is_strict()? {
+            return Ok(());
+        }
+        self.with_activatable(vec![group])?.into_iter().try_for_each(|one| self.give_roles_of(one))
     }
 
     /// Many callers hold `iam:groups:write` from the time when groups gave nothing. So it is not enough for a group with rights.
@@ -225,6 +234,18 @@ impl Me<'_> {
     }
 
     pub(crate) fn give_group(&self, group: GroupId) -> Result<(), Rejection> {
+        self.give_groups(vec![group])
+    }
+
+    fn give_groups(&self, groups: Vec<GroupId>) -> Result<(), Rejection> {
+        self.with_activatable(groups)?.into_iter().try_for_each(|one| self.give_membership(one))
+    }
+
+    fn with_activatable(&self, groups: Vec<GroupId>) -> Result<Vec<GroupId>, Rejection> {
+        GuardWalk::new(self.rows, self.account).with_activatable(groups)
+    }
+
+    fn give_membership(&self, group: GroupId) -> Result<(), Rejection> {
         self.give_roles_of(group)?;
         if self.managed()?.has_group(group) || !self.is_bound_by_strict()? {
             return Ok(());
@@ -285,9 +306,7 @@ impl Me<'_> {
         if binding::has_any(self.rows, self.account, &own) {
             self.bound_roles(std::iter::once(own))?.iter().try_for_each(|role| self.give(role))?;
         }
-        group::groups_of(self.rows, self.account, target)?
-            .into_iter()
-            .try_for_each(|group| self.give_group(group))
+        self.give_groups(group::groups_of(self.rows, self.account, target)?)
     }
 
     /// With `strict_delegation`, what gives a user rights in an application counts like a group: an entry in `access.users`, and an

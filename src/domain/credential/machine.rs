@@ -247,6 +247,21 @@ pub(crate) fn count_of_client(
     Ok(credentials.len() + redirects::list_targets(rows, account, id)?.len())
 }
 
+/// The recorded authors of a client's credentials and redirect targets. They may have the tokens of its users.
+pub(crate) fn list_client_authors(
+    rows: &dyn Read,
+    account: AccountId,
+    id: &ClientId,
+    now: Timestamp,
+) -> Result<BTreeSet<Principal>, Rejection> {
+    let service = client::find(rows, account, id)?.and_then(|row| row.value.acts_as);
+    let authors = Machine::Client(id.clone(), service).read_authors(rows, account, now)?;
+    let targets = redirects::read_authors(rows, account, id)?;
+
+    let sets = authors.by_credential.into_values().chain(targets.into_values()).chain([authors.of_tokens]);
+    Ok(sets.flat_map(|set| set.principals).collect())
+}
+
 /// The machines of a service account that have recorded authors.
 pub(super) fn list_recorded(
     rows: &dyn Read,

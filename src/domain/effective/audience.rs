@@ -9,6 +9,7 @@ use std::ops::ControlFlow;
 
 use uuid::Uuid;
 
+use crate::access_request::settings;
 use crate::group::nested;
 use crate::openid::access::{self, Access, Match};
 use crate::openid::client::ClientId;
@@ -47,6 +48,8 @@ pub struct Roster<'r> {
     /// Prefixes of keys that end with the ID of a user.
     lists: BTreeSet<Vec<u8>>,
     named: BTreeSet<UserId>,
+    /// The groups among the lists.
+    groups: Vec<GroupId>,
 }
 
 /// The most users that are read at once to count them.
@@ -91,7 +94,8 @@ pub fn count_users(
 impl<'r> Roster<'r> {
     pub fn of(rows: &'r dyn Read, account: AccountId, audience: &Audience) -> Result<Self, Rejection> {
         check_available(rows, account)?;
-        let mut roster = Self { rows, account, lists: BTreeSet::new(), named: BTreeSet::new() };
+        let mut roster =
+            Self { rows, account, lists: BTreeSet::new(), named: BTreeSet::new(), groups: Vec::new() };
 
         match audience {
             Audience::Of(Entitlement::Application(client)) => roster.add_application(client)?,
@@ -100,6 +104,23 @@ impl<'r> Roster<'r> {
             Audience::Of(Entitlement::Root) => roster.add_root()?,
             Audience::Of(Entitlement::Operator) => roster.add_operators()?,
             Audience::Administrators => roster.add_administrators()?,
+        }
+        Ok(roster)
+    }
+
+    /// Also has the users of the groups that may activate it. Some may have no path: activations do not chain.
+    pub fn with_eligible(
+        rows: &'r dyn Read,
+        account: AccountId,
+        audience: &Audience,
+    ) -> Result<Self, Rejection> {
+        let mut roster = Self::of(rows, account, audience)?;
+        if settings::has_any(rows, account) {
+            for group in std::mem::take(&mut roster.groups) {
+                for eligible in settings::list_activating(rows, account, group)? {
+                    roster.add_group(eligible)?;
+                }
+            }
         }
         Ok(roster)
     }
@@ -185,6 +206,7 @@ impl<'r> Roster<'r> {
         while let Some(inner) = unvisited.pop() {
             let users = [inner.uuid().as_bytes().as_slice(), &[Principal::USER_TAG]].concat();
             if self.lists.insert(tables::GROUP_MEMBER.key(self.account, &users)) {
+                self.groups.push(inner);
                 unvisited.extend(nested::children_of(self.rows, self.account, inner)?);
             }
         }

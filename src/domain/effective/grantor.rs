@@ -50,6 +50,8 @@ pub enum Source {
     AccountKey,
     /// The cluster, as in the setup.
     System,
+    /// The approval of an access request, or an activation.
+    Request,
 }
 
 /// The row of a grant.
@@ -124,7 +126,7 @@ impl Edge<'_> {
 
     /// When it was granted, and by whom. Grants from before [`level::GRANTORS`] have no grantor, and the
     /// entries of rules from then have no time either.
-    pub(super) fn find_origin(
+    pub(crate) fn find_origin(
         &self,
         rows: &dyn Read,
         account: AccountId,

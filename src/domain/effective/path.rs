@@ -6,18 +6,20 @@
 //! Groups, nestings and bindings multiply: within all limits, one user can have billions of steps. So paths are visited one by one.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use super::grantor::{Edge, Grantor};
 use super::group_graph::GroupGraph;
-use super::{Audience, Entitlement, roles_of};
+use super::{Audience, Entitlement, roles_of_groups};
+use crate::access_request::eligibility::Activatable;
 use crate::binding::{self, BindingKey, Grantee, Target};
+use crate::group::nested::Reached;
 use crate::openid::access::{self, Access, Match};
 use crate::openid::client::ClientId;
 use crate::{
-    AccountId, GroupId, Principal, Read, Rejection, RoleName, Timestamp, UserId, end_date, operator, role,
-    user,
+    AccountId, GroupId, Principal, Read, Rejection, RoleName, Timestamp, UserId, end_date, membership,
+    operator, role, user,
 };
 
 /// One grant: the user, or what the step before leads to, has `to`.
@@ -26,6 +28,8 @@ pub struct Step {
     pub to: Entitlement,
     /// `to` is an application that allows all users.
     pub is_open_to_all: bool,
+    /// `to` is a group that the user may activate, and does not have by this path now.
+    pub is_eligible: bool,
     /// `None` if it was never recorded.
     pub granted_at: Option<Timestamp>,
     /// `None` if it was never recorded.
@@ -92,7 +96,21 @@ pub fn paths_to(
 
 impl<'r> Tracer<'r> {
     pub fn new(rows: &'r dyn Read, account: AccountId, user: UserId) -> Result<Self, Rejection> {
-        let graph = GroupGraph::read(rows, account, &Principal::User(user))?;
+        Self::read(rows, account, user, Activatable::default())
+    }
+
+    /// Also finds the paths through groups that the user may activate.
+    pub fn with_eligible(rows: &'r dyn Read, account: AccountId, user: UserId) -> Result<Self, Rejection> {
+        Self::read(rows, account, user, Activatable::read(rows, account, user)?)
+    }
+
+    fn read(
+        rows: &'r dyn Read,
+        account: AccountId,
+        user: UserId,
+        activatable: Activatable,
+    ) -> Result<Self, Rejection> {
+        let graph = GroupGraph::read(rows, account, &Principal::User(user), activatable)?;
         Ok(Self { rows, account, user, graph, bindings: RefCell::default() })
     }
 
@@ -147,6 +165,17 @@ impl<'r> Tracer<'r> {
     /// The groups of the user, also through nesting, ordered by ID.
     pub(super) fn groups(&self) -> impl Iterator<Item = GroupId> + '_ {
         self.graph.reached.ids()
+    }
+
+    pub(super) const fn reached(&self) -> &Reached {
+        &self.graph.reached
+    }
+
+    /// Those on `*` to which a path leads.
+    pub(super) fn list_roles(&self) -> Result<BTreeSet<RoleName>, Rejection> {
+        let mut roles = roles_of_groups(self.rows, self.account, self.reached())?;
+        roles.extend(membership::roles_of(self.rows, self.account, &self.principal())?);
+        Ok(roles)
     }
 
     pub(super) fn is_own_group(&self, goal: &PathGoal) -> bool {
@@ -262,7 +291,7 @@ impl<'r> Tracer<'r> {
 
     fn trace_administration(&self, visit: VisitEnding<'_>) -> Result<(), Interruption> {
         self.trace_root(visit)?;
-        for role in roles_of(self.rows, self.account, &self.principal())? {
+        for role in self.list_roles()? {
             if role::is_administrative(self.rows, self.account, &role)? {
                 self.trace_role(&role, &[], visit)?;
             }
@@ -272,7 +301,33 @@ impl<'r> Tracer<'r> {
 
     fn read_path(&self, chain: &[GroupId], ending: &[Step]) -> Result<Path, Rejection> {
         let mut path = Path::with_capacity(chain.len() + ending.len());
-        let mut inner = None;
+        if let Some((&first, rest)) = chain.split_first()
+            && let Some(eligible) = self.graph.activatable.find_chain(first)
+        {
+            self.push_steps(&mut path, None, &eligible)?;
+            path.push(Step {
+                to: Entitlement::Group(first),
+                is_open_to_all: false,
+                is_eligible: true,
+                granted_at: None,
+                granted_by: None,
+                expires_at: None,
+            });
+            self.push_steps(&mut path, Some(first), rest)?;
+        } else {
+            self.push_steps(&mut path, None, chain)?;
+        }
+        path.extend_from_slice(ending);
+        Ok(path)
+    }
+
+    /// The chain continues from the group `inner`, or else from the user.
+    fn push_steps(
+        &self,
+        path: &mut Path,
+        mut inner: Option<GroupId>,
+        chain: &[GroupId],
+    ) -> Result<(), Rejection> {
         for &outer in chain {
             let edge = match inner {
                 None => Edge::Member(outer, self.principal()),
@@ -281,8 +336,7 @@ impl<'r> Tracer<'r> {
             path.push(self.read_step(&edge, &Entitlement::Group(outer))?);
             inner = Some(outer);
         }
-        path.extend_from_slice(ending);
-        Ok(path)
+        Ok(())
     }
 
     fn read_step(&self, edge: &Edge<'_>, to: &Entitlement) -> Result<Step, Rejection> {
@@ -292,10 +346,10 @@ impl<'r> Tracer<'r> {
             Edge::Member(group, member) => end_date::of_member(self.rows, self.account, *group, member)?,
             Edge::Nesting(..) | Edge::Binding(_) | Edge::Rule(..) => None,
         };
-        Ok(Step { to: to.clone(), is_open_to_all, granted_at, granted_by, expires_at })
+        Ok(Step { to: to.clone(), is_open_to_all, is_eligible: false, granted_at, granted_by, expires_at })
     }
 }
 
 fn single_step(to: Entitlement, granted_at: Option<Timestamp>, granted_by: Option<Grantor>) -> Path {
-    vec![Step { to, is_open_to_all: false, granted_at, granted_by, expires_at: None }]
+    vec![Step { to, is_open_to_all: false, is_eligible: false, granted_at, granted_by, expires_at: None }]
 }

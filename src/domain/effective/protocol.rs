@@ -1,9 +1,10 @@
 //! Which clients are applications, and how users reach them.
 
-use crate::openid::access::{self, Access, Applicant};
+use super::Tracer;
+use crate::openid::access::{self, Access};
 use crate::openid::client::{self, Client};
 use crate::openid::{keycloak, proxy};
-use crate::{AccountId, Principal, Read, Rejection, UserId, ldap, provisioning, saml};
+use crate::{AccountId, Read, Rejection, ldap, provisioning, saml};
 
 /// How users reach an application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,17 +53,15 @@ pub(super) fn list_reached(
     Ok(reached)
 }
 
-/// The applications that a user reaches now, ordered by name.
-pub(super) fn list_applications(
-    rows: &dyn Read,
-    account: AccountId,
-    user: UserId,
-) -> Result<Vec<(Client, Vec<Protocol>)>, Rejection> {
-    let mut applicant = Applicant::new(rows, account, Principal::User(user));
+/// The applications to which a path of the user leads, ordered by name.
+pub(super) fn list_applications(tracer: &Tracer<'_>) -> Result<Vec<(Client, Vec<Protocol>)>, Rejection> {
+    let Tracer { rows, account, user, .. } = *tracer;
+    let roles = tracer.list_roles()?;
+
     let mut applications = Vec::new();
     for (client, protocols) in list_reached(rows, account)? {
         let rule = access::of(rows, account, &client.id)?.unwrap_or_else(Access::open);
-        if applicant.find_match(&rule)?.is_some() {
+        if rule.everyone || rule.users.contains(&user) || rule.names_any(tracer.reached(), &roles) {
             applications.push((client, protocols));
         }
     }

@@ -5,7 +5,7 @@ use std::iter::{once, successors};
 
 use super::path::{Path, PathGoal, Tracer};
 use super::protocol::list_applications;
-use super::{Audience, Entitlement, Protocol, grants_of};
+use super::{Audience, Entitlement, Protocol, list_grants};
 use crate::binding::{self, Binding, BindingKey, Filter, Grantee, Target};
 use crate::openid::access;
 use crate::openid::assurance::Assurance;
@@ -54,6 +54,7 @@ pub struct RoleAccess {
 /// The most bindings of one user that are listed.
 pub const MAX_LISTED_BINDINGS: usize = 10_000;
 
+/// Includes what the user may activate.
 pub fn access_of(
     rows: &dyn Read,
     account: AccountId,
@@ -61,7 +62,7 @@ pub fn access_of(
     now: Timestamp,
     max_steps: usize,
 ) -> Result<UserAccess, Rejection> {
-    let tracer = Tracer::new(rows, account, user)?;
+    let tracer = Tracer::with_eligible(rows, account, user)?;
     let mut access = list_holdings(&tracer, now)?;
     if !access.add_all_paths(&tracer, max_steps)? {
         // A response that is cut anyway need not be the largest.
@@ -75,14 +76,15 @@ pub fn list_holdings(tracer: &Tracer<'_>, now: Timestamp) -> Result<UserAccess, 
     let Tracer { rows, account, user, .. } = *tracer;
 
     let mut applications = Vec::new();
-    for (client, protocols) in list_applications(rows, account, user)? {
+    for (client, protocols) in list_applications(tracer)? {
         let assurance = access::of(rows, account, &client.id)?.unwrap_or_default().assurance;
         applications.push(ApplicationAccess { client, protocols, assurance, paths: Vec::new() });
     }
 
     let groups = tracer.groups().map(|group| GroupAccess { group, paths: Vec::new() }).collect();
 
-    let grants = grants_of(rows, account, &Principal::User(user), MAX_LISTED_BINDINGS + 1)?;
+    let own = Grantee::Principal(Principal::User(user));
+    let grants = list_grants(rows, account, own, tracer.reached().clone(), MAX_LISTED_BINDINGS + 1)?;
     let is_cut = grants.len() > MAX_LISTED_BINDINGS;
     let bindings = grants.into_iter().take(MAX_LISTED_BINDINGS).map(|grant| grant.binding);
 

@@ -45,7 +45,9 @@ pub(crate) fn check_takeover(context: &Context<'_>, group: GroupId) -> Result<()
     let (rows, account) = (&*context.rows, context.account);
     let page = tables::END_DATE.scan(rows, account, &members_prefix(group), None, MAX_HIDDEN)?;
 
-    let mut has_dates = page.len() == MAX_HIDDEN;
+    // Each request would bring one.
+    let mut has_dates =
+        page.len() == MAX_HIDDEN || tables::GROUP_REQUESTS.has(rows, account, group.uuid().as_bytes());
     for (key, _) in page {
         has_dates = has_dates || Expiring::from_key(&key)?.exists(rows, account)?;
     }

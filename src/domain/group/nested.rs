@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{existing, groups_of, members_of};
+use crate::access_request::eligibility::GuardWalk;
 use crate::membership::Membership;
 use crate::rows::{Table, tables};
 use crate::{AccountId, Context, GroupId, Principal, Read, Rejection, Reply};
@@ -65,13 +66,18 @@ pub(crate) fn above_any(
     walk(groups, |group| parents_of(rows, account, group))
 }
 
-/// Those of the groups that match, or are inside a group that matches. No group is visited twice.
+/// Those of the groups that match, or are inside or eligible for a group that matches. Only for guards. No group is visited twice.
 pub(crate) fn select_within(
     rows: &dyn Read,
     account: AccountId,
     groups: &BTreeSet<GroupId>,
     mut is_match: impl FnMut(GroupId) -> Result<bool, Rejection>,
 ) -> Result<BTreeSet<GroupId>, Rejection> {
+    if groups.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+
+    let guard_walk = GuardWalk::new(rows, account);
     let mut matching = Vec::new();
     let mut children = BTreeMap::<GroupId, Vec<GroupId>>::new();
     walk(groups.iter().copied().collect(), |group| {
@@ -80,7 +86,7 @@ pub(crate) fn select_within(
             return Ok(Vec::new());
         }
 
-        let parents = parents_of(rows, account, group)?;
+        let parents = guard_walk.parents_of(group)?;
         for parent in &parents {
             children.entry(*parent).or_default().push(group);
         }
@@ -218,7 +224,7 @@ pub(crate) fn walk(
     Ok(Reached(reached))
 }
 
-fn neighbors<V: Serialize + DeserializeOwned>(
+pub(crate) fn neighbors<V: Serialize + DeserializeOwned>(
     table: &Table<V>,
     rows: &dyn Read,
     account: AccountId,

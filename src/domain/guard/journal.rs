@@ -12,7 +12,7 @@ use crate::{AccountId, RawRow, Read, Rejection, Rows, UserId, level};
 
 /// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
 /// are applied to the current sessions.
-const WATCHED: [u8; 32] = [
+const WATCHED: [u8; 35] = [
     tables::USER.tag(),
     tables::DELETION.tag(),
     tables::END_DATE.tag(),
@@ -45,6 +45,9 @@ const WATCHED: [u8; 32] = [
     tables::NETWORK.tag(),
     tables::ACCESS_POLICY.tag(),
     tables::ACCESS_POLICY_INDEX.tag(),
+    tables::GROUP_REQUESTS.tag(),
+    tables::ELIGIBLE_GROUP.tag(),
+    tables::ACCESS_REQUEST.tag(),
 ];
 
 /// Those from [`level::CREDENTIAL_REVIEWS`] on, like the operators. A further table changes when all guards run, and what they see.

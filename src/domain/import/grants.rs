@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::report::{Part, Reason};
 use super::step::{Attempt, Step, recoverable};
 use super::{Source, is_role_deleted, marks};
+use crate::access_request::eligibility::GuardWalk;
 use crate::authority::permission;
 use crate::binding::{self, Grantee};
 use crate::group::{self, nested};
@@ -147,8 +148,9 @@ impl Step<'_> {
 
     fn may_copy_roles_of(&mut self, id: GroupId) -> Result<bool, Rejection> {
         let (rows, account) = (&*self.context.rows, self.context.account);
+        let walk = GuardWalk::new(rows, account);
         let above = nested::walk(vec![id], |inner| {
-            let mut parents = nested::parents_of(rows, account, inner)?;
+            let mut parents = walk.parents_of(inner)?;
             parents.retain(|parent| !self.grants.copyable_groups.contains(parent));
             Ok(parents)
         })?;

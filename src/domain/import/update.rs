@@ -7,6 +7,7 @@ use super::recognition::Doubt;
 use super::report::{Part, Reason};
 use super::step::{Step, attempt, recoverable};
 use super::{Digests, EmailState, ImportedUser, Unstated};
+use crate::access_request::eligibility::GuardWalk;
 use crate::user::{self, User, UserChanges, UserCommand, UserStatus};
 use crate::{
     Action, Label, Principal, Rejection, Reply, Timestamp, UserId, address, audit, directory, effective,
@@ -93,6 +94,7 @@ impl Step<'_> {
             }
         }
         Ok(!user.is_root
+            && !GuardWalk::new(rows, account).reaches_administration(&principal)?
             && address::is_same(self.context.level, user.email.as_ref(), new.email.as_ref())
             && !openid::email::is_claimed(rows, account, user)?
             && operator::rights(rows, account, &principal)?.is_none())

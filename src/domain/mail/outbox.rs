@@ -148,6 +148,17 @@ pub enum Notice {
     SignInAlert(Label),
     /// To administrators: an operator has suspended the access policies for administration.
     PoliciesSuspended,
+    /// To approvers: a user has requested the group with this name.
+    AccessRequested(Label, crate::AccessRequestId),
+    AccessApproved(Label),
+    /// The request was denied, or has expired.
+    AccessNotApproved(Label),
+    /// To reviewers: an access review has open items for them.
+    AccessReview {
+        review: crate::access_review::ReviewId,
+        due_at: Timestamp,
+        is_reminder: bool,
+    },
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -262,6 +273,11 @@ impl Content {
             Self::Notice(Notice::DeactivationOverdue(_)) => TextKind::DeactivationOverdue,
             Self::Notice(Notice::SignInAlert(_)) => TextKind::SignInAlert,
             Self::Notice(Notice::PoliciesSuspended) => TextKind::PoliciesSuspended,
+            Self::Notice(Notice::AccessRequested(..)) => TextKind::AccessRequested,
+            Self::Notice(Notice::AccessApproved(..)) => TextKind::AccessApproved,
+            Self::Notice(Notice::AccessNotApproved(..)) => TextKind::AccessNotApproved,
+            Self::Notice(Notice::AccessReview { is_reminder: false, .. }) => TextKind::ReviewStarted,
+            Self::Notice(Notice::AccessReview { is_reminder: true, .. }) => TextKind::ReviewReminder,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
     }
@@ -294,6 +310,15 @@ impl Content {
             Kind::NewSignIn
         } else if matches!(self, Self::Notice(Notice::SignInAlert(_))) {
             Kind::Alert
+        } else if matches!(self, Self::Notice(Notice::AccessReview { .. })) {
+            Kind::AccessReview
+        } else if matches!(
+            self,
+            Self::Notice(
+                Notice::AccessRequested(..) | Notice::AccessApproved(_) | Notice::AccessNotApproved(_)
+            )
+        ) {
+            Kind::AccessRequest
         } else if matches!(self, Self::Notice(Notice::UnconfirmedAddressChanged)) {
             Kind::UnconfirmedAddress
         } else if matches!(self, Self::Test | Self::Sample { .. }) {

@@ -34,6 +34,10 @@ pub(super) enum Kind {
     NewSignIn,
     /// Notices about alerts.
     Alert,
+    /// Notices about access requests, which any eligible user can cause.
+    AccessRequest,
+    /// Notices to reviewers. Whoever starts reviews must not use up the other notices.
+    AccessReview,
     /// Test mails. An attacker could otherwise use them to block the notices.
     Test,
     /// Notices to an address that the user left without confirming it. They must not use up the other notices either.
@@ -49,6 +53,7 @@ const IN_A_DAY: usize = 10;
 pub(super) const NOTICES_A_DAY: usize = 30;
 const NEW_SIGN_INS_A_DAY: usize = 3;
 const ALERTS_A_DAY: usize = 5;
+const ACCESS_REQUESTS_A_DAY: usize = 100;
 const QUARTER: Lifetime = Lifetime::from_secs(900);
 pub(super) const DAY: Lifetime = Lifetime::from_secs(86_400);
 
@@ -59,6 +64,8 @@ impl Kind {
             Self::Link(purpose) => purpose.tag(),
             Self::UnconfirmedAddress => 0xf0,
             Self::Alert => 0xf1,
+            Self::AccessRequest => 0xf7,
+            Self::AccessReview => 0xf8,
             Self::Test => 0xfc,
             Self::Registration => 0xfd,
             Self::NewSignIn => 0xfe,
@@ -106,7 +113,8 @@ pub(super) fn is_too_much(context: &Context<'_>, recipient: UserId, kind: Kind) 
         }
         Kind::NewSignIn => within(DAY) >= NEW_SIGN_INS_A_DAY,
         Kind::Alert => within(QUARTER) > 0 || within(DAY) >= ALERTS_A_DAY,
-        Kind::Notice | Kind::Test => within(DAY) >= NOTICES_A_DAY,
+        Kind::AccessRequest => within(DAY) >= ACCESS_REQUESTS_A_DAY,
+        Kind::Notice | Kind::Test | Kind::AccessReview => within(DAY) >= NOTICES_A_DAY,
     })
 }
 

@@ -63,6 +63,14 @@ pub enum TextKind {
     SignInAlert,
     /// An operator has suspended the access policies for administration.
     PoliciesSuspended,
+    /// To those who may approve a request for a group.
+    AccessRequested,
+    AccessApproved,
+    /// The request was denied, or has expired.
+    AccessNotApproved,
+    /// To the reviewers of an access review.
+    ReviewStarted,
+    ReviewReminder,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -91,7 +99,7 @@ const EXTENSIONS: [&str; 26] = [
 
 impl TextKind {
     /// All kinds that can have a template, in the order of the enum.
-    pub const ALL: [Self; 33] = [
+    pub const ALL: [Self; 38] = [
         Self::NewPassword,
         Self::AddressRestored,
         Self::ConfirmAddress,
@@ -125,6 +133,11 @@ impl TextKind {
         Self::DeactivationOverdue,
         Self::SignInAlert,
         Self::PoliciesSuspended,
+        Self::AccessRequested,
+        Self::AccessApproved,
+        Self::AccessNotApproved,
+        Self::ReviewStarted,
+        Self::ReviewReminder,
     ];
 
     /// The name, the placeholder that exists only in these mails, and the placeholders that the text must contain.
@@ -164,6 +177,11 @@ impl TextKind {
             Self::SignInAlert => ("sign_in_alert", Some("place"), &[LINK]),
             Self::ConfirmSupport => ("confirm_support", None, &[LINK]),
             Self::PoliciesSuspended => ("policies_suspended", None, &[LINK]),
+            Self::AccessRequested => ("access_requested", Some("group"), &[LINK]),
+            Self::AccessApproved => ("access_approved", Some("group"), &[LINK]),
+            Self::AccessNotApproved => ("access_not_approved", Some("group"), &[LINK]),
+            Self::ReviewStarted => ("review_started", Some("due"), &[LINK]),
+            Self::ReviewReminder => ("review_reminder", Some("due"), &[LINK]),
         }
     }
 
@@ -189,6 +207,10 @@ impl TextKind {
             level::ALERTS
         } else if matches!(self, Self::PoliciesSuspended) {
             level::ACCESS_POLICIES
+        } else if matches!(self, Self::ReviewStarted | Self::ReviewReminder) {
+            level::ACCESS_REVIEWS
+        } else if matches!(self, Self::AccessRequested | Self::AccessApproved | Self::AccessNotApproved) {
+            level::ACCESS_REQUESTS
         } else {
             level::INVITATIONS
         }

@@ -130,6 +130,12 @@ impl Access {
         Applicant::new(rows, account, *who).find_match(self)
     }
 
+    /// Whether the rule names one of these groups or roles. For lists of what a user could get: it admits nobody.
+    pub(crate) fn names_any(&self, groups: &nested::Reached, roles: &BTreeSet<RoleName>) -> bool {
+        self.groups.iter().any(|group| groups.contains(*group))
+            || self.roles.iter().any(|role| roles.contains(role))
+    }
+
     /// All entries, in the order in which they are tried.
     pub fn entries(&self) -> impl Iterator<Item = Match> + '_ {
         let everyone = self.everyone.then_some(Match::Everyone);

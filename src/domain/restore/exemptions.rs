@@ -1,5 +1,5 @@
 //! Keeps a restore from exempting anybody from an access policy. The policies stay as they are in the cluster, so a group that
-//! they exempt, or one inside it, gets no member and no inner group back.
+//! they exempt, or one that leads there, gets no member, inner group or eligible group back.
 //!
 //! Nestings are merged after members, and their index last. So the nestings before the restore decide which groups are exempt.
 
@@ -27,6 +27,7 @@ const MAPPED_MEMBER: u8 = tables::MAPPED_MEMBER.tag();
 const GROUP_CHILD: u8 = tables::GROUP_CHILD.tag();
 const GROUP_PARENT: u8 = tables::GROUP_PARENT.tag();
 const GRANTED: u8 = tables::GRANTED.tag();
+const ELIGIBLE_GROUP: u8 = tables::ELIGIBLE_GROUP.tag();
 
 impl Exemptions {
     pub(super) fn of_page<'k>(
@@ -101,6 +102,7 @@ fn find_missing(
             lacks_child(first_group_in(nesting)?, group_in(nesting)?)
         }
         (GROUP_PARENT, _) => lacks_child(group_in(key)?, first_group_in(key)?),
+        (ELIGIBLE_GROUP, _) if !tables::ELIGIBLE_GROUP.has(now, account, key) => Some(group_in(key)?),
         _ => None,
     })
 }

@@ -8,6 +8,9 @@ use serde::de::DeserializeOwned;
 
 use crate::access_policy::PolicyRow;
 use crate::access_policy::references::DeletedClient;
+use crate::access_request::store::RequestRow;
+use crate::access_request::{AccessRequest, RequestGrant};
+use crate::access_review::{AccessReview, ReviewSettings};
 use crate::account::{Account, AccountState};
 use crate::audit::{AuditHead, AuditRecord, Chain, Released, Trail};
 use crate::binding::Validity;
@@ -214,6 +217,10 @@ macro_rules! has_times {
 
 has_times! {
     Account { created_at, state } but { id, owner };
+    AccessReview { settings, created_at, closed_at } but {
+        id, created_by, first_revision, phase, mailing, sections, counts, unreviewable
+    };
+    ReviewSettings { due_at } but { name, applications, groups, administrators, undecided };
     User { created_at, updated_at } but { id, is_root, name, email, first_name, last_name, status, epoch };
     PasswordSource { until } but { kind, url, client_id, client_secret };
     Password { set_at } but { hash, previous };
@@ -243,6 +250,10 @@ has_times! {
     Registered { created_at, updated_at } but { parents };
     PolicyRow { deleted_clients } but { policy };
     DeletedClient { created_at } but { id };
+    AccessRequest { created_at, decided_at, canceled_at, grant } but {
+        reference, number, group_name, reason, comment, duration, is_activation, state, decided_by
+    };
+    RequestGrant { expires_at, member_since, earlier_end } but { earlier_grantor };
     Group { created_at, updated_at } but { id, name, description };
     Key { created_at, signs_from } but { id, algorithm, public, private };
     SamlKey { created_at } but { id, owner, certificate, private, is_active, expires_at, warned_days };
@@ -307,6 +318,15 @@ impl<T: HasTimes> HasTimes for Vec<T> {
     fn each_time(&mut self, change: &mut dyn FnMut(&mut Timestamp)) {
         for one in self {
             one.each_time(change);
+        }
+    }
+}
+
+impl HasTimes for RequestRow {
+    fn each_time(&mut self, change: &mut dyn FnMut(&mut Timestamp)) {
+        match self {
+            Self::Request(request) => request.each_time(change),
+            Self::Number(_) => {}
         }
     }
 }

@@ -7,6 +7,10 @@ use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, RestoreRule, Tabl
 use crate::access_policy::report::LastSeen;
 use crate::access_policy::sessions::{SessionTerms, SignInTerms};
 use crate::access_policy::{Network, PolicyRow};
+use crate::access_request::RequestSettings;
+use crate::access_request::store::RequestRow;
+use crate::access_review::AccessReview;
+use crate::access_review::store::ReviewPart;
 use crate::account::Account;
 use crate::alert::AlertSettings;
 use crate::alert::state::AlertRow;
@@ -44,6 +48,8 @@ use crate::ldap::posix::Numbering;
 use crate::lease::Roster;
 use crate::lease::exemptions::{self, Exemption};
 use crate::level::ACCESS_POLICIES;
+use crate::level::ACCESS_REQUESTS;
+use crate::level::ACCESS_REVIEWS;
 use crate::level::ALERTS;
 use crate::level::CONTACT_URLS;
 use crate::level::KEYCLOAK_MAPPERS;
@@ -196,6 +202,12 @@ tables! {
     ACCESS_POLICY: PolicyRow = 0x08, since ACCESS_POLICIES, restore KeepCurrent, times shift;
     /// Derived from these two: see [`crate::access_policy::index`].
     ACCESS_POLICY_INDEX: Vec<u8> = 0x09, since ACCESS_POLICIES, restore KeepCurrent, times none;
+    /// By group.
+    GROUP_REQUESTS: RequestSettings = 0x0e, since ACCESS_REQUESTS, restore FromBackup, times none;
+    /// By group, then a group that its users may activate without approval.
+    ELIGIBLE_GROUP: () = 0x0f, since ACCESS_REQUESTS, restore FromBackup, times none;
+    /// Requests and their indexes: see `access_request::store`.
+    ACCESS_REQUEST: RequestRow = 0x1f, since ACCESS_REQUESTS, restore KeepCurrent, times shift;
     /// By the ID of an application's session.
     SESSION_TERMS: SessionTerms = 0x0a, since ACCESS_POLICIES, restore Never, times dropped, exempt opens_or_prunes;
     /// By the keys in `access_policy/sessions.rs`.
@@ -570,6 +582,10 @@ tables! {
     RESOURCE_CHILD: () = 0x3c, since RESOURCES, restore FromBackup, times none;
     /// By the type of a parent, NUL, the type of its child: the number of such rows in `RESOURCE_CHILD`.
     RESOURCE_NESTING: u64 = 0x3d, since RESOURCES, restore FromBackup, times none;
+    /// By id with all bits inverted, so that the newest comes first.
+    ACCESS_REVIEW: AccessReview = 0x3e, since ACCESS_REVIEWS, restore KeepCurrent, times shift, exempt always;
+    /// By the keys in `access_review/store.rs`. Its times are hashed evidence, and must not move.
+    ACCESS_REVIEW_PART: ReviewPart = 0x3f, since ACCESS_REVIEWS, restore KeepCurrent, times none, exempt always;
     /// By role.
     ROLE_MANAGES: Manages = 0xc5, since DELEGATION, restore FromBackup, times none;
     STRICT_DELEGATION: bool = 0xc6, since DELEGATION, restore FromBackup, times none;

@@ -6,6 +6,7 @@
 
 use crate::Action;
 use crate::access_policy::AccessPolicyCommand;
+use crate::access_review::{AccessReviewCommand, ReviewDecision, ReviewStep};
 use crate::audit::TrailCommand;
 use crate::binding::BindingCommand;
 use crate::configuration::ConfigurationCommand;
@@ -138,6 +139,19 @@ impl Action {
             Self::Resource(command) => command.frees_space(),
             Self::Lease(command) => command.frees_space(),
             Self::AccessPolicy(command) => command.frees_space(),
+            Self::AccessReview(command) => command.frees_space(),
+            Self::AccessRequest(command) => command.frees_space(),
+        }
+    }
+}
+
+impl AccessReviewCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Close { .. } | Self::DeleteExpired => true,
+            Self::Start(_) => false,
+            Self::Decide { items, .. } => items.iter().all(|one| one.decision == ReviewDecision::Remove),
+            Self::Advance { step, .. } => !matches!(step, ReviewStep::List { .. } | ReviewStep::Notify { .. }),
         }
     }
 }

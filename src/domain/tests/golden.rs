@@ -8,6 +8,8 @@
 
 mod access;
 mod access_policies;
+mod access_requests;
+mod access_reviews;
 mod alerts;
 mod commands;
 mod configuration;
@@ -144,7 +146,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("SourceKind", variants::of::<crate::password_source::SourceKind>().len(), 4),
         ("Why", variants::of::<crate::lockout::Why>().len(), 7),
         ("Trail", variants::of::<Trail>().len(), 2),
-        ("TextKind", variants::of::<TextKind>().len(), 34),
+        ("TextKind", variants::of::<TextKind>().len(), 39),
     ];
     for (name, now, then) in counts {
         assert_eq!(now, then, "{name} has another number of variants: see the head of domain/level.rs");
@@ -183,6 +185,8 @@ pub(super) fn all_actions() -> Vec<Action> {
         samples::lease_commands().into_iter().map(Action::Lease).collect(),
         access_policies::commands().into_iter().map(Action::AccessPolicy).collect(),
         vec![Action::Alert(alerts::DISMISS)],
+        access_requests::commands().into_iter().map(Action::AccessRequest).collect(),
+        access_reviews::commands().into_iter().map(Action::AccessReview).collect(),
     ];
     actions.concat()
 }

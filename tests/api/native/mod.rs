@@ -1,6 +1,7 @@
 //! `/v1`, one noun a file: everything the cluster can do and KatamariIAM does.
 
 mod access_policies;
+mod access_requests;
 mod audit;
 mod bindings;
 mod checks;

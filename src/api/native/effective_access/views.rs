@@ -15,6 +15,10 @@ pub(super) struct ListedUserView {
     user: ProfileView,
     /// Each way in which the user has the access, the shortest first. The access ends only when all of them are gone.
     paths: Vec<PathView>,
+    /// Only if each listed path requires that the user activates a group first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    eligible: Option<bool>,
     /// Only if the paths are too many for a response: then one is listed. The CSV file has all.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -104,6 +108,10 @@ struct HoldingView {
     expires_at: Option<Rfc3339>,
     /// Each way in which the user has it.
     paths: Vec<PathView>,
+    /// Only if each listed path requires that the user activates a group first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    eligible: Option<bool>,
 }
 
 /// A chain of grants.
@@ -133,6 +141,10 @@ struct StepView {
     name: Option<String>,
     /// Whether this is an application that allows all users.
     everyone: bool,
+    /// Only for a group that the user may activate without approval. Until then, the path gives nothing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    eligible: Option<bool>,
     /// When it was granted (RFC 3339). Missing if that is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -169,7 +181,7 @@ struct GrantorView {
     #[schema(nullable = false)]
     login: Option<String>,
     /// `direct` (the console, the API or configuration as code), `invitation`, `import`, `scim`, `ldap`, `identity_provider`,
-    /// `registration`, `account_key` or `system`.
+    /// `registration`, `request`, `account_key` or `system`.
     via: &'static str,
     /// The name of the directory or identity provider. Requires `iam:settings:read`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -181,6 +193,7 @@ impl From<ListedUser> for ListedUserView {
     fn from(listed: ListedUser) -> Self {
         Self {
             user: listed.profile.into(),
+            eligible: Path::are_all_eligible(&listed.paths).then_some(true),
             paths: convert(listed.paths),
             truncated: listed.are_paths_cut.then_some(true),
             last_used_at: listed.last_used.map(Rfc3339::from),
@@ -226,6 +239,7 @@ impl From<Holding> for HoldingView {
             protocols: application.map(|details| details.protocols.into_iter().map(name_protocol).collect()),
             on: on.map(|on| on.as_str().to_owned()),
             expires_at: expires_at.map(Rfc3339::from),
+            eligible: Path::are_all_eligible(&paths).then_some(true),
             paths: convert(paths),
         }
     }
@@ -244,6 +258,7 @@ impl From<Step> for StepView {
             id: step.to.id,
             name: step.to.name,
             everyone: step.is_open_to_all,
+            eligible: step.is_eligible.then_some(true),
             granted_at: step.granted_at.map(Rfc3339::from),
             granted_by: step.granted_by.map(GrantorView::from),
             expires_at: step.expires_at.map(Rfc3339::from),

@@ -167,7 +167,8 @@ impl AccessReader {
                     file.push(&format_row(&user.profile, end, user.last_used, path, None, &cells))
                 };
                 if user.are_paths_cut {
-                    let tracer = Tracer::new(self.rows(), self.account(), id).map_err(io::Error::other)?;
+                    let tracer =
+                        Tracer::with_eligible(self.rows(), self.account(), id).map_err(io::Error::other)?;
                     self.write_paths(&tracer, &PathGoal::Audience(audience.clone()), &mut write)?;
                 } else {
                     user.paths.iter().try_for_each(write)?;
@@ -184,7 +185,7 @@ impl AccessReader {
     }
 
     fn write_user_access(&self, id: UserId, file: &mut TextParts) -> io::Result<()> {
-        let tracer = Tracer::new(self.rows(), self.account(), id).map_err(io::Error::other)?;
+        let tracer = Tracer::with_eligible(self.rows(), self.account(), id).map_err(io::Error::other)?;
         let holdings = effective::list_holdings(&tracer, self.now).map_err(io::Error::other)?;
         let access = self.name_access(id, holdings).map_err(io::Error::other)?;
         let end = self.read_end_date(id).map_err(io::Error::other)?;

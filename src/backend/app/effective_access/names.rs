@@ -48,6 +48,7 @@ impl AccessReader {
         Ok(Step {
             to: self.name_item(&step.to)?,
             is_open_to_all: step.is_open_to_all,
+            is_eligible: step.is_eligible,
             granted_at: step.granted_at,
             granted_by: step.granted_by.as_ref().map(|grantor| self.name_grantor(grantor)).transpose()?,
             expires_at: step.expires_at.map(|end| self.ahead.date(end)),
@@ -92,6 +93,7 @@ impl AccessReader {
             Source::Registration => (Via::Registration, None),
             Source::AccountKey => (Via::AccountKey, None),
             Source::System => (Via::System, None),
+            Source::Request => (Via::Request, None),
             Source::Directory(id) => {
                 let found = directory::find(rows, account, *id)?.map(|row| row.value);
                 let is_ldap = found.as_ref().is_some_and(|directory| directory.ldap_provider().is_some());

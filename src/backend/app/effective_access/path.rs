@@ -16,6 +16,8 @@ pub struct Step {
     pub to: Item,
     /// `to` is an application that allows all users.
     pub is_open_to_all: bool,
+    /// `to` is a group that the user may activate.
+    pub is_eligible: bool,
     /// `None` if it was never recorded.
     pub granted_at: Option<Timestamp>,
     /// `None` if it was never recorded.
@@ -79,10 +81,21 @@ pub enum Via {
     Provider,
     Registration,
     AccountKey,
+    Request,
     System,
 }
 
 impl Path {
+    /// Whether it gives nothing until the user activates a group.
+    pub fn is_eligible(&self) -> bool {
+        self.steps.iter().any(|step| step.is_eligible)
+    }
+
+    /// Whether the user has the access only after an activation.
+    pub fn are_all_eligible(paths: &[Self]) -> bool {
+        !paths.is_empty() && paths.iter().all(Self::is_eligible)
+    }
+
     /// The newest grant: the one that completed the path.
     pub fn latest_step(&self) -> Option<&Step> {
         self.steps.iter().max_by_key(|step| step.granted_at)
@@ -94,7 +107,8 @@ impl Display for Path {
         for (number, step) in self.steps.iter().enumerate() {
             let separator = if number == 0 { "" } else { " > " };
             let everyone = if step.is_open_to_all { "All users > " } else { "" };
-            write!(f, "{separator}{everyone}{}", step.to)?;
+            let eligible = if step.is_eligible { " (eligible)" } else { "" };
+            write!(f, "{separator}{everyone}{}{eligible}", step.to)?;
         }
         Ok(())
     }
@@ -166,13 +180,14 @@ impl Via {
             Self::Provider => "identity_provider",
             Self::Registration => "registration",
             Self::AccountKey => "account_key",
+            Self::Request => "request",
             Self::System => "system",
         }
     }
 
     pub const fn label(self) -> &'static str {
         match self {
-            Self::Direct | Self::Invitation | Self::Import | Self::System => self.name(),
+            Self::Direct | Self::Invitation | Self::Import | Self::Request | Self::System => self.name(),
             Self::Scim => "SCIM",
             Self::Ldap => "LDAP sync",
             Self::Provider => "identity provider",
@@ -191,6 +206,7 @@ mod tests {
         Step {
             to,
             is_open_to_all: false,
+            is_eligible: false,
             granted_at: granted_at.map(Timestamp),
             granted_by: None,
             expires_at: None,

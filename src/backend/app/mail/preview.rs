@@ -115,6 +115,17 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
         TextKind::PasswordDemanded => Content::PasswordDemanded,
         TextKind::WebhookFails => Content::Notice(Notice::WebhookFails),
         TextKind::PoliciesSuspended => Content::Notice(Notice::PoliciesSuspended),
+        TextKind::ReviewStarted | TextKind::ReviewReminder => Content::Notice(Notice::AccessReview {
+            review: crate::domain::access_review::ReviewId(1),
+            due_at: sample.expires_at,
+            is_reminder: kind == TextKind::ReviewReminder,
+        }),
+        TextKind::AccessRequested => Content::Notice(Notice::AccessRequested(
+            Label::parse("On-call")?,
+            crate::domain::AccessRequestId::new(uuid::Uuid::nil()),
+        )),
+        TextKind::AccessApproved => Content::Notice(Notice::AccessApproved(Label::parse("On-call")?)),
+        TextKind::AccessNotApproved => Content::Notice(Notice::AccessNotApproved(Label::parse("On-call")?)),
         TextKind::SignInAlert => Content::Notice(Notice::SignInAlert(Label::parse("192.0.2.1")?)),
         TextKind::DeactivationOverdue => {
             Content::Notice(Notice::DeactivationOverdue(ClientId::parse("wiki")?))

@@ -87,7 +87,11 @@ impl App {
     pub(super) fn dated(&self, rows: &View, mail: &Mail) -> Mail {
         let ahead = self.ahead(rows).in_minutes();
         let (created_at, expires_at) = (ahead.date(mail.created_at), ahead.date(mail.expires_at));
-        Mail { created_at, expires_at, ..mail.clone() }
+        let mut dated = Mail { created_at, expires_at, ..mail.clone() };
+        if let Content::Notice(Notice::AccessReview { due_at, .. }) = &mut dated.content {
+            *due_at = ahead.date(*due_at);
+        }
+        dated
     }
 
     /// Renders an email.
@@ -311,6 +315,12 @@ fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> Str
         format!("{}/webhooks", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if mail.content == Content::Notice(Notice::PoliciesSuspended) {
         format!("{}/access-policies", issuer.endpoints.replacen("/oidc/", "/console/", 1))
+    } else if let Content::Notice(Notice::AccessReview { review, .. }) = &mail.content {
+        format!("{}/reviews/{}", issuer.endpoints.replacen("/oidc/", "/me/", 1), review.0)
+    } else if let Content::Notice(Notice::AccessRequested(_, request)) = &mail.content {
+        format!("{}/approvals/{request}", issuer.endpoints.replacen("/oidc/", "/me/", 1))
+    } else if let Content::Notice(Notice::AccessApproved(_) | Notice::AccessNotApproved(_)) = &mail.content {
+        format!("{}/requests", issuer.endpoints.replacen("/oidc/", "/me/", 1))
     } else if let Content::Notice(Notice::SignInAlert(_)) = &mail.content {
         format!("{}/alerts", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if let Content::Notice(Notice::DeactivationOverdue(client)) = &mail.content {
@@ -346,7 +356,11 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
             | Notice::AppPasswordCreated(name),
         ) => ("factor", quoted(texts, name).unwrap_or_else(|| texts.get("some_factor").to_owned())),
         Content::Notice(Notice::RecoveryCodeUsed { left }) => ("left", left.to_string()),
+        Content::Notice(Notice::AccessReview { due_at, .. }) => ("due", texts.moment(*due_at)),
         Content::Notice(Notice::SignInAlert(address)) => ("place", address.to_string()),
+        Content::Notice(
+            Notice::AccessRequested(name, _) | Notice::AccessApproved(name) | Notice::AccessNotApproved(name),
+        ) => ("group", quoted(texts, name).unwrap_or_else(|| "…".to_owned())),
         Content::Notice(Notice::NewSignIn { agent, address }) => {
             let device = agent.as_ref().map(|agent| device::name(agent.as_str()));
             let parts = device.into_iter().chain(address.as_ref().map(Label::to_string));

@@ -179,6 +179,11 @@ const fn layout(kind: TextKind) -> [&'static str; 4] {
         K::WebhookFails => ["webhook.subject", "webhook / webhook.limit", "webhook.button", ""],
         K::DeactivationOverdue => ["deactivation.subject", "deactivation / deactivation.next", "deactivation.button", ""],
         K::PoliciesSuspended => ["alert.subject", "policies_suspended", "policies_suspended.button", ""],
+        K::AccessRequested => ["access_request.subject", "access_requested", "access_request.button", ""],
+        K::AccessApproved => ["access_request.subject", "access_approved", "access_request.button", ""],
+        K::AccessNotApproved => ["access_request.subject", "access_not_approved", "access_request.button", ""],
+        K::ReviewStarted => ["review.subject", "review / review.due", "review.button", ""],
+        K::ReviewReminder => ["review_reminder.subject", "review / review.due", "review.button", ""],
         K::SignInAlert => ["alert.subject", "alert / alert.address", "alert.button", ""],
         K::ApprovalRequested => [
             "approval_requested.subject", "approval_requested", "approval_requested.button", "approval_requested.many",

@@ -2,6 +2,7 @@
 
 use super::{Facts, Value};
 use crate::access_policy::{AccessPolicy, Applications, Network, Requirement};
+use crate::access_request::{Eligible, RequestSettings};
 use crate::binding::Validity;
 use crate::delegation::Manages;
 use crate::directory::Directory;
@@ -56,6 +57,18 @@ impl Facts {
     pub(in crate::audit) fn of_group(group: &Group) -> Self {
         let Group { id: _, created_at: _, updated_at: _, name, description } = group;
         Self::default().with("name", name).with_optional("description", description.as_ref())
+    }
+
+    pub(in crate::audit) fn of_requests(settings: &RequestSettings) -> Self {
+        let RequestSettings { eligible, needs_approval, max_duration } = settings;
+        let facts =
+            Self::default().with("approval", needs_approval).with("max_duration_s", max_duration.seconds());
+        match eligible {
+            Eligible::Everyone => facts.with_list("eligible", ["everyone"]),
+            Eligible::Groups(groups) => {
+                facts.with_list("eligible", groups.iter().map(|id| format!("group/{id}")))
+            }
+        }
     }
 
     pub(in crate::audit) fn of_network(network: &Network) -> Self {

@@ -3,13 +3,14 @@
 //! # Why a grant by a user can be exempt
 //! Scripts have always created a user with a password, and then had an administrator assign roles. So those grants are reviewed only
 //! with the setting `review_manual_grants`. A service account looks at nobody, and is never exempt. Nor are operator rights, which
-//! no script grants as a user.
+//! no script grants as a user, and access requests, which an author may have sent.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
 use super::{Promoted, Promotion, Right};
+use crate::access_request::{self, eligibility};
 use crate::authority::{Caller, permission};
 use crate::binding::{BindingKey, Grantee};
 use crate::credential::machine::client_in;
@@ -38,6 +39,7 @@ pub(crate) fn find(diff: &Diff<'_>, caller: &Caller, level: u32) -> Result<BTree
     };
 
     let mut grants = find_operators(diff)?;
+    grants.extend(find_in_requests(diff)?);
     if !is_exempt {
         grants.extend(find_memberships(diff, reviews_all)?);
     }
@@ -89,6 +91,23 @@ fn find_memberships(diff: &Diff<'_>, reviews_all: bool) -> Result<Grants, Reject
         }
     }
     Ok(grants)
+}
+
+/// Approvals, and groups that become eligible without approval.
+fn find_in_requests(diff: &Diff<'_>) -> Result<Grants, Rejection> {
+    let mut gains = Vec::new();
+    for request in access_request::guard::find_approved(diff)? {
+        gains.push((Promoted::Principal(request.member()), request.group));
+    }
+    for change in diff.of(&tables::ELIGIBLE_GROUP)?.iter().filter(|one| one.is_added()) {
+        let (eligible, activatable) = eligibility::parse_key(&change.key)?;
+        gains.push((Promoted::Members(eligible), activatable));
+    }
+
+    let administrative =
+        group::select_administrative(diff.after, diff.account, gains.iter().map(|(_, id)| *id))?;
+    gains.retain(|(_, id)| administrative.contains(id));
+    Ok(gains.into_iter().map(|(promoted, id)| (promoted, Right::Group(id))).collect())
 }
 
 /// New nestings, and new roles of groups.

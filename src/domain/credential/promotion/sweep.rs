@@ -13,11 +13,13 @@ use uuid::Uuid;
 
 use super::judge::{Judge, Verdict};
 use super::{Promoted, Promotion, enforce, list_machines};
+use crate::access_request::eligibility::GuardWalk;
 use crate::credential::{machine, origin};
 use crate::effective::{self, Grantor, Source};
-use crate::group::nested;
 use crate::rows::tables;
-use crate::{AccountId, Context, Principal, Read, Rejection, Timestamp, UserId, guard, purge, service};
+use crate::{
+    AccountId, Context, Principal, Read, Rejection, Timestamp, UserId, guard, membership, purge, service,
+};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PromotionSweep {
@@ -91,7 +93,7 @@ fn count_affordable(rows: &dyn Read, account: AccountId, page: &[Principal]) -> 
         if groups >= MAX_PAGE_GROUPS {
             return Ok(count);
         }
-        groups += nested::all_groups_of(rows, account, principal)?.ids().count();
+        groups += GuardWalk::new(rows, account).all_groups_of(principal)?.ids().count();
     }
     Ok(page.len())
 }
@@ -154,8 +156,9 @@ impl PromotionSweep {
         account: AccountId,
         principal: Principal,
     ) -> Result<Vec<&Promotion>, Rejection> {
-        let groups = nested::all_groups_of(rows, account, &principal)?;
-        let roles = effective::roles_of(rows, account, &principal)?;
+        let groups = GuardWalk::new(rows, account).all_groups_of(&principal)?;
+        let mut roles = effective::roles_of_groups(rows, account, &groups)?;
+        roles.extend(membership::roles_of(rows, account, &principal)?);
 
         let reaches = |promotion: &&Promotion| match &promotion.of {
             Promoted::Members(group) => groups.contains(*group),

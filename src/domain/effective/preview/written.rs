@@ -90,6 +90,11 @@ impl Written {
             }
         }
 
+        // Users who become eligible can lose credentials.
+        for key in changed_keys(sides, changes, &tables::ELIGIBLE_GROUP) {
+            written.groups.insert(crate::access_request::eligibility::parse_key(&key)?.0);
+        }
+
         for key in changed_keys(sides, changes, &tables::ROLE_MANAGES) {
             written.roles.entry(role::name_in(&key, 0)?).or_default();
         }

@@ -42,6 +42,7 @@ pub(super) fn grant_sources() -> Vec<effective::Source> {
         effective::Source::Registration,
         effective::Source::AccountKey,
         effective::Source::System,
+        effective::Source::Request,
     ]
 }
 

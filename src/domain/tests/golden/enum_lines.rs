@@ -94,6 +94,8 @@ pub(super) fn lines() -> String {
     variants_of("LeaseCommand", &sample::lease_commands(), &mut text);
     super::access_policies::lines(&mut text);
     super::alerts::enum_lines(&mut text);
+    super::access_requests::enum_lines(&mut text);
+    super::access_reviews::enum_lines(&mut text);
     text
 }
 

@@ -50,6 +50,7 @@ const RULES: &[(ExportRule, &str, &str)] = &[
     ),
     (Warned, "Passwords", "ATTEMPTS"),
     (Warned, "Networks and access policies", "NETWORK ACCESS_POLICY ACCESS_POLICY_INDEX"),
+    (Warned, "Access requests", "GROUP_REQUESTS ELIGIBLE_GROUP ACCESS_REQUEST"),
     (
         Warned,
         "Settings and identity providers",
@@ -116,7 +117,7 @@ const RULES: &[(ExportRule, &str, &str)] = &[
         "history, which decides nothing about access",
         "AUDIT AUDIT_HEAD AUDIT_RELEASED GRANTED OPERATOR_GRANTED DELETED_LOGIN FAILED_SIGN_INS POLICY_REPORT PROVIDER_FAILURE \
          DIRECTORY_ACTIVITY LDAP_SYNC PASSWORD_SOURCE_ERROR SMS_ERROR SMS_USAGE WEBHOOK_STATE DEAD_LETTER DENIAL \
-         ALERT_STATE",
+         ALERT_STATE ACCESS_REVIEW ACCESS_REVIEW_PART",
     ),
     (
         Harmless,

@@ -166,6 +166,10 @@ pub(super) fn notices() -> Vec<Notice> {
         Notice::DeactivationOverdue(super::openid::client_id()),
         Notice::SignInAlert(label()),
         Notice::PoliciesSuspended,
+        Notice::AccessRequested(label(), super::access_requests::reference().id),
+        Notice::AccessApproved(label()),
+        Notice::AccessNotApproved(label()),
+        super::access_reviews::notice(),
     ]
 }
 

@@ -57,6 +57,9 @@ pub(super) fn rejections() -> Vec<Rejection> {
             assurance: crate::openid::assurance::Assurance::Passkey,
             max_age: Some(crate::Lifetime::from_secs(300)),
         },
+        Rejection::AlreadyRequested,
+        Rejection::AlreadyMember,
+        Rejection::AlreadyDecided,
     ]
 }
 
@@ -91,6 +94,9 @@ pub(super) fn nouns() -> Vec<Noun> {
         Noun::Network,
         Noun::AccessPolicy,
         Noun::Alert,
+        Noun::AccessRequest,
+        Noun::AccessReview,
+        Noun::ReviewItem,
     ]
 }
 

@@ -264,6 +264,11 @@ pub(super) fn lines(text: &mut String) {
         FAILED_SIGN_INS(b"id") = mails::failed_sign_ins();
         ALERT_SETTINGS(&[]) = super::alerts::SETTINGS;
         ALERT_STATE(b"key") = super::alerts::row();
+        ACCESS_REVIEW(b"key") = super::access_reviews::row();
+        ACCESS_REVIEW_PART(b"key") = super::access_reviews::part();
+        GROUP_REQUESTS(&[7; 16]) = super::access_requests::settings();
+        ELIGIBLE_GROUP(&[7; 32]) = ();
+        ACCESS_REQUEST(b"key") = super::access_requests::row();
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
         FEDERATED_CREDENTIAL(b"path") = workloads::stored();
         REGISTERED(b"record/42") = resources::registered();

@@ -261,6 +261,8 @@ fn later_actions() -> Vec<Action> {
         Action::Lease(lease_commands().remove(0)),
         Action::AccessPolicy(super::access_policies::commands().remove(0)),
         Action::Alert(super::alerts::DISMISS),
+        Action::AccessRequest(super::access_requests::commands().remove(0)),
+        Action::AccessReview(super::access_reviews::commands().remove(0)),
     ]
 }
 

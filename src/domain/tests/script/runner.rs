@@ -497,6 +497,9 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::DeniedByPolicy(_)
         | Rejection::StepUpByPolicy { .. }
         | Rejection::NetworkInUse(_)
+        | Rejection::AlreadyRequested
+        | Rejection::AlreadyMember
+        | Rejection::AlreadyDecided
         | Rejection::SlugTaken
         | Rejection::UrlAlreadySet(_)
         | Rejection::ClusterInUse

@@ -13,8 +13,10 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 9] = [
+const REASONS: [(&str, &[&str]); 11] = [
     ("It hides an alert, which no guard reads.", &["Alert"]),
+    ("It only runs the commands that remove a grant.", &["AccessReview"]),
+    ("`access_request::tests` runs it against the guards.", &["AccessRequest"]),
     (
         "It chooses the `iss` or other claims of tokens, which no guard reads.",
         &["OpenId SetRealm", "OpenId NoteRealmSignIn", "OpenId NoteClaims"],

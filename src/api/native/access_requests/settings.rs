@@ -1,0 +1,84 @@
+//! The field `requests` of a group.
+
+use conclave_cluster::state::View;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::domain::access_request::settings::MAX_ELIGIBLE;
+use crate::domain::access_request::{Eligible, RequestSettings};
+use crate::domain::{AccountId, Lifetime, Rejection};
+use crate::http::problem::Problem;
+use crate::native::references;
+
+/// Who may request a group, and for how long.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = GroupRequests)]
+#[serde(deny_unknown_fields)]
+pub(in crate::native) struct RequestsField {
+    /// `everyone`, or 1 to 50 groups by ID or name. Responses have IDs. A deleted group drops out, and the last one removes
+    /// `requests`.
+    eligible: EligibleField,
+    /// By default `true`. With `false`, eligible users activate the membership themselves, with MFA. That requires a list of
+    /// groups. Adding members to these then requires the same as adding them to this group.
+    approval: Option<bool>,
+    /// The longest membership, in seconds: from 5 minutes to a year, or to 24 hours without approval.
+    #[schema(minimum = 300, maximum = 31_536_000)]
+    max_duration_s: u64,
+}
+
+/// The users who may request a group.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = EligibleUsers)]
+#[serde(untagged, expecting = "expected \"everyone\", or a list of groups")]
+enum EligibleField {
+    Everyone(Everyone),
+    Groups(Vec<String>),
+}
+
+/// All users of the account.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = EligibleEveryone)]
+#[serde(rename_all = "snake_case")]
+enum Everyone {
+    Everyone,
+}
+
+impl RequestsField {
+    pub(in crate::native) fn new(settings: &RequestSettings) -> Self {
+        let eligible = match &settings.eligible {
+            Eligible::Everyone => EligibleField::Everyone(Everyone::Everyone),
+            Eligible::Groups(groups) => {
+                EligibleField::Groups(groups.iter().map(ToString::to_string).collect())
+            }
+        };
+        Self {
+            eligible,
+            approval: Some(settings.needs_approval),
+            max_duration_s: settings.max_duration.seconds(),
+        }
+    }
+
+    pub(in crate::native) fn parse(
+        &self,
+        rows: &View,
+        account: AccountId,
+    ) -> Result<RequestSettings, Problem> {
+        let eligible = match &self.eligible {
+            EligibleField::Everyone(_) => Eligible::Everyone,
+            EligibleField::Groups(names) if names.len() > MAX_ELIGIBLE => {
+                return Err(Rejection::invalid("requests.eligible", "must have 1 to 50 groups").into());
+            }
+            EligibleField::Groups(names) => {
+                let groups =
+                    names.iter().map(|name| references::group(rows, account, name, "requests.eligible"));
+                Eligible::Groups(groups.collect::<Result<_, _>>()?)
+            }
+        };
+
+        let max_duration = Lifetime::from_secs(self.max_duration_s);
+        let settings =
+            RequestSettings { eligible, needs_approval: self.approval.unwrap_or(true), max_duration };
+        settings.check()?;
+        Ok(settings)
+    }
+}

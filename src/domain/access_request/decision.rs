@@ -1,0 +1,181 @@
+//! Approves, denies and cancels requests.
+
+use std::collections::BTreeSet;
+
+use super::store::{self, OpenIndex};
+use super::{
+    AccessRequest, RequestGrant, RequestRef, RequestSettings, RequestState, is_eligible, parse_text, settings,
+};
+use crate::apply::perform_authorized;
+use crate::authority::Caller;
+use crate::credential::{machine, origin};
+use crate::effective::grantor::{self, Edge};
+use crate::effective::{Grantor, Source};
+use crate::end_date::{self, EndDateCommand};
+use crate::mail::outbox::{self, Notice};
+use crate::{
+    AccountId, Action, Context, Lifetime, Noun, Principal, Read, Rejection, Reply, SessionId, Timestamp,
+    group, guard, openid,
+};
+
+pub(super) fn approve(
+    context: &mut Context<'_>,
+    of: &RequestRef,
+    duration: Option<Lifetime>,
+    comment: &str,
+) -> Result<Reply, Rejection> {
+    let request = take_pending(context, of, comment)?;
+    // The group's maximum may have been lowered since.
+    let longest = request.duration.min(check_eligible(context, of)?.max_duration);
+    let duration = duration.unwrap_or(longest);
+    settings::check_duration("duration_s", duration, longest)?;
+
+    let grant = grant(context, of, duration)?;
+    outbox::notify(context, of.user, Notice::AccessApproved(request.group_name.clone()))?;
+    record(context, AccessRequest { state: RequestState::Approved, grant, ..request })?;
+    Ok(Reply::Done)
+}
+
+pub(super) fn deny(context: &mut Context<'_>, of: &RequestRef, comment: &str) -> Result<Reply, Rejection> {
+    let request = take_pending(context, of, comment)?;
+
+    outbox::notify(context, of.user, Notice::AccessNotApproved(request.group_name.clone()))?;
+    record(context, AccessRequest { state: RequestState::Denied, ..request })?;
+    Ok(Reply::Done)
+}
+
+pub(super) fn cancel(context: &mut Context<'_>, of: &RequestRef) -> Result<Reply, Rejection> {
+    let request = existing(context, of)?;
+    if request.state_at(context.at) != RequestState::Pending
+        && !request.is_active(context.rows, context.account)?
+    {
+        return Err(Rejection::AlreadyDecided);
+    }
+
+    cancel_open(context, request)?;
+    Ok(Reply::Done)
+}
+
+/// Cancels a request that is pending or active.
+pub(super) fn cancel_open(context: &mut Context<'_>, request: AccessRequest) -> Result<(), Rejection> {
+    let of = &request.reference;
+    match &request.grant {
+        None => OpenIndex::Pending.remove(context, of)?,
+        Some(RequestGrant { earlier_end: Some(end), earlier_grantor, .. }) if context.at < *end => {
+            let by = earlier_grantor.clone().unwrap_or_else(|| Grantor::of(Source::System));
+            set_member(context, of, *end, &by)?;
+        }
+        Some(_) => {
+            OpenIndex::Activations.remove(context, of)?;
+            group::remove(context, of.group, &of.member())?;
+            end_date::keep_out(context, of.group, of.member())?;
+            // A restore runs outside the guards.
+            grantor::forget(context, &Edge::Member(of.group, of.member()))?;
+        }
+    }
+
+    let canceled_at = Some(context.at);
+    store::update(context, AccessRequest { state: RequestState::Canceled, canceled_at, ..request })
+}
+
+/// Deliberately does not tell an ineligible user that the group exists.
+pub(super) fn check_eligible(context: &Context<'_>, of: &RequestRef) -> Result<RequestSettings, Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    // The membership that makes the user eligible may be over.
+    end_date::check(rows, account, &of.member(), context.at)?;
+
+    let is_eligible = is_eligible(rows, account, of.user, of.group)?;
+    settings::of(rows, account, of.group)?.filter(|_| is_eligible).ok_or(Rejection::NotFound(Noun::Group))
+}
+
+/// Gives the membership from now on. `None` if the user has it for at least as long.
+pub(super) fn grant(
+    context: &mut Context<'_>,
+    of: &RequestRef,
+    duration: Lifetime,
+) -> Result<Option<RequestGrant>, Rejection> {
+    let expires_at = context.at.plus(duration);
+    let since = of.find_member_since(context.rows, context.account)?;
+    let earlier_end = of.find_end_date(context.rows, context.account)?;
+    if since.is_some() && expires_at <= end_date::or_never(earlier_end) {
+        return Ok(None);
+    }
+
+    let (_, earlier_grantor) =
+        Edge::Member(of.group, of.member()).find_origin(context.rows, context.account)?;
+    let by = Grantor { source: Source::Request, ..Grantor::of_caller(context) };
+    set_member(context, of, expires_at, &by)?;
+    Ok(Some(RequestGrant {
+        expires_at,
+        member_since: since.unwrap_or(context.at),
+        earlier_end,
+        earlier_grantor,
+    }))
+}
+
+/// Stores the request as decided by the caller.
+pub(super) fn record(context: &mut Context<'_>, request: AccessRequest) -> Result<(), Rejection> {
+    let decided_by = Grantor::of_caller(context).principal;
+    let decided_at = Some(context.at);
+    store::update(context, AccessRequest { decided_by, decided_at, ..request })
+}
+
+/// The principal, and whoever is known to have set one of its credentials, or one of the application that has the session.
+pub(super) fn list_behind(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: Principal,
+    session: Option<SessionId>,
+    now: Timestamp,
+) -> Result<BTreeSet<Principal>, Rejection> {
+    let mut behind = origin::list_able_to_sign_in(rows, account, principal, now)?.principals;
+    behind.insert(principal);
+
+    if let Some(id) = session
+        && let Some(own) = openid::session::find(rows, account, id)?
+    {
+        behind.extend(machine::list_client_authors(rows, account, &own.client, now)?);
+    }
+    Ok(behind)
+}
+
+pub(super) fn own_request() -> Rejection {
+    Rejection::Forbidden("another approver, whose credentials the requester has not set".to_owned())
+}
+
+fn take_pending(
+    context: &mut Context<'_>,
+    of: &RequestRef,
+    comment: &str,
+) -> Result<AccessRequest, Rejection> {
+    let comment = parse_text("comment", comment)?;
+    let request = existing(context, of)?;
+    if let Caller::SignedIn { principal, session, .. } = *context.caller
+        && list_behind(context.rows, context.account, principal, Some(session), context.at)?
+            .contains(&of.member())
+    {
+        return Err(own_request());
+    }
+    if request.state_at(context.at) != RequestState::Pending {
+        return Err(Rejection::AlreadyDecided);
+    }
+
+    OpenIndex::Pending.remove(context, of)?;
+    Ok(AccessRequest { comment, ..request })
+}
+
+/// The command was authorized by the user and the group that it names.
+fn existing(context: &Context<'_>, of: &RequestRef) -> Result<AccessRequest, Rejection> {
+    let found = store::find(context.rows, context.account, of.id)?;
+    found.filter(|request| request.reference == *of).ok_or(Rejection::NotFound(Noun::AccessRequest))
+}
+
+fn set_member(
+    context: &mut Context<'_>,
+    of: &RequestRef,
+    end: Timestamp,
+    by: &Grantor,
+) -> Result<(), Rejection> {
+    let command = EndDateCommand::AddMember { group: of.group, member: of.member(), expires_at: Some(end) };
+    guard::attribute(context, by, |context| perform_authorized(context, &Action::EndDate(command))).map(drop)
+}
