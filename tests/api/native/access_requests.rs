@@ -59,7 +59,9 @@ async fn an_employee_asks_and_a_team_lead_without_permissions_approves() {
 async fn a_group_of_a_directory_has_no_requests_in_either_order() {
     let world = World::new();
     let account = world.account().await;
-    let send = |method, path: &str, body: &Value| account.send(&world, 0, method, path, body.clone());
+    let send = async |method: &str, path: &str, body: &Value| {
+        account.send(&world, 0, method, path, body.clone()).await
+    };
     send("POST", "/groups", &json!({"name": "Sales"})).await.is(201);
     send("POST", "/directories", &json!({"name": "entra"})).await.is(201);
     let requests = json!({"requests": {"eligible": "everyone", "max_duration_s": 3600}});
