@@ -60,6 +60,8 @@ field_types! {
         SmsGatewayKindText {"enum": ["http", "twilio"]}
         PolicyRequirementText {"enum": ["aal2", "phr", "deny"]}
         PolicyStateText {"enum": ["report_only", "enforced"]}
+        ReviewDecisionText {"enum": ["keep", "remove"]}
+        ReviewItemStateText {"enum": ["open", "kept", "removed", "removal_pending", "not_reviewed"]}
     }
 
     secrets {

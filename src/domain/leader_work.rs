@@ -32,6 +32,10 @@ pub enum Work {
     Purges,
     /// Applies the end dates that have passed.
     EndDates,
+    /// Advances the access reviews that are not closed.
+    AccessReviews,
+    /// Deletes closed access reviews after the audit retention.
+    ClosedReviews,
 }
 
 impl Work {
@@ -51,6 +55,8 @@ impl Work {
             Self::Provisioning => b'v',
             Self::Purges => b'x',
             Self::EndDates => b'e',
+            Self::AccessReviews => b'c',
+            Self::ClosedReviews => b'k',
         }
     }
 }

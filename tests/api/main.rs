@@ -9,6 +9,7 @@
 )]
 
 mod access_preview;
+mod access_reviews;
 mod administration;
 mod alerts;
 mod audit_changes;

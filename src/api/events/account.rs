@@ -20,6 +20,24 @@ const EVENTS: &[Event] = &[
         .target("access-policy/office-only")
         .changes()
         .done("{actor} changed the access policy {name}: {changes} | {actor} changed the access policy {name}"),
+    Event::new("access-review.cancel", "Access review canceled", "check")
+        .target("access-review/3")
+        .done("{actor} canceled access review {number}"),
+    Event::new("access-review.close", "Access review closed", "check")
+        .target("access-review/3")
+        .done("{actor} closed access review {number}, and recorded the SHA-256 of its evidence"),
+    Event::new("access-review.create", "Access review started", "check")
+        .target("access-review/3")
+        .done("{actor} started access review {number}"),
+    Event::new("access-review.decide", "Items of an access review decided", "check")
+        .target("access-review/3")
+        .done("{actor} decided items of access review {number}"),
+    Event::new("access-review.end", "Access review ended early", "check")
+        .target("access-review/3")
+        .done("{actor} ended access review {number} early"),
+    Event::new("access-review.export", "Access review exported", "check")
+        .target("access-review/3")
+        .done("{actor} exported access review {number}"),
     Event::new("access.export", "Access report exported", "building")
         .target("client/ID")
         .done("{actor} exported the users of {the client} | {actor} exported the users of {the group} | \

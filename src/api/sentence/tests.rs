@@ -8,8 +8,10 @@ use uuid::Uuid;
 use super::*;
 use crate::domain::{Actor, Origin, Principal, SessionId, Timestamp, UserId};
 
-const BY_SYSTEM: [&str; 16] = [
+const BY_SYSTEM: [&str; 18] = [
     "access-policy.suspend",
+    "access-review.cancel",
+    "access-review.close",
     "tenant-token.",
     "read-lease.",
     "realm-issuer.",

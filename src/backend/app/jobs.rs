@@ -21,6 +21,7 @@ pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>, read_lease: Option
     jobs.spawn(app().send_notices());
     jobs.spawn(app().continue_sweeps());
     jobs.spawn(app().apply_end_dates());
+    jobs.spawn(app().advance_reviews());
     jobs.spawn(app().sweep_directories());
     jobs.spawn(app().sync_ldap_sources());
     jobs.spawn(app().keep_trails());

@@ -151,7 +151,9 @@ impl AccessReviewCommand {
             Self::Close { .. } | Self::DeleteExpired => true,
             Self::Start(_) => false,
             Self::Decide { items, .. } => items.iter().all(|one| one.decision == ReviewDecision::Remove),
-            Self::Advance { step, .. } => !matches!(step, ReviewStep::List { .. } | ReviewStep::Notify { .. }),
+            Self::Advance { step, .. } => {
+                !matches!(step, ReviewStep::List { .. } | ReviewStep::Notify { .. })
+            }
         }
     }
 }

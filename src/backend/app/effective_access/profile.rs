@@ -1,8 +1,9 @@
 //! What an access review needs to know about a user.
 
 use crate::app::user_list::State;
+pub use crate::domain::effective::Mfa;
 use crate::domain::user::User;
-use crate::domain::{AccountId, Read, Rejection, Timestamp, factor, lockout};
+use crate::domain::{AccountId, Read, Rejection, Timestamp, lockout};
 
 #[derive(Clone, Debug)]
 pub struct Profile {
@@ -22,16 +23,6 @@ pub enum Status {
     Deleted,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mfa {
-    /// The user has a second factor, and needs it to sign in.
-    On,
-    /// The user has a passkey, but the password alone also signs in.
-    Optional,
-    /// The user has no second factor here.
-    None,
-}
-
 impl Profile {
     pub(super) fn read(
         rows: &dyn Read,
@@ -49,14 +40,7 @@ impl Profile {
             Status::Active
         };
 
-        let mfa = if factor::is_on(rows, account, user.id, now)? {
-            Mfa::On
-        } else if factor::has_any(rows, account, user.id)? {
-            Mfa::Optional
-        } else {
-            Mfa::None
-        };
-
+        let mfa = Mfa::of(rows, account, user.id, now)?;
         let last_sign_in = lockout::find(rows, account, user.id)?.last_success;
         Ok(Self { user, status, mfa, last_sign_in })
     }
@@ -69,16 +53,6 @@ impl Status {
             Self::Locked => "locked",
             Self::Disabled => "disabled",
             Self::Deleted => "deleted",
-        }
-    }
-}
-
-impl Mfa {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::On => "on",
-            Self::Optional => "optional",
-            Self::None => "none",
         }
     }
 }

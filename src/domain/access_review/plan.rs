@@ -1,0 +1,110 @@
+//! Plans the next steps of a review. It may read all items, so it runs outside the log.
+
+use super::survey::Survey;
+use super::{AccessReview, ItemState, Mailing, ReviewItemId, ReviewPhase, ReviewStep, listing, store};
+use crate::{AccountId, Read, Rejection, Timestamp, UserId};
+
+const ITEMS_PER_STEP: usize = 100;
+const EMAILS_PER_STEP: usize = 20;
+
+/// The steps to send, in order. Plan again after the last one. `digest` returns the SHA-256 of the review's CSV file in `rows`.
+pub fn plan_steps(
+    rows: &dyn Read,
+    account: AccountId,
+    review: &AccessReview,
+    now: Timestamp,
+    digest: &dyn Fn() -> Result<String, Rejection>,
+) -> Result<Vec<ReviewStep>, Rejection> {
+    match &review.phase {
+        ReviewPhase::Listing(after) => match listing::plan(rows, account, review, after.clone(), now) {
+            Err(Rejection::Invalid { .. }) => Ok(vec![ReviewStep::Cancel]),
+            planned => planned,
+        },
+        ReviewPhase::Open if review.settings.due_at <= now => Ok(vec![ReviewStep::Expire]),
+        ReviewPhase::Open => plan_open(rows, account, review, now),
+        ReviewPhase::Closing(_) => {
+            let steps = plan_closing(rows, account, review)?;
+            Ok(if steps.is_empty() {
+                vec![ReviewStep::Seal { counts: review.counts, sha256: digest()? }]
+            } else {
+                steps
+            })
+        }
+        ReviewPhase::Closed(..) => Ok(Vec::new()),
+    }
+}
+
+fn plan_open(
+    rows: &dyn Read,
+    account: AccountId,
+    review: &AccessReview,
+    now: Timestamp,
+) -> Result<Vec<ReviewStep>, Rejection> {
+    let mut steps =
+        plan_settling(&list_vanished(rows, account, review, &[ItemState::Open, ItemState::RemovalPending])?);
+
+    let survey = Survey::of(rows, account, review)?;
+    if survey.unreviewable != review.unreviewable {
+        steps.push(ReviewStep::SetUnreviewable(survey.unreviewable));
+    }
+
+    if let Mailing::Start(last) | Mailing::Reminder(last) = review.mailing
+        && review.is_email_due(now)
+    {
+        let waiting: Vec<UserId> = survey.reviewers.into_iter().filter(|user| last < Some(*user)).collect();
+        let mut mailing = review.mailing;
+        for users in waiting.chunks(EMAILS_PER_STEP) {
+            steps.push(ReviewStep::Notify { mailing, users: users.to_vec() });
+            mailing = mailing.after(users);
+        }
+        steps.push(ReviewStep::Notify { mailing, users: Vec::new() });
+    }
+    Ok(steps)
+}
+
+fn plan_closing(
+    rows: &dyn Read,
+    account: AccountId,
+    review: &AccessReview,
+) -> Result<Vec<ReviewStep>, Rejection> {
+    let open = store::list_items(rows, account, review.id, (Some(ItemState::Open), None), None, usize::MAX)?;
+    let (own, mut others): (Vec<ReviewItemId>, Vec<ReviewItemId>) =
+        open.into_iter().partition(|id| id.holder == review.created_by);
+    others.extend(list_vanished(rows, account, review, &[ItemState::RemovalPending])?);
+
+    // The creator's own memberships go last: the other removals may depend on them.
+    let mut steps = plan_settling(&others);
+    steps.extend(plan_settling(&own));
+    Ok(steps)
+}
+
+fn plan_settling(items: &[ReviewItemId]) -> Vec<ReviewStep> {
+    items.chunks(ITEMS_PER_STEP).map(|page| ReviewStep::Settle(page.to_vec())).collect()
+}
+
+/// The items in these states whose grant is gone.
+fn list_vanished(
+    rows: &dyn Read,
+    account: AccountId,
+    review: &AccessReview,
+    states: &[ItemState],
+) -> Result<Vec<ReviewItemId>, Rejection> {
+    let mut vanished = Vec::new();
+    for tally in store::list_tallies(rows, account, review.id)? {
+        for state in states.iter().copied().filter(|state| tally.counts.get(*state) > 0) {
+            for id in store::list_items(
+                rows,
+                account,
+                review.id,
+                (Some(state), Some(tally.section)),
+                None,
+                usize::MAX,
+            )? {
+                if !tally.reviewed.is_held(rows, account, id.holder)? {
+                    vanished.push(id);
+                }
+            }
+        }
+    }
+    Ok(vanished)
+}

@@ -1,0 +1,404 @@
+//! Tests reviews with commands in log order. The leader changes after each step, and each step is sent twice.
+
+use uuid::Uuid;
+
+use super::ReviewDecision::{Keep, Remove};
+use super::*;
+use crate::access_request::AccessRequestCommand;
+use crate::access_request::settings::{Eligible, RequestSettings};
+use crate::account::DefaultAccount;
+use crate::delegation::{DelegationCommand, Manages};
+use crate::group::{self, GroupCommand, NewGroup};
+use crate::key::{KeyAlgorithm, NewSigningKey};
+use crate::leader_work::{self, Work};
+use crate::membership::Membership;
+use crate::openid::OpenIdCommand;
+use crate::openid::access::{self, AccessChanges};
+use crate::openid::client::{ClientSetting, ClientType, NewClient};
+use crate::openid::options::ClientOption;
+use crate::restore::{NewPart, RestoredRow, WholeRestore};
+use crate::role::NewRole;
+use crate::rows::prefix_of;
+use crate::session::{Grant, NewRefresh, NewSession, Proof};
+use crate::testing::MemoryRows;
+use crate::user::NewUser;
+use crate::{
+    Action, Actor, Command, Email, Origin, PasswordHash, Permission, Reply, RestoreId, RoleName, Sealed,
+    SecretHash, SessionId,
+};
+
+const ACCOUNT: AccountId = AccountId::DEFAULT;
+const REVIEW: ReviewId = ReviewId(1);
+const DAY: u64 = 86_400_000;
+const ADMIN: u8 = 1;
+const LEAD: u8 = 2;
+const ANN: u8 = 3;
+const BEN: u8 = 4;
+
+struct World {
+    rows: MemoryRows,
+    now: Timestamp,
+}
+
+impl World {
+    /// The lead manages team 1, and is in it with Ann and Ben. Teams 2 and 3 are empty.
+    fn new() -> Self {
+        let mut world = Self { rows: MemoryRows::default(), now: Timestamp(1_000_000_000) };
+        let key = NewSigningKey {
+            id: "kid".to_owned(),
+            algorithm: KeyAlgorithm::EdDsa,
+            public: Vec::new(),
+            private: Sealed::new(Vec::new()),
+        };
+        let roles =
+            [("admin", "*"), ("lead", "docs:read"), ("desk", "iam:roles:assign")].map(|(name, held)| {
+                NewRole {
+                    name: role(name),
+                    description: None,
+                    permissions: [Permission::parse(held).unwrap()].into(),
+                }
+            });
+        world.run(Action::OpenDefaultAccount(DefaultAccount {
+            key,
+            roles: roles.to_vec(),
+            registered: Vec::new(),
+        }));
+
+        for number in 1..=3 {
+            let name = Label::parse(&format!("team-{number}")).unwrap();
+            world.run(Action::Group(GroupCommand::Create(NewGroup {
+                id: team(number),
+                name,
+                description: None,
+            })));
+        }
+        let manages = Some(Manages::Named { roles: BTreeSet::new(), groups: [team(1)].into() });
+        world.run(Action::Delegation(DelegationCommand::SetManages { role: role("lead"), manages }));
+
+        world.add_user(ADMIN, &["admin"]);
+        world.add_user(LEAD, &["lead"]);
+        world.add_user(ANN, &[]);
+        world.add_user(BEN, &[]);
+        for who in [LEAD, ANN, BEN] {
+            world.join(who, 1);
+        }
+        world
+    }
+
+    fn execute(&mut self, by: Actor, action: Action) -> Result<Reply, Rejection> {
+        self.now.0 += 1;
+        let command = Command { account: ACCOUNT, by, origin: Origin::default(), expect: Vec::new(), action };
+        self.rows.apply(self.now, &command)
+    }
+
+    fn run(&mut self, action: Action) -> Reply {
+        self.execute(Actor::System, action).unwrap()
+    }
+
+    fn send(&mut self, who: u8, command: AccessReviewCommand) -> Result<Reply, Rejection> {
+        let by = Actor::SignedIn { principal: person(who), session: SessionId::new(*user(who).uuid()) };
+        self.execute(by, Action::AccessReview(command))
+    }
+
+    fn add_user(&mut self, who: u8, roles: &[&str]) {
+        self.run(Action::CreateUser(NewUser {
+            id: user(who),
+            name: None,
+            email: Some(Email::parse(&format!("user-{who}@example.com")).unwrap()),
+            first_name: None,
+            last_name: None,
+            password: PasswordHash::new("hash".to_owned()),
+            roles: roles.iter().copied().map(role).collect(),
+        }));
+
+        let revision = crate::user::find_password(&self.rows, ACCOUNT, user(who)).unwrap().unwrap().revision;
+        let new = NewSession {
+            id: SessionId::new(*user(who).uuid()),
+            proof: Proof::Password { user: user(who), revision },
+            refresh: NewRefresh::Fixed(SecretHash::new([who; 32])),
+            lifetime: Lifetime::from_secs(3_600),
+            grant: Grant::native(Lifetime::from_secs(3_600)),
+        };
+        self.execute(Actor::Anonymous, Action::OpenSession(new)).unwrap();
+    }
+
+    fn join(&mut self, who: u8, number: u8) {
+        self.run(Action::Group(GroupCommand::AddMember { group: team(number), member: person(who) }));
+    }
+
+    /// Writes only the rows that a listing reads.
+    fn fill_team(&mut self, number: u8, members: usize) {
+        for id in (1_000..).take(members) {
+            let key = group::member_key(team(number), &Principal::User(UserId::new(Uuid::from_u128(id))));
+            tables::GROUP_MEMBER.put(&mut self.rows, ACCOUNT, &key, &Membership { since: self.now }).unwrap();
+        }
+    }
+
+    fn start(&mut self, settings: ReviewSettings) -> Vec<UserId> {
+        self.send(ADMIN, AccessReviewCommand::Start(settings)).unwrap();
+        self.lead_cluster()
+    }
+
+    /// Returns the users who get an email.
+    fn lead_cluster(&mut self) -> Vec<UserId> {
+        let mut notified: Vec<UserId> = Vec::new();
+        loop {
+            let planned = plan_steps(&self.rows, ACCOUNT, &self.review(), self.now, &|| Ok("ab".to_owned()));
+            let Some(step) = planned.unwrap().into_iter().next() else { return notified };
+            if let ReviewStep::Notify { users, .. } = &step {
+                notified.extend_from_slice(users);
+            }
+
+            let action = Action::AccessReview(AccessReviewCommand::Advance { review: REVIEW, step });
+            assert_eq!(self.run(action.clone()), Reply::Changed(true), "{action:?}");
+            assert_eq!(self.run(action), Reply::Changed(false));
+        }
+    }
+
+    fn wait(&mut self, days: u64) -> Vec<UserId> {
+        self.now.0 += days * DAY;
+        self.lead_cluster()
+    }
+
+    fn decide(
+        &mut self,
+        who: u8,
+        (section, holder): (u32, u8),
+        decision: ReviewDecision,
+    ) -> Result<Reply, Rejection> {
+        let item = ReviewItemId { section, holder: person(holder) };
+        self.send(
+            who,
+            AccessReviewCommand::Decide {
+                review: REVIEW,
+                items: vec![ItemDecision { item, decision, comment: None }],
+            },
+        )
+    }
+
+    fn review(&self) -> AccessReview {
+        find(&self.rows, ACCOUNT, REVIEW).unwrap().unwrap()
+    }
+
+    fn members(&self) -> Vec<Principal> {
+        group::members_of(&self.rows, ACCOUNT, team(1), None, 9).unwrap()
+    }
+
+    fn count_open(&self, who: u8) -> u32 {
+        Reviewer::of_principal(&self.rows, ACCOUNT, person(who)).unwrap().count_open(self.now, 1_000).unwrap()
+    }
+}
+
+fn user(number: u8) -> UserId {
+    UserId::new(Uuid::from_u128(number.into()))
+}
+
+fn person(number: u8) -> Principal {
+    Principal::User(user(number))
+}
+
+fn team(number: u8) -> GroupId {
+    GroupId::new(Uuid::from_u128(500 + u128::from(number)))
+}
+
+fn role(name: &str) -> RoleName {
+    RoleName::parse(name).unwrap()
+}
+
+/// It is due in 10 days, and removes what is undecided.
+fn of_teams(numbers: &[u8]) -> ReviewSettings {
+    ReviewSettings {
+        name: Label::parse("Q1").unwrap(),
+        applications: BTreeSet::new(),
+        groups: numbers.iter().copied().map(team).collect(),
+        administrators: false,
+        due_at: Timestamp(1_000_000_000 + 10 * DAY),
+        undecided: Remove,
+    }
+}
+
+#[test]
+fn each_direct_grant_that_leads_to_an_application_is_an_item() {
+    let mut world = World::new();
+    let aws = ClientId::parse("aws").unwrap();
+    let rule = AccessChanges {
+        groups: Some(vec![team(2)]),
+        roles: Some(vec![role("lead")]),
+        users: Some(vec![user(BEN), user(ANN)]),
+        ..AccessChanges::default()
+    };
+    let settings = vec![
+        ClientSetting::Name(Label::parse("AWS").unwrap()),
+        ClientSetting::Option(ClientOption::Access(Some(rule))),
+    ];
+    let new = NewClient { id: aws.clone(), client_type: ClientType::Confidential, settings, secret: None };
+    world.run(Action::OpenId(OpenIdCommand::CreateClient(new)));
+    world.run(Action::Group(GroupCommand::AddGroup { group: team(2), member: team(1) }));
+
+    let eligible = Eligible::Groups([team(3)].into());
+    let settings = Some(RequestSettings { eligible, needs_approval: false, max_duration: Lifetime(DAY) });
+    world.run(Action::AccessRequest(AccessRequestCommand::Configure { group: team(2), settings }));
+    world.join(BEN, 3);
+
+    world.start(ReviewSettings { applications: [aws.clone()].into(), ..of_teams(&[]) });
+    let paths = [1, 2, 3, 4]
+        .map(|number| read_section(&world.rows, ACCOUNT, REVIEW, number).unwrap().paths.remove(0).text);
+    assert_eq!(
+        paths,
+        ["team-1 > team-2 > AWS", "team-3 > eligible for team-2 > AWS", "role lead > AWS", "AWS"]
+    );
+    assert_eq!(world.review().counts.open, 7);
+
+    world.decide(ADMIN, (4, ANN), Remove).unwrap();
+    world.wait(10);
+    let rule = access::of(&world.rows, ACCOUNT, &aws).unwrap().unwrap();
+    assert_eq!((rule.everyone, rule.groups, rule.users), (false, vec![team(2)], vec![user(BEN)]));
+    assert_eq!(world.review().counts, ItemCounts { removed: 5, not_reviewed: 2, ..ItemCounts::default() });
+}
+
+#[test]
+fn a_lead_decides_about_her_team_once_and_never_about_herself() {
+    let mut world = World::new();
+    world.join(ANN, 2);
+    assert!(matches!(
+        world.send(LEAD, AccessReviewCommand::Start(of_teams(&[1]))),
+        Err(Rejection::Forbidden(_))
+    ));
+    world.start(of_teams(&[1, 2]));
+    assert_eq!([ADMIN, LEAD, ANN].map(|who| world.count_open(who)), [4, 2, 0]);
+
+    // Ben has no item in team 2, which the lead must not learn.
+    for (who, item) in [(LEAD, (1, LEAD)), (LEAD, (2, ANN)), (LEAD, (2, BEN)), (ANN, (1, BEN))] {
+        for decision in [Keep, Remove] {
+            assert!(
+                matches!(world.decide(who, item, decision), Err(Rejection::Forbidden(_))),
+                "{who} {item:?}"
+            );
+        }
+    }
+
+    world.decide(LEAD, (1, ANN), Keep).unwrap();
+    world.decide(LEAD, (1, BEN), Remove).unwrap();
+    assert_eq!(world.decide(ADMIN, (1, ANN), Remove), Err(Rejection::AlreadyDecided));
+    assert_eq!(world.members(), [person(LEAD), person(ANN)]);
+    assert_eq!(world.count_open(LEAD), 0);
+}
+
+#[test]
+fn only_reviewers_with_open_items_are_reminded() {
+    let mut world = World::new();
+    assert_eq!(world.start(of_teams(&[1])), [user(ADMIN), user(LEAD)]);
+    world.decide(ADMIN, (1, LEAD), Keep).unwrap();
+
+    assert!(world.wait(6).is_empty());
+    assert_eq!(world.wait(1), [user(LEAD)]);
+    assert!(world.wait(1).is_empty());
+}
+
+#[test]
+fn the_last_administrator_stays() {
+    let mut world = World::new();
+    world.start(ReviewSettings { administrators: true, ..of_teams(&[]) });
+    assert_eq!(world.review().unreviewable, 1);
+
+    world.add_user(5, &["desk"]);
+    world.lead_cluster();
+    assert!(list_unreviewable(&world.rows, ACCOUNT).unwrap().is_empty());
+    assert!(matches!(world.decide(5, (1, ADMIN), Remove), Err(Rejection::Misplaced(_))));
+
+    world.wait(10);
+    assert_eq!(world.review().counts, ItemCounts { not_reviewed: 2, ..ItemCounts::default() });
+}
+
+#[test]
+fn undecided_members_go_only_if_the_creator_may_still_remove_them() {
+    for (keeps_rights, members) in [(true, 1), (false, 3)] {
+        let mut world = World::new();
+        world.start(of_teams(&[1]));
+        world.decide(LEAD, (1, ANN), Keep).unwrap();
+        if !keeps_rights {
+            world.run(Action::UnassignRole { principal: person(ADMIN), role: role("admin") });
+        }
+
+        world.wait(10);
+        assert_eq!((world.members().len(), world.review().state_name()), (members, "closed"));
+    }
+}
+
+#[test]
+fn a_grant_that_vanishes_is_removed_until_the_review_is_closed() {
+    let mut world = World::new();
+    world.start(of_teams(&[1]));
+    world.run(Action::DeleteUser { user: user(ANN) });
+    world.lead_cluster();
+    world.decide(LEAD, (1, ANN), Keep).unwrap();
+
+    world.send(ADMIN, AccessReviewCommand::Close { review: REVIEW }).unwrap();
+    assert_eq!(world.decide(LEAD, (1, BEN), Remove), Err(Rejection::AlreadyDecided));
+    world.wait(10);
+    assert_eq!(world.members().len(), 2);
+
+    world.run(Action::DeleteUser { user: user(BEN) });
+    world.lead_cluster();
+    assert_eq!(world.review().counts, ItemCounts { removed: 1, not_reviewed: 2, ..ItemCounts::default() });
+}
+
+#[test]
+fn a_restore_cancels_the_review_and_brings_no_removed_member_back() {
+    let mut world = World::new();
+    let prefix = prefix_of(ACCOUNT);
+    let own = world.rows.rows.iter().filter(|(key, _)| key.starts_with(&prefix));
+    let rows: Vec<_> = own
+        .map(|(key, row)| RestoredRow { key: key[prefix.len()..].to_vec(), value: row.value.clone() })
+        .collect();
+    world.start(of_teams(&[1]));
+    world.decide(LEAD, (1, ANN), Remove).unwrap();
+
+    let id = RestoreId::new(Uuid::nil());
+    let whole = WholeRestore { id, parts: 1, rows: rows.len() as u64, backup: 1 };
+    world.run(Action::BeginRestore { id });
+    world.run(Action::RestoreRows(NewPart { id, number: 0, rows }));
+    world.run(Action::FinishRestore(whole));
+
+    world.wait(10);
+    assert_eq!(world.members(), [person(LEAD), person(BEN)]);
+    assert_eq!(world.review().state_name(), "canceled");
+}
+
+#[test]
+fn a_large_review_is_listed_in_steps_and_deleted_after_the_retention() {
+    let mut world = World::new();
+    world.fill_team(2, 450);
+    world.join(ANN, 3);
+    world.start(ReviewSettings { undecided: Keep, ..of_teams(&[1, 2, 3]) });
+    assert_eq!((world.review().counts.total(), world.count_open(ADMIN)), (454, 454));
+    world.wait(10);
+
+    let delete = Action::AccessReview(AccessReviewCommand::DeleteExpired);
+    assert_eq!(world.run(delete.clone()), Reply::Changed(false));
+    world.now.0 += 400 * DAY;
+    for is_changed in [true, true, false] {
+        assert_eq!(world.run(delete.clone()), Reply::Changed(is_changed));
+        assert_eq!(find(&world.rows, ACCOUNT, REVIEW), Ok(None));
+    }
+    assert_eq!(tables::ACCESS_REVIEW_PART.count(&world.rows, ACCOUNT, &[], 9), 1, "the ledger stays");
+    assert!(!leader_work::has(&world.rows, ACCOUNT, Work::ClosedReviews));
+}
+
+#[test]
+fn reviews_have_limits() {
+    let mut world = World::new();
+    for number in 0..=MAX_ACTIVE {
+        assert_eq!(
+            world.send(ADMIN, AccessReviewCommand::Start(of_teams(&[1, 2]))).is_ok(),
+            number < MAX_ACTIVE
+        );
+    }
+
+    world.fill_team(2, MAX_ITEMS);
+    let fits = |teams: &[u8]| check_size(&world.rows, ACCOUNT, &of_teams(teams), world.now).is_ok();
+    assert_eq!([fits(&[2]), fits(&[1, 2]), fits(&[3])], [true, false, false]);
+
+    world.lead_cluster();
+    assert_eq!(world.review().state_name(), "canceled");
+}
