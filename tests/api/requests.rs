@@ -424,10 +424,8 @@ impl Things {
         let email = format!("{name}@stories.test");
         let account = &self.account;
         let credentials = json!({"email": account.email, "password": PASSWORD});
-        if route.pattern.contains("/provisioning/")
-            || route.pattern.contains("{request}")
-            || route.pattern.ends_with("/confirm-credentials")
-        {
+        let without_body = ["/provisioning/", "/offboarding/", "{request}", "/confirm-credentials"];
+        if without_body.iter().any(|part| route.pattern.contains(part)) {
             return None;
         }
         let verb = route.pattern.rsplit('/').next().unwrap();
@@ -442,7 +440,6 @@ impl Things {
             )
             | ("PUT", "{role}" | "deletion") => return None,
             ("POST", _) if route.pattern.contains("/saml/keys") => return None,
-            ("POST", "confirm") if route.pattern.contains("/offboarding/") => return None,
             ("POST", _) if route.pattern.starts_with("/v1/cluster/members/") && verb == "revoke" => {
                 return None;
             }
