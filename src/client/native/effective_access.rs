@@ -52,6 +52,9 @@ pub struct UserWithAccess {
     pub user: AccessProfile,
     /// Each way in which the user has the access, the shortest first.
     pub paths: Vec<AccessPath>,
+    /// Whether each path requires that the user activates a group first.
+    #[serde(default)]
+    pub eligible: bool,
     /// Whether only one path is listed, because the user has too many.
     #[serde(default)]
     pub truncated: bool,
@@ -120,6 +123,9 @@ pub struct AccessEntry {
     pub expires_at: Option<SystemTime>,
     /// Each way in which the user has it.
     pub paths: Vec<AccessPath>,
+    /// Whether each path requires that the user activates a group first.
+    #[serde(default)]
+    pub eligible: bool,
 }
 
 /// A chain of grants.
@@ -146,6 +152,9 @@ pub struct AccessStep {
     /// Whether this is an application that allows all users.
     #[serde(default)]
     pub everyone: bool,
+    /// Whether this is a group that the user may activate. Until then, the path gives nothing.
+    #[serde(default)]
+    pub eligible: bool,
     /// `None` if it is unknown.
     #[serde(default, deserialize_with = "wire::maybe_time")]
     pub granted_at: Option<SystemTime>,

@@ -6,6 +6,8 @@
 
 mod access_policies;
 mod access_preview;
+mod access_requests;
+mod access_reviews;
 mod accounts;
 mod alerts;
 mod app_passwords;
@@ -74,6 +76,16 @@ pub use access_policies::{
 };
 pub use access_preview::{
     AccessChange, AccessDifference, AccessPreview, AccessTally, AffectedPrincipal, KeptAccess,
+};
+pub use access_requests::{
+    AccessParty, AccessRequest, AccessRequestBriefing, AccessRequestFilter, AccessRequestGain,
+    AccessRequestObject, AccessRequestWarning, AccessRequests, EarlierAccessRequest, EligibleUsers,
+    GroupRequests, GroupWithRequests, RequestableGroup,
+};
+pub use access_reviews::{
+    AccessReview, AccessReviews, NewAccessReview, ReviewDecision, ReviewGrant, ReviewItem,
+    ReviewItemDecision, ReviewItemFilter, ReviewItemOutcome, ReviewLoss, ReviewOutcome, ReviewPath,
+    ReviewProgress,
 };
 pub use accounts::{AccountState, AccountView, Jwk, Jwks, NewAccount, OpenedAccount};
 pub use alerts::{Alert, AlertSettings, AlertsRule};

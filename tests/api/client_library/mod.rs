@@ -12,6 +12,7 @@ mod denials;
 mod directories;
 mod effective_access;
 mod end_dates;
+mod governance;
 mod imports;
 mod katamari;
 mod mails;
