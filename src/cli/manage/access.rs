@@ -66,7 +66,8 @@ pub(crate) struct UserAccessArgs {
 
 pub(super) const HELP: &str = "\
 Each row is one path: the groups and roles that lead from the user to the access. GRANTED BY says who granted each step of
-the path, and when. If that is the same for all steps, it says so once.";
+the path, and when. If that is the same for all steps, it says so once. A path with `(eligible)` gives nothing until the user
+activates that group.";
 
 const APPLICATION_USER_COLUMNS: Columns = &[
     ("USER", |row| text(row, "user")),
@@ -185,7 +186,8 @@ pub(super) async fn has_inherited_members(
     };
 
     let is_inherited = |user: &Value| list(user, "paths").iter().all(|path| list(path, "steps").len() > 1);
-    Ok(items(&page).iter().any(is_inherited) || page.get("next").is_some())
+    let mut members = items(&page).iter().filter(|user| text(user, "eligible") != "true");
+    Ok(members.any(is_inherited) || page.get("next").is_some())
 }
 
 fn rows_of_user(listed: &Value) -> Vec<Value> {
@@ -240,7 +242,7 @@ fn describe_grants(path: &Value) -> String {
 }
 
 /// The day of a time in RFC 3339.
-fn date<'v>(object: &'v Value, field: &str) -> Option<&'v str> {
+pub(super) fn date<'v>(object: &'v Value, field: &str) -> Option<&'v str> {
     object.get(field)?.as_str()?.split('T').next()
 }
 
@@ -256,13 +258,21 @@ pub(super) async fn print_csv(api: &mut Connection, request: Request) -> Result<
         return Err(BadInput("--csv cannot be used with --json".to_owned()).into());
     }
 
+    download_csv(api, request, &mut print::bytes).await
+}
+
+pub(super) async fn download_csv(
+    api: &mut Connection,
+    request: Request,
+    take: &mut impl FnMut(&[u8]) -> Result<(), Failure>,
+) -> Result<(), Failure> {
     let request = request.query("format", Some("csv"));
     let started = Box::pin(api.remote.try_call(|account| account.download(request.clone()))).await?;
     let mut file = started.map_err(|error| api.failure(&error))?;
 
     let broken_off = "the download broke off before the end of the file: run the command again";
     while let Some(part) = file.next_part().await.map_err(|_| broken_off)? {
-        print::bytes(&part)?;
+        take(&part)?;
     }
     Ok(())
 }

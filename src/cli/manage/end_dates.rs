@@ -68,6 +68,11 @@ impl ExpiresArg {
     }
 }
 
+/// Reads a date as `--expires` does, but not `never`. Returns RFC 3339.
+pub(super) fn parse_deadline(text: &str) -> Result<String, DateError> {
+    date::parse_end_from(text, SystemClock.now().0, &find_offset).map(|ms| rfc3339(LogTime(ms)))
+}
+
 /// A time of a response, such as `2027-03-31 23:59:59 +02:00`; empty if it is missing. `--expires` accepts this form.
 pub(super) fn local_time(resource: &Value, field: &str) -> String {
     let time = text(resource, field);

@@ -10,6 +10,7 @@ use super::access::{self, UsersArgs};
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::end_dates::{ExpiresArg, with_expiry};
 use super::fields::{Body, SetArgs};
+use super::group_requests::{self, GroupRequestsCommand};
 use super::preview::{self, DryRun};
 use super::print::{self, Columns, text};
 use super::users;
@@ -73,6 +74,9 @@ pub(crate) enum GroupCommand {
     },
     /// Remove a member from a group.
     Remove(MembershipArgs),
+    /// Set who may request a group, or activate it just in time.
+    #[command(subcommand, after_help = group_requests::EXAMPLES)]
+    Requests(GroupRequestsCommand),
 }
 
 #[derive(Debug, Args)]
@@ -160,6 +164,7 @@ pub(super) async fn run(api: &mut Connection, command: GroupCommand) -> Result<(
         }
         GroupCommand::Add { membership, .. } => return change_member(api, membership, true).await,
         GroupCommand::Remove(args) => return change_member(api, args, false).await,
+        GroupCommand::Requests(command) => return Box::pin(group_requests::run(api, command)).await,
     };
     api.change(request, &message).await
 }
@@ -242,7 +247,7 @@ impl Member {
 }
 
 /// An ID comes first: else a group could be named after the ID of another, and get its members.
-async fn id(api: &mut Connection, group: &str) -> Result<String, Failure> {
+pub(super) async fn id(api: &mut Connection, group: &str) -> Result<String, Failure> {
     if Uuid::try_parse(group).is_ok() && !api.lacks("groups", group).await? {
         return Ok(group.to_owned());
     }

@@ -5,6 +5,8 @@
 
 mod access;
 mod access_policies;
+mod access_requests;
+mod access_reviews;
 mod account;
 mod alerts;
 mod api;
@@ -14,9 +16,11 @@ mod connection;
 mod contexts;
 mod credentials;
 mod decisions;
+mod durations;
 mod end_dates;
 mod federated_credentials;
 mod fields;
+mod group_requests;
 mod groups;
 mod login;
 mod networks;
@@ -79,6 +83,12 @@ pub(super) enum ManageCommand {
     /// Explain an access decision, and search who may do what with which resources.
     #[command(after_help = decisions::EXAMPLES)]
     Access(Connected<decisions::AccessCommand>),
+    /// Request a group for a limited time, and approve or deny requests.
+    #[command(aliases = ["requests", "access-request"], after_help = access_requests::EXAMPLES)]
+    Request(Connected<access_requests::RequestCommand>),
+    /// Run access reviews, decide their items, and save their evidence.
+    #[command(aliases = ["reviews", "access-review"], after_help = access_reviews::EXAMPLES)]
+    Review(Connected<access_reviews::ReviewCommand>),
     /// Manage and test access policies: conditions for applications and for administration.
     #[command(aliases = ["policies", "access-policy"], after_help = access_policies::EXAMPLES)]
     Policy(Connected<access_policies::PolicyCommand>),
@@ -129,6 +139,14 @@ impl ManageCommand {
             }
             Self::Access(args) => {
                 Box::pin(decisions::run(&mut Connection::open(&args.connection).await?, args.command)).await
+            }
+            Self::Request(args) => {
+                Box::pin(access_requests::run(&mut Connection::open(&args.connection).await?, args.command))
+                    .await
+            }
+            Self::Review(args) => {
+                Box::pin(access_reviews::run(&mut Connection::open(&args.connection).await?, args.command))
+                    .await
             }
             Self::Policy(args) => {
                 Box::pin(access_policies::run(&mut Connection::open(&args.connection).await?, args.command))

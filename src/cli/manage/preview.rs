@@ -136,7 +136,11 @@ fn describe(preview: &AccessPreview) -> Vec<String> {
 
 fn title(difference: &AccessDifference) -> String {
     let name = difference.name.as_deref().unwrap_or_default();
-    match (difference.kind.as_str(), difference.on.as_deref()) {
+    name_privilege(&difference.kind, name, difference.on.as_deref())
+}
+
+pub(super) fn name_privilege(kind: &str, name: &str, on: Option<&str>) -> String {
+    match (kind, on) {
         ("administration", _) => "Administrator rights".to_owned(),
         ("credentials", _) => {
             "Any credential or email address that a lesser administrator has set".to_owned()

@@ -112,6 +112,11 @@ pub(super) fn text(resource: &Value, field: &str) -> String {
     resource.get(field).map(plain).unwrap_or_default()
 }
 
+/// A field of a resource; `null` if it is missing.
+pub(super) fn member<'v>(object: &'v Value, field: &str) -> &'v Value {
+    object.get(field).unwrap_or(&Value::Null)
+}
+
 /// A field of a resource as a list; empty if it is missing.
 pub(super) fn list<'v>(object: &'v Value, field: &str) -> &'v [Value] {
     object.get(field).and_then(Value::as_array).map_or(&[], Vec::as_slice)
