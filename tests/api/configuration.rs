@@ -1,6 +1,7 @@
 //! Configuration as code: export, plan and apply, by the API and by `conclave config`.
 
 mod access_policies;
+mod access_requests;
 mod commands;
 mod coverage;
 mod errors;

@@ -9,7 +9,7 @@ use crate::binding::{self, BindingKey, Filter, Grantee, Target};
 use crate::group::{self, nested};
 use crate::openid::{federated, secret};
 use crate::rows::{encode, tables};
-use crate::{AccountId, Principal, Read, Rejection, Resource, directory, service, webhook};
+use crate::{AccountId, Principal, Read, Rejection, Resource, access_request, directory, service, webhook};
 
 /// Covers the settings of the account and these objects, whether they exist or not.
 pub fn fingerprint(
@@ -55,6 +55,10 @@ impl State<'_> {
                 self.add(&directory::groups::manager_of(rows, account, *id)?)?;
                 self.add(&nested::children_of(rows, account, *id)?)?;
                 self.add(&group::members_of(rows, account, *id, None, 1)?.is_empty())?;
+                // Only if it has any, so that other groups have the fingerprint of earlier releases.
+                if let Some(requests) = access_request::settings::of(rows, account, *id)? {
+                    self.add(&requests)?;
+                }
                 self.add_roles(Grantee::Group(*id))
             }
             Object::ServiceAccount(id) => {

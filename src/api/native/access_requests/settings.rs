@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use crate::domain::access_request::settings::MAX_ELIGIBLE;
 use crate::domain::access_request::{Eligible, RequestSettings};
-use crate::domain::{AccountId, Lifetime, Rejection};
+use crate::domain::{AccountId, GroupId, Lifetime, Rejection};
 use crate::http::problem::Problem;
 use crate::native::references;
 
@@ -63,14 +63,21 @@ impl RequestsField {
         rows: &View,
         account: AccountId,
     ) -> Result<RequestSettings, Problem> {
+        self.parse_with(|name, field| references::group(rows, account, name, field))
+    }
+
+    /// `resolve` gets the name of a group, and the field for its error.
+    pub(in crate::native) fn parse_with(
+        &self,
+        resolve: impl Fn(&str, &str) -> Result<GroupId, Problem>,
+    ) -> Result<RequestSettings, Problem> {
         let eligible = match &self.eligible {
             EligibleField::Everyone(_) => Eligible::Everyone,
             EligibleField::Groups(names) if names.len() > MAX_ELIGIBLE => {
                 return Err(Rejection::invalid("requests.eligible", "must have 1 to 50 groups").into());
             }
             EligibleField::Groups(names) => {
-                let groups =
-                    names.iter().map(|name| references::group(rows, account, name, "requests.eligible"));
+                let groups = names.iter().map(|name| resolve(name, "requests.eligible"));
                 Eligible::Groups(groups.collect::<Result<_, _>>()?)
             }
         };

@@ -5,6 +5,7 @@ mod clients;
 mod directories;
 mod email_templates;
 mod grants;
+mod group_requests;
 mod groups;
 mod networks;
 mod password_source;

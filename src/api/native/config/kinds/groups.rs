@@ -7,6 +7,7 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::grants::{COUNTED, Grants, counted};
+use super::group_requests;
 use crate::domain::authority::permission;
 use crate::domain::binding::Grantee;
 use crate::domain::configuration::Object;
@@ -14,6 +15,7 @@ use crate::domain::group::{self, GroupChanges, GroupCommand, NewGroup, nested};
 use crate::domain::{Action, GroupId, Label, Noun, Rejection, directory};
 use crate::http::problem::Problem;
 use crate::names::given;
+use crate::native::access_requests::settings::RequestsField;
 use crate::native::config::change::{Change, Verb};
 use crate::native::config::entry::{Entry, Item};
 use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed, new_id};
@@ -28,7 +30,9 @@ struct GroupFields {
     /// The names of the groups inside it. Their members get its roles.
     #[serde(default)]
     groups: Vec<String>,
-    /// Required to take over an existing group that has members, or to nest one that is not listed.
+    /// Who may request it, and for how long. By default, nobody.
+    requests: Option<RequestsField>,
+    /// Required to take over an existing group that has members, or to nest one that is not listed, or to let it activate this one.
     #[serde(default)]
     adopt: bool,
 }
@@ -61,8 +65,9 @@ impl Kind for Groups {
             group::list(scope.rows, scope.account, None, usize::MAX)?.into_iter().map(|row| row.value)
         {
             let groups = scope.group_names(nested::children_of(scope.rows, scope.account, group.id)?)?;
+            let requests = group_requests::read(scope, group.id)?;
             // The name can change its case, which applications see.
-            let fields = json!({"name": group.name, "description": group.description, "groups": groups});
+            let fields = json!({"name": group.name, "description": group.description, "groups": groups, "requests": requests});
             let identity = (group.name.as_str(), Object::Group(group.id), Grantee::Group(group.id));
             let mut entry =
                 Grants::entry(scope, identity, fields, json!({"name": group.name, "groups": []}))?;
@@ -112,14 +117,24 @@ impl Kind for Groups {
     }
 
     fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {
-        let GroupFields { groups, adopt, .. } = item.parse()?;
+        let GroupFields { groups, requests, adopt, .. } = item.parse()?;
         let found = group::find_named(scope.rows, scope.account, group::parse_name(item.name)?.as_str())?;
         let (id, mut steps) = (found.ok_or(Rejection::NotFound(Noun::Group))?.value.id, Steps::default());
-        for name in BTreeSet::from_iter(&groups) {
-            let member = scope.group(name, "groups")?;
-            if !adopt && !item.listed.contains(&self.key(name)) && brings_strangers(scope, id, member)? {
+        let check_adoption = |other: GroupId, is_linked: bool| -> Result<(), Problem> {
+            let name = scope.group_names([other])?.pop_first().unwrap_or_default();
+            if !adopt
+                && !item.listed.contains(&self.key(&name))
+                && brings_strangers(scope, id, other, is_linked)?
+            {
                 return Err(adoption_needed(&format!("the group `{name}` is not listed, and has members")));
             }
+            Ok(())
+        };
+
+        steps.actions.extend(group_requests::write(scope, id, requests.as_ref(), check_adoption)?);
+        for name in BTreeSet::from_iter(&groups) {
+            let member = scope.group(name, "groups")?;
+            check_adoption(member, nested::is_child(scope.rows, scope.account, id, member))?;
             steps.actions.push(Action::Group(GroupCommand::AddGroup { group: id, member }));
         }
         item.parse::<Grants>()?.write(scope, Grantee::Group(id), &mut steps)?;
@@ -150,7 +165,9 @@ impl Kind for Groups {
 
         let has_effect = change.action == Verb::Update || members.is_some();
         let nesting = change.gains_and_losses("groups").filter(|_| has_effect);
-        Ok(nesting.map(|effect| format!("{effect}, with all members")))
+        let nesting = nesting.map(|effect| format!("{effect}, with all members"));
+        let requests = group_requests::describe_effect(change).map(str::to_owned);
+        Ok(nesting.into_iter().chain(requests).reduce(|first, second| format!("{first}; {second}")))
     }
 }
 
@@ -166,10 +183,15 @@ fn needs_adoption(scope: Scope<'_>, id: GroupId) -> Result<bool, Rejection> {
     Ok(has_members && !scope.has_adopted(&Object::Group(id))?)
 }
 
-/// Whether a group that is not listed passes the roles of `parent` to members whom nobody has checked.
-fn brings_strangers(scope: Scope<'_>, parent: GroupId, child: GroupId) -> Result<bool, Rejection> {
+/// Whether a group that is not listed passes the roles of `parent` to members whom nobody has checked. `is_linked` says that
+/// it does so already, by nesting or by activation.
+fn brings_strangers(
+    scope: Scope<'_>,
+    parent: GroupId,
+    child: GroupId,
+    is_linked: bool,
+) -> Result<bool, Rejection> {
     let is_adopted = |id| scope.has_adopted(&Object::Group(id));
-    let is_checked = is_adopted(child)?
-        || (nested::is_child(scope.rows, scope.account, parent, child) && is_adopted(parent)?);
+    let is_checked = is_adopted(child)? || (is_linked && is_adopted(parent)?);
     Ok(!is_checked && !nested::all_members_of(scope.rows, scope.account, child, None, 1)?.is_empty())
 }

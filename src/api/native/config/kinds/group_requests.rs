@@ -1,0 +1,52 @@
+//! The field `requests` in the section `groups`.
+
+use serde_json::{Value, json};
+
+use crate::domain::access_request::{AccessRequestCommand, Eligible, settings};
+use crate::domain::{Action, GroupId, Rejection};
+use crate::http::problem::Problem;
+use crate::native::access_requests::settings::RequestsField;
+use crate::native::config::change::Change;
+use crate::native::config::entry::member;
+use crate::native::config::kind::Scope;
+
+pub(super) fn read(scope: Scope<'_>, group: GroupId) -> Result<Value, Rejection> {
+    let stored = settings::of(scope.rows, scope.account, group)?;
+    let mut field = json!(stored.as_ref().map(RequestsField::new));
+    if let Some(eligible) = field.get_mut("eligible") {
+        scope.name_groups(eligible)?;
+    }
+    Ok(field)
+}
+
+/// `check_adoption` gets each group whose users could activate this one, and whether they can already.
+pub(super) fn write(
+    scope: Scope<'_>,
+    group: GroupId,
+    listed: Option<&RequestsField>,
+    check_adoption: impl Fn(GroupId, bool) -> Result<(), Problem>,
+) -> Result<Option<Action>, Problem> {
+    let new = listed.map(|one| one.parse_with(|name, field| scope.group(name, field))).transpose()?;
+    if let Some(new) = &new
+        && let Eligible::Groups(eligible) = &new.eligible
+        && !new.needs_approval
+    {
+        let activating = settings::list_activating(scope.rows, scope.account, group)?;
+        eligible.iter().try_for_each(|one| check_adoption(*one, activating.contains(one)))?;
+    }
+
+    // A cluster of an earlier feature level would reject even a command without an effect.
+    if settings::of(scope.rows, scope.account, group)? == new {
+        return Ok(None);
+    }
+    Ok(Some(Action::AccessRequest(AccessRequestCommand::Configure { group, settings: new })))
+}
+
+pub(super) fn describe_effect(change: &Change) -> Option<&'static str> {
+    let new = change.new_value("requests")?;
+    if new.is_null() {
+        return Some("its pending requests and its activations will be canceled");
+    }
+    (member(new, "approval").as_bool() == Some(false))
+        .then_some("eligible users can activate it without approval")
+}
