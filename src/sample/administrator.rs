@@ -6,7 +6,9 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::company::{ALL_STAFF, CLOUD_ACCESS, MAYA, ROLES, TEAMS, WEB_APPLICATIONS, redirect_uri};
+use super::company::{
+    ALL_STAFF, AWS_DEVELOPERS, CLOUD_ACCESS, MAYA, ROLES, TEAMS, WEB_APPLICATIONS, redirect_uri,
+};
 use crate::api::recipes::Recipe;
 use crate::cli::Failure;
 use crate::cli::ask::ask_until_served;
@@ -86,11 +88,11 @@ impl Administrator {
         Ok(())
     }
 
-    /// Creates a SAML application from its recipe, with a role for each of two teams. The groups must exist.
+    /// Creates a SAML application from its recipe, with a role for each of its three groups. The groups must exist.
     pub(super) async fn connect_aws(&self) -> Result<(), Failure> {
         const IAM: &str = "arn:aws:iam::111122223333";
         let recipe = Recipe::named("aws").ok_or("there is no recipe for AWS")?;
-        let roles = [("Platform", "Operator"), ("Security", "Auditor")];
+        let roles = [("Platform", "Operator"), ("Security", "Auditor"), (AWS_DEVELOPERS.0, "Developer")];
         let mut client = Value::Object(recipe.client(&recipe.example()));
         if let Some(Value::Array(attributes)) = client.pointer_mut("/saml/attributes") {
             attributes.extend(roles.map(|(team, role)| {

@@ -2,6 +2,7 @@
 
 use sha2::{Digest, Sha256};
 
+use super::governance::LeadResponse::{self, Approve, Deny, Ignore};
 use super::{DAY_MINUTES, DAYS};
 
 pub(super) const EMPLOYEES: usize = 240;
@@ -22,6 +23,14 @@ const KENJI: Employee = Employee(11);
 const CARLA: Employee = Employee(3);
 /// Is an administrator through a group, for a few more days.
 pub(super) const TEMPORARY_ADMINISTRATOR: Employee = Employee(12);
+/// Leads Data and Platform, without any administrative permission.
+pub(super) const MARTA: Employee = Employee(91);
+/// Works in Data, and can request AWS.
+const INES: Employee = Employee(35);
+/// Works in Security, and can activate [`EMERGENCY_ADMINS`] once she has MFA.
+const NADIA: Employee = Employee(14);
+/// Gets AWS by a request, and loses it in a review.
+const RUTH: Employee = Employee(105);
 /// Left weeks ago.
 pub(super) const FORMER_EMPLOYEE: Employee = Employee(57);
 /// Has left today.
@@ -49,6 +58,12 @@ pub(super) enum Change {
     Disable(Employee),
     /// The employee opens an application whose access rule denies that.
     Deny(Employee, &'static str),
+    /// For so many hours, and with this reason. No membership may expire during the history: the leader would end it too late.
+    RequestAws(Employee, u64, &'static str, LeadResponse),
+    /// With this name, of AWS and these groups.
+    StartReview(&'static str, &'static [&'static str]),
+    /// All grants are kept, except this employee's.
+    CompleteReview(Employee),
     /// Someone tries passwords for these employees, until they are locked out. Ten or more raise an alert.
     GuessPasswords(std::ops::Range<usize>),
 }
@@ -95,7 +110,7 @@ pub(super) const CIRCLES: [(&str, &str, usize); 3] = [
 
 /// Groups of groups, the inner ones first: name, description and members.
 pub(super) const DIVISIONS: [(&str, &str, &[&str]); 4] = [
-    (CLOUD_ACCESS, "The teams that work in AWS", &["Platform", "Security"]),
+    (CLOUD_ACCESS, "The teams that work in AWS", &["Platform", "Security", AWS_DEVELOPERS.0]),
     ("Technology", "Builds and runs the product", &["Engineering", "Platform", "Data", "Security"]),
     ("Go-to-market", "Wins and keeps customers", &["Sales", "Support"]),
     (ALL_STAFF, "Every team", &["Technology", "Go-to-market", "Design", "Finance", "People"]),
@@ -105,11 +120,16 @@ pub(super) const CLOUD_ACCESS: &str = "Cloud access";
 
 /// The name and description of a group whose members are added by [`CHANGES`].
 pub(super) const IT_ADMINS: (&str, &str) = ("IT admins", "Administers users and applications");
+/// A group that the team lead grants on request.
+pub(super) const AWS_DEVELOPERS: (&str, &str) = ("AWS developers", "Works in AWS for a limited time");
+/// A group that is activated just in time.
+pub(super) const EMERGENCY_ADMINS: (&str, &str) = ("Emergency admins", "Administers during an incident");
 
 /// The roles of groups: group, role, and what it applies to.
-pub(super) const BINDINGS: [(&str, &str, &str); 5] = [
+pub(super) const BINDINGS: [(&str, &str, &str); 6] = [
     (ALL_STAFF, "employee", "*"),
     (IT_ADMINS.0, "administrator", "*"),
+    (EMERGENCY_ADMINS.0, "administrator", "*"),
     ("Technology", "code-reader", "*"),
     ("On-call", "incident-responder", "*"),
     ("Support", "editor", "space/help-center"),
@@ -144,16 +164,25 @@ pub(super) const WEB_APPLICATIONS: [(&str, &str, &str, &str); 7] = [
 ];
 
 /// By the minutes before the present, the oldest first.
-pub(super) const CHANGES: [(u64, Change); 15] = [
+pub(super) const CHANGES: [(u64, Change); 24] = [
     (55 * DAY_MINUTES, Change::AddToGroup(TEMPORARY_ADMINISTRATOR, IT_ADMINS.0)),
     (41 * DAY_MINUTES, Change::Disable(FORMER_EMPLOYEE)),
+    (40 * DAY_MINUTES, Change::RequestAws(RUTH, 720, "Migrate the data warehouse", Approve)),
+    (36 * DAY_MINUTES, Change::StartReview("AWS access", &[])),
     (34 * DAY_MINUTES, Change::AddToGroup(CARLA, "Platform")),
+    (30 * DAY_MINUTES, Change::CompleteReview(RUTH)),
     (23 * DAY_MINUTES, Change::AssignRole(Employee(2), "billing-viewer")),
+    (20 * DAY_MINUTES, Change::RequestAws(Employee(58), 8, "Look at the load balancer logs", Ignore)),
     (16 * DAY_MINUTES, Change::AddToGroup(KENJI, IT_ADMINS.0)),
     (12 * DAY_MINUTES, Change::AddToGroup(Employee(7), "Platform")),
+    (9 * DAY_MINUTES, Change::RequestAws(INES, 720, "Try a larger model", Deny("Ask for a day at a time"))),
+    (6 * DAY_MINUTES, Change::RequestAws(Employee(77), 720, "Build the billing pipeline", Approve)),
     (5 * DAY_MINUTES, Change::GuessPasswords(20..34)),
     (3 * DAY_MINUTES, Change::RemoveFromGroup(CARLA, "Platform")),
     (2 * DAY_MINUTES, Change::AssignRole(Employee(7), "deployer")),
+    (DAY_MINUTES, Change::StartReview("Data and Platform", &["Data", "On-call"])),
+    (600, Change::RequestAws(Employee(44), 168, "Load tests for the next release", Ignore)),
+    (240, Change::RequestAws(Employee(119), 8, "Repair the nightly export", Ignore)),
     (190, Change::AddToGroup(CARLA, "Managers")),
     (75, Change::Disable(RECENT_LEAVER)),
     (45, Change::Deny(CARLA, "vault")),
@@ -204,12 +233,12 @@ impl Employee {
         if self.0 < EMPLOYEES * 5 / 6 { DAYS } else { 1 + self.roll("hired", 0, DAYS - 1) }
     }
 
-    /// The employee's MFA, and how many days ago they adopted it. The first administrator and the help desk have none, so
+    /// The employee's MFA, and how many days ago they adopted it. Those whom the manual signs in as have none, so
     /// that visitors are not asked for a factor that nobody holds.
     pub(super) fn mfa(self) -> Option<(Mfa, u64)> {
         let kind = if self.roll("kind", 0, 5) < 3 { Mfa::Passkey } else { Mfa::AuthenticatorApp };
         match self.roll("adopts", 0, 100) {
-            _ if [MAYA, FARID, KENJI].contains(&self) => None,
+            _ if [MAYA, FARID, KENJI, MARTA, INES, NADIA].contains(&self) => None,
             0..65 => Some((kind, DAYS)),
             65..93 => Some((kind, self.roll("adopted", 0, DAYS))),
             _ => None,
@@ -251,5 +280,20 @@ mod tests {
         assert_eq!(names.len(), EMPLOYEES);
         assert!(names.iter().all(|name| name.is_ascii() && UserName::parse(name).is_ok()), "{names:?}");
         assert_eq!(MAYA.username(), crate::dev::SAMPLE_ADMINISTRATOR);
+        assert_eq!(
+            [INES, MARTA, NADIA].map(Employee::username),
+            ["ines.costa", "marta.weber", "nadia.rahman"]
+        );
+    }
+
+    /// A code of an authenticator app works once, and the requester may have signed in during the same slot.
+    #[test]
+    fn changes_are_in_order_and_requesters_can_always_sign_in() {
+        assert!(CHANGES.iter().rev().map(|(ago, _)| ago).is_sorted());
+        for (_, change) in CHANGES {
+            if let Change::RequestAws(employee, ..) = change {
+                assert!(employee.mfa().is_none_or(|(kind, _)| kind == Mfa::Passkey), "{employee:?}");
+            }
+        }
     }
 }

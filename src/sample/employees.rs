@@ -12,8 +12,8 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::company::{
-    BEN, BINDINGS, CIRCLES, Change, DIVISIONS, EMPLOYEES, Employee, FARID, IT_ADMINS, MAYA, Mfa, TEAMS,
-    redirect_uri,
+    AWS_DEVELOPERS, BEN, BINDINGS, CIRCLES, Change, DIVISIONS, EMERGENCY_ADMINS, EMPLOYEES, Employee, FARID,
+    IT_ADMINS, MAYA, Mfa, TEAMS, redirect_uri,
 };
 use super::{DAY_MINUTES, DAYS, MINUTE_MS, Slot, provider};
 use crate::app::{App, Request};
@@ -42,10 +42,10 @@ use crate::domain::{
     RoleName, SessionId, UserId, UserName,
 };
 
-const ACCOUNT: AccountId = AccountId::DEFAULT;
+pub(super) const ACCOUNT: AccountId = AccountId::DEFAULT;
 const SESSION: Lifetime = Lifetime::from_secs(12 * 3_600);
 const ACCESS_TOKEN: Lifetime = Lifetime::from_secs(900);
-const TIMEOUT: Duration = Duration::from_mins(2);
+pub(super) const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// The device, and the `User-Agent` of its browser.
 const DEVICES: [(&str, &str); 3] = [
@@ -56,15 +56,15 @@ const DEVICES: [(&str, &str); 3] = [
 
 /// The employees and their groups.
 pub(super) struct Staff<'a> {
-    app: &'a App,
+    pub(super) app: &'a App,
     groups: BTreeMap<&'static str, GroupId>,
 }
 
 /// A signed-in employee.
 #[derive(Clone, Copy)]
-struct Browser {
+pub(super) struct Browser {
     employee: Employee,
-    user: UserId,
+    pub(super) user: UserId,
     session: SessionId,
 }
 
@@ -72,11 +72,13 @@ impl<'a> Staff<'a> {
     /// Creates the groups, and the employees who were there before the history begins.
     pub(super) async fn hire(app: &'a App) -> Result<Self, Failure> {
         let mut staff = Self { app, groups: BTreeMap::new() };
-        let maya = staff.administrator(MAYA).await?;
+        let maya = staff.must_sign_in(MAYA).await?;
         let teams = TEAMS.iter().map(|team| (team.name, team.description));
         let circles = CIRCLES.map(|(name, description, _)| (name, description));
         let divisions = DIVISIONS.map(|(name, description, _)| (name, description));
-        for (name, description) in teams.chain(circles).chain(divisions).chain([IT_ADMINS]) {
+        for (name, description) in
+            teams.chain(circles).chain(divisions).chain([IT_ADMINS, AWS_DEVELOPERS, EMERGENCY_ADMINS])
+        {
             let id = GroupId::new(random_id()?);
             let group =
                 NewGroup { id, name: Label::parse(name)?, description: Some(Label::parse(description)?) };
@@ -87,7 +89,7 @@ impl<'a> Staff<'a> {
         try_join_all(first.map(|employee| staff.create(maya, employee))).await?;
         staff.organize(maya).await?;
         staff.act(maya, provider::create(app, staff.group(provider::TEAM)?)?).await?;
-        staff.adopt(staff.administrator(BEN).await?, Mfa::Passkey).await?;
+        staff.adopt(staff.must_sign_in(BEN).await?, Mfa::Passkey).await?;
         Ok(staff)
     }
 
@@ -124,7 +126,7 @@ impl<'a> Staff<'a> {
     async fn work(&self, employee: Employee, slot: Slot) -> Result<(), Failure> {
         let days_ago = slot.ago / DAY_MINUTES;
         if self.user(employee)?.is_none() {
-            let ben = self.administrator(BEN).await?;
+            let ben = self.must_sign_in(BEN).await?;
             self.create(ben, employee).await?;
         }
         if employee != BEN && employee.roll("mistypes", slot.ago, 30) == 0 {
@@ -172,6 +174,11 @@ impl<'a> Staff<'a> {
                 Action::Group(GroupCommand::RemoveMember { group, member })
             }
             Change::Deny(employee, client) => return self.deny(*employee, client).await,
+            Change::RequestAws(employee, hours, reason, response) => {
+                return Box::pin(self.request_aws(*employee, *hours, reason, *response)).await;
+            }
+            Change::StartReview(name, groups) => return Box::pin(self.start_review(name, groups)).await,
+            Change::CompleteReview(removed) => return Box::pin(self.complete_review(*removed)).await,
             Change::AssignRole(employee, role) => Action::AssignRole {
                 principal: Principal::User(self.id(*employee)?),
                 role: RoleName::parse(role)?,
@@ -190,7 +197,7 @@ impl<'a> Staff<'a> {
                     .map(drop);
             }
         };
-        self.act(self.administrator(BEN).await?, action).await
+        self.act(self.must_sign_in(BEN).await?, action).await
     }
 
     /// Creates a user with the administrator's password.
@@ -263,8 +270,8 @@ impl<'a> Staff<'a> {
         }))
     }
 
-    async fn administrator(&self, employee: Employee) -> Result<Browser, Failure> {
-        Ok(self.sign_in(employee).await?.ok_or("an administrator is locked out")?)
+    pub(super) async fn must_sign_in(&self, employee: Employee) -> Result<Browser, Failure> {
+        Ok(self.sign_in(employee).await?.ok_or("the employee is locked out")?)
     }
 
     async fn fail_sign_in(&self, employee: Employee, origin: &Origin) -> Result<(), Failure> {
@@ -322,7 +329,7 @@ impl<'a> Staff<'a> {
 
     /// Asks the access rule and records its denial, as the authorization endpoint does.
     async fn deny(&self, employee: Employee, client: &str) -> Result<(), Failure> {
-        let browser = self.sign_in(employee).await?.ok_or("the employee is locked out")?;
+        let browser = self.must_sign_in(employee).await?;
         let (principal, client) = (Principal::User(browser.user), ClientId::parse(client)?);
         let denial =
             access::denial_by_rules(&self.rows(), ACCOUNT, &principal, (&client, &[]), Assurance::Password)?;
@@ -338,11 +345,11 @@ impl<'a> Staff<'a> {
         Ok(Action::Group(GroupCommand::AddMember { group, member: Principal::User(user) }))
     }
 
-    fn group(&self, name: &str) -> Result<GroupId, Failure> {
+    pub(super) fn group(&self, name: &str) -> Result<GroupId, Failure> {
         Ok(*self.groups.get(name).ok_or("no such group")?)
     }
 
-    async fn act(&self, browser: Browser, action: Action) -> Result<(), Failure> {
+    pub(super) async fn act(&self, browser: Browser, action: Action) -> Result<(), Failure> {
         let by = Actor::SignedIn { principal: Principal::User(browser.user), session: browser.session };
         self.execute(by, &origin(browser.employee), action).await.map(drop)
     }
@@ -359,11 +366,11 @@ impl<'a> Staff<'a> {
         Ok(user::find(&rows, ACCOUNT, id)?.map(|row| row.value))
     }
 
-    fn id(&self, employee: Employee) -> Result<UserId, Failure> {
+    pub(super) fn id(&self, employee: Employee) -> Result<UserId, Failure> {
         Ok(self.user(employee)?.ok_or("no such employee")?.id)
     }
 
-    fn rows(&self) -> View {
+    pub(super) fn rows(&self) -> View {
         self.app.cluster.view()
     }
 }
@@ -398,6 +405,6 @@ fn device(employee: Employee) -> (&'static str, &'static str) {
     DEVICES.get(employee.0 % DEVICES.len()).copied().unwrap_or_default()
 }
 
-fn random_id() -> Result<Uuid, Failure> {
+pub(super) fn random_id() -> Result<Uuid, Failure> {
     Ok(Mint::random().uuid()?)
 }

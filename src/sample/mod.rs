@@ -9,6 +9,7 @@ mod administrator;
 mod company;
 mod connections;
 mod employees;
+mod governance;
 mod lifecycle;
 mod provider;
 mod services;
@@ -48,6 +49,7 @@ async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) ->
     administrator.restrict_access().await?;
     administrator.create_policies().await?;
     administrator.connect_aws().await?;
+    administrator.allow_requests(&staff).await?;
     administrator.register_records().await?;
     administrator.connect_pipeline().await?;
     let mut changes = CHANGES.iter().peekable();

@@ -78,7 +78,8 @@ pub(super) async fn credentials(
     fs::write(directory.join(MARKER), "").map_err(|error| DevError::Sample(error.into()))?;
     let text = format!(
         "\n  The administrator of Fernway. All sample users have this password; it is shown only now:\n    \
-         account   {account}\n    email     {SAMPLE_ADMINISTRATOR}@example.com\n    password  {}\n",
+         account   {account}\n    email     {SAMPLE_ADMINISTRATOR}@example.com\n    password  {}\n  \
+         To try access requests, sign in as the employee ines.costa, and as her team lead marta.weber.\n",
         password.expose()
     );
     Ok((text, Some(application)))
