@@ -7,6 +7,7 @@ mod direct_grants;
 mod form;
 pub(super) mod member;
 mod related;
+mod requests;
 
 use askama::Template;
 use serde::Deserialize;
@@ -38,6 +39,7 @@ use crate::http::problem::Problem;
 use member::{Membership, StartPage};
 use related::Nesting;
 pub(super) use related::{GroupLink, links};
+use requests::RequestsPanel;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -53,6 +55,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/groups/{group}/add-role", permission::ASSIGN_ROLES => add_role),
         page!(POST "/console/{account}/groups/{group}/remove-role", permission::ASSIGN_ROLES => remove_role),
         page!(POST "/console/{account}/groups/{group}/restore-role", by_handler => restore_role),
+        page!(GET "/console/{account}/groups/{group}/requests", permission::WRITE_GROUPS => requests::show_form),
+        page!(POST "/console/{account}/groups/{group}/requests", permission::WRITE_GROUPS => requests::save),
         page!(GET "/console/{account}/new-group", permission::WRITE_GROUPS => form::new_form),
         page!(POST "/console/{account}/new-group", permission::WRITE_GROUPS => form::create),
         page!(GET "/console/{account}/groups/{group}/edit", permission::WRITE_GROUPS => form::edit_form),
@@ -97,6 +101,7 @@ struct GroupPage {
     roles: Option<Assignments>,
     applications: Option<AssignedApplications>,
     policies: Option<PolicyPanel>,
+    requests: Option<RequestsPanel>,
     /// Whether an identity provider maps one of its groups to this one.
     is_mapped: bool,
     has_ldap_name: bool,
@@ -226,6 +231,7 @@ async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
         roles,
         applications: AssignedApplications::of_group(page, group.id)?,
         policies: PolicyPanel::of_group(page, group.id)?,
+        requests: RequestsPanel::of(page, group.id)?,
         has_ldap_name: LdapNames::of_all(page.view, page.account).has_own_name(&group)?,
         may_assign: page.holds(permission::ASSIGN_ROLES)?,
         group,

@@ -10,6 +10,8 @@
 //! [`Caller`]: crate::app::Caller
 
 mod access_policies;
+mod access_requests;
+mod access_reviews;
 mod alerts;
 mod applications;
 mod assets;
@@ -113,6 +115,8 @@ pub fn routes() -> Vec<Route> {
         effective_access::routes(),
         applications::routes(),
         access_policies::routes(),
+        access_requests::routes(),
+        access_reviews::routes(),
         services::routes(),
         credential_authors::routes(),
         providers::routes(),

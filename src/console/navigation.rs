@@ -30,6 +30,8 @@ pub(super) enum Section {
     Policies,
     Resources,
     Check,
+    /// Access requests and access reviews.
+    Governance,
     Audit,
     Statistics,
     Webhooks,
@@ -108,6 +110,7 @@ const GROUPS: [(&str, &[Link]); 5] = [
             link(Section::Policies, "/access-policies", "Access policies", "lock", permission::READ_SETTINGS),
             link(Section::Resources, "/resources", "Resources", "cube", permission::READ_RESOURCES),
             link(Section::Check, "/check", "Check access", "policy", permission::CHECK),
+            link(Section::Governance, "/access-requests", "Governance", "check", permission::READ_AUDIT),
         ],
     ),
     (

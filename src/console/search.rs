@@ -96,6 +96,7 @@ impl Hit {
             "Application" => "apps",
             "Service account" => "bot",
             "Access policy" => "lock",
+            "Governance" => "check",
             "Network" => "globe",
             "API key" => "key",
             "Session" => "browser",
@@ -140,6 +141,7 @@ async fn search(page: &Page<'_>) -> Answer {
         others.extend(by_id(page, &q, now).await?);
         others.extend(by_name(page, &q)?);
         others.extend(find_policies_and_networks(page, &q)?);
+        others.extend(find_governance_pages(page, &q)?);
     }
     let (mut users, mut more) = (Vec::new(), None);
     if !q.is_empty() && page.holds(permission::READ_USERS)? {
@@ -353,6 +355,28 @@ fn find_policies_and_networks(page: &Page<'_>, text: &str) -> Result<Vec<Hit>, P
         to: network_url(page, &row.value.name),
     }));
     Ok(hits)
+}
+
+/// The sidebar names neither of these pages.
+fn find_governance_pages(page: &Page<'_>, text: &str) -> Result<Vec<Hit>, Problem> {
+    if !page.holds(permission::READ_AUDIT)? {
+        return Ok(Vec::new());
+    }
+    let search = Search::new(text);
+    let pages = [
+        ("access-requests", "Access requests", "Approvals and just-in-time access"),
+        ("access-reviews", "Access reviews", "Certifications and their evidence"),
+    ];
+
+    let found =
+        pages.into_iter().filter(|(_, name, about)| search.matches(&format!("Governance {name} {about}")));
+    let hits = found.map(|(path, name, about)| Hit {
+        kind: "Governance",
+        name: name.to_owned(),
+        about: about.to_owned(),
+        to: format!("/console/{}/{path}", page.account),
+    });
+    Ok(hits.collect())
 }
 
 /// The first rows of a kind whose name contains the text.

@@ -28,7 +28,7 @@ use crate::{
 };
 pub use command::AccessRequestCommand;
 pub use eligibility::is_eligible;
-pub use requestable::{RequestableGroup, list_requestable};
+pub use requestable::{RequestableGroup, count_own_pending, is_eligible_for_any, list_requestable};
 pub use settings::{Eligible, RequestSettings};
 pub use store::find;
 pub use viewer::{RequestFilter, RequestPage, RequestViewer};

@@ -74,7 +74,7 @@ async fn a_weak_sign_in_leads_to_a_factor_and_back() {
     ada.get("/users").await.answers(403, "Add a passkey");
 }
 
-async fn submit(visitor: &mut Visitor, page: &Page, action: &str, typed: &[(&str, &str)]) -> Page {
+pub(crate) async fn submit(visitor: &mut Visitor, page: &Page, action: &str, typed: &[(&str, &str)]) -> Page {
     let fields = hidden(&page.text);
     let mut form: Vec<_> = fields.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
     form.extend_from_slice(typed);

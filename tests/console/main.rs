@@ -9,6 +9,8 @@
 )]
 
 mod access_policies;
+mod access_requests;
+mod access_reviews;
 mod administration;
 mod alerts;
 mod application_access;

@@ -10,20 +10,20 @@ use warp::reply::Response;
 
 use super::authorize::signed_in_as;
 use super::pages::Frame;
-use super::redirect;
 use super::texts::fill;
 use super::visit::Visit;
+use super::{redirect, with_query};
 use crate::Answer;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::authorize::Browser;
-use crate::domain::Label;
 use crate::domain::access_policy::{Authenticated, Unmet};
-use crate::domain::openid::access::Denial;
+use crate::domain::openid::access::{self, Denial};
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::client_case::ClientCase;
 use crate::domain::openid::options;
 use crate::domain::openid::session::CODE_LIFETIME;
 use crate::domain::sign_in::{Kind, allows};
+use crate::domain::{Label, Principal, access_request};
 use crate::http::problem::Problem;
 
 /// An application that a browser wants to use.
@@ -156,6 +156,22 @@ impl Admission<'_> {
         Ok(browser.lacks_factor || (!self.has_signed_in && end <= usage.now.plus(CODE_LIFETIME)))
     }
 
+    /// The page with the groups that would admit the user, if the user may request any.
+    fn find_request_url(&self, visit: &Visit<'_>, browser: &Browser) -> Result<Option<String>, Problem> {
+        let rows = &visit.view;
+        let Principal::User(user) = browser.session.principal else { return Ok(None) };
+        // If the application's own rule admits the user, that of an API has denied, and these groups would not help.
+        let Some(rule) = access::of(rows, visit.account, self.client)? else { return Ok(None) };
+        if rule.admits(rows, visit.account, &browser.session.principal)?.is_some() {
+            return Ok(None);
+        }
+
+        let now = visit.api.app.now(rows);
+        let groups = access_request::list_requestable(rows, visit.account, user, Some(self.client), now)?;
+        let url = with_query(&format!("{}/requests", visit.me()), &[("application", self.client.as_str())]);
+        Ok((!groups.is_empty()).then_some(url))
+    }
+
     fn page(&self, visit: &Visit<'_>, browser: &Browser, obstacle: Obstacle, sign_in: &str) -> Answer {
         let t = visit.texts;
         let address = visit.call.address().map_or_else(
@@ -167,7 +183,10 @@ impl Admission<'_> {
         let (title, text, remedy) = match obstacle {
             Obstacle::DeniedByPolicy => (t.no_access, Some(by_policy.as_str()), None),
             Obstacle::OldSession => (t.sign_in, Some(t.sign_in_anew), Some((sign_in.to_owned(), t.sign_in))),
-            Obstacle::NotAdmitted => (t.no_access, Some(t.no_access_hint), None),
+            Obstacle::NotAdmitted => match self.find_request_url(visit, browser)? {
+                Some(url) => (t.no_access, None, Some((url, t.requests.request_access))),
+                None => (t.no_access, Some(t.no_access_hint), None),
+            },
             Obstacle::WeakSession(Assurance::Passkey) => {
                 (t.needs_passkey, None, Some((sign_in.to_owned(), t.use_passkey)))
             }

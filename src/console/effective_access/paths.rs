@@ -17,6 +17,8 @@ pub(crate) struct Paths {
     more: usize,
     /// There are too many to count.
     pub(super) is_cut: bool,
+    /// The user has the access only after an activation.
+    pub(crate) are_all_eligible: bool,
 }
 
 impl HtmlSafe for Paths {}
@@ -29,6 +31,7 @@ struct ShownPath {
     newest: Option<Grant>,
     /// When the membership ends with which the path begins.
     end: Option<Moment>,
+    is_eligible: bool,
 }
 
 struct Tag {
@@ -44,6 +47,8 @@ struct Grant {
     /// `None` if it was never recorded; the same for `at`.
     by: Option<String>,
     at: Option<Moment>,
+    /// Nobody has granted it: the user may activate it.
+    is_eligible: bool,
 }
 
 impl Paths {
@@ -85,12 +90,14 @@ impl Paths {
                 grants: steps.clone().map(grant).collect(),
                 newest: steps.find(|(step, _)| Some(*step) == latest).map(grant),
                 end: path.steps.iter().find_map(|step| step.expires_at).map(Moment::with_zone),
+                is_eligible: path.is_eligible(),
             }
         };
         Self {
             shown: paths.iter().take(most).map(show).collect(),
             more: paths.len().saturating_sub(most),
             is_cut: false,
+            are_all_eligible: Path::are_all_eligible(paths),
         }
     }
 }
@@ -117,6 +124,7 @@ impl Grant {
         // Unicode isolates keep the direction of a name from changing the rest.
         let name = |step: &Step| format!("\u{2068}{}\u{2069}", name_of(&step.to));
         let what = match (step.to.kind == Kind::Group, previous) {
+            _ if step.is_eligible => format!("May activate {}", name(step)),
             (true, None) => format!("Added to {}", name(step)),
             (true, Some(inner)) => format!("{} added to {}", name(inner), name(step)),
             (false, None) => "Granted".to_owned(),
@@ -126,6 +134,7 @@ impl Grant {
             what,
             by: step.granted_by.as_ref().map(ToString::to_string),
             at: step.granted_at.map(|at| Moment::new(at, page.now())),
+            is_eligible: step.is_eligible,
         }
     }
 }

@@ -154,6 +154,10 @@ impl UserList {
             path,
         })
     }
+
+    fn has_eligible_user(&self) -> bool {
+        self.rows.iter().any(|row| row.paths.are_all_eligible)
+    }
 }
 
 impl Row {

@@ -159,9 +159,12 @@ fn kind(t: &Texts, action: &str) -> Option<(&'static str, &'static str)> {
         "role.assign"
         | "role.set"
         | "role.unassign"
+        | "access-request.activate"
+        | "access-request.approve"
         | "group.add-member"
         | "group.remove-member"
         | "group.set-end-date" => ("group", t.access_changed),
+        "access-request.create" => ("clock", t.requests.sent),
         "identity.add" | "identity.remove" => ("signin", t.identities),
         "app-password.create" => ("key", t.new_app_password),
         "app-password.revoke" => ("key", t.app_password_removed),

@@ -11,6 +11,7 @@ use super::{Me, Tab, When};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::openid::rights::{self, Right};
+use crate::domain::access_request;
 use crate::domain::openid::access::{self, Access};
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::openid::consent::{self, Consent};
@@ -22,6 +23,7 @@ struct ApplicationsPage {
     frame: Frame,
     /// Whether the user has any tile, whatever the search finds.
     has_tiles: bool,
+    may_request: bool,
     /// The text of the search.
     q: String,
     tiles: Vec<Tile>,
@@ -67,6 +69,7 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
     me.page.show(&ApplicationsPage {
         frame: Frame::new(me, Tab::Applications)?,
         has_tiles,
+        may_request: access_request::is_eligible_for_any(rows, account, me.user.id)?,
         q,
         tiles,
         applications,

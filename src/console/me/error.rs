@@ -16,6 +16,7 @@ use crate::api::{Answer, Api};
 use crate::assets;
 use crate::domain::{AccountId, Label, Principal, Rejection};
 use crate::frame::{html, pair};
+use crate::http::failures::DENIED_BY_POLICY;
 use crate::http::problem::{Asked, OUTCOME_UNKNOWN, Problem};
 use crate::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST};
 
@@ -118,6 +119,7 @@ fn words(t: &Texts, problem: &Problem) -> (&'static str, &'static str) {
         _ if code == SIGN_IN_FIRST => (t.sign_in, t.sign_in_to_save),
         _ if code == Rejection::Restoring.code() => (t.unavailable, t.unavailable_hint),
         _ if code == "foreign_form" => (t.other_site, t.other_site_hint),
+        _ if code == DENIED_BY_POLICY => (t.other_site, t.denied_by_policy),
         _ if is_unknown => (t.went_wrong, t.outcome_unknown),
         StatusCode::NOT_FOUND => (t.no_page, ""),
         StatusCode::FORBIDDEN => (t.other_site, t.administrator_only),

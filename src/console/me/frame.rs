@@ -5,11 +5,12 @@ use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
 use super::Me;
+use super::request_entry::open_reader;
 use crate::api::openid::pages::{RELEASE, SCRIPT};
 use crate::api::openid::texts::{ALL, Texts};
 use crate::api::openid::visit::host_of;
 use crate::domain::openid::settings;
-use crate::domain::{AccountId, UserId, readable};
+use crate::domain::{AccountId, UserId, access_request, readable};
 use crate::frame::{Notice, home, notice};
 use crate::http::problem::Problem;
 use crate::members::called;
@@ -24,6 +25,8 @@ pub(super) enum Tab {
     Applications,
     Activity,
     Data,
+    Requests,
+    Approvals,
 }
 
 /// The shared parts of a page.
@@ -61,14 +64,17 @@ pub(super) struct TopBar {
     console: Option<String>,
     /// Users who are signed in to other accounts in this browser: the start page of each, and a label.
     elsewhere: Vec<(String, String)>,
-    /// The path and the label of each tab, and whether it is the current one.
-    tabs: [(&'static str, &'static str, bool); 6],
+    tabs: Vec<TabLink>,
     languages: [&'static Texts; ALL.len()],
 }
 
 impl HtmlSafe for TopBar {}
 
+/// The path, the label, whether it is the current tab, and how many items wait there.
+type TabLink = (&'static str, &'static str, bool, usize);
+
 impl Tab {
+    /// Those that every user has.
     const ALL: [Self; 6] =
         [Self::Applications, Self::Profile, Self::Security, Self::Sessions, Self::Activity, Self::Data];
 
@@ -81,6 +87,8 @@ impl Tab {
             Self::Applications => "/applications",
             Self::Activity => "/activity",
             Self::Data => "/data",
+            Self::Requests => "/requests",
+            Self::Approvals => "/approvals",
         }
     }
 
@@ -97,6 +105,8 @@ impl Tab {
             Self::Applications => t.my_apps,
             Self::Activity => t.activity,
             Self::Data => t.your_data,
+            Self::Requests => t.requests.title,
+            Self::Approvals => t.requests.approvals,
         }
     }
 }
@@ -120,7 +130,7 @@ impl Frame {
             login: readable(&me.user.login()),
             console: Some(home(page.view, page.caller)?).filter(|home| home.starts_with("/console/")),
             elsewhere: navigation::elsewhere(page)?,
-            tabs: Tab::ALL.map(|one| (one.path(), one.label(t), one == tab)),
+            tabs: list_tabs(me, tab)?,
             languages: ALL,
         };
         Ok(Self {
@@ -136,6 +146,19 @@ impl Frame {
             script: SCRIPT,
         })
     }
+}
+
+fn list_tabs(me: &Me<'_>, current: Tab) -> Result<Vec<TabLink>, Problem> {
+    let page = me.page;
+    // A tab without a count is left out.
+    let optional = [
+        (Tab::Requests, access_request::count_own_pending(page.view, page.account, me.user.id, me.now)?),
+        (Tab::Approvals, Some(open_reader(page).count_decidable()?).filter(|count| *count > 0)),
+    ];
+
+    let all = Tab::ALL.into_iter().map(|tab| (tab, Some(0))).chain(optional);
+    let shown = all.filter(|(tab, count)| count.is_some() || *tab == current);
+    Ok(shown.map(|(tab, count)| (tab.path(), tab.label(me.t), tab == current, count.unwrap_or(0))).collect())
 }
 
 /// The URLs of the style sheet and of the brand's colors.

@@ -1,17 +1,23 @@
 //! `/me/{account}`: what users see and change of their own, in their language.
 //!
-//! The pages require no permission, and show nothing of other users. Passwords and factors are changed on the hosted pages,
-//! which ask for the proof that such a change needs.
+//! The pages require no permission, and show of other users only what the reader is to decide. Passwords and factors are
+//! changed on the hosted pages, which ask for the proof that such a change needs.
 
 mod activity;
 mod app_passwords;
 mod applications;
+mod approvals;
 mod data;
+pub(super) mod decision;
+mod durations;
 mod edit;
 pub(super) mod error;
 mod frame;
 mod language;
 mod profile;
+pub(super) mod request_entry;
+mod requests;
+mod reviews;
 mod security;
 mod sessions;
 mod time;
@@ -60,7 +66,18 @@ pub(super) fn routes() -> Vec<Route> {
         me!(GET "/me/{account}/app-password" => app_passwords::form),
         me!(POST "/me/{account}/app-password" => app_passwords::create),
         me!(POST "/me/{account}/revoke-app-password" => app_passwords::revoke),
+        me!(GET "/me/{account}/requests" => requests::show),
+        me!(GET "/me/{account}/requests/{group}" => requests::show_form),
+        me!(POST "/me/{account}/requests/{group}" => requests::create),
+        me!(POST "/me/{account}/cancel-request" => requests::cancel),
+        me!(GET "/me/{account}/approvals" => approvals::list),
+        me!(POST "/me/{account}/approvals" => approvals::decide_selected),
+        me!(GET "/me/{account}/approvals/{request}" => approvals::show),
+        me!(POST "/me/{account}/approvals/{request}" => approvals::decide_one),
         me!(GET "/me/{account}/activity" => activity::show),
+        me!(GET "/me/{account}/reviews" => reviews::list),
+        me!(GET "/me/{account}/reviews/{review}" => reviews::show),
+        me!(POST "/me/{account}/reviews/{review}" => reviews::decide),
         me!(GET "/me/{account}/data" => data::show),
         me!(GET "/me/{account}/export" => data::export).budget(BudgetClass::Unlimited),
         me!(GET "/me/{account}/delete" => data::confirm_deletion),

@@ -58,6 +58,10 @@ impl Access {
         })
     }
 
+    pub(super) fn has_eligible_role(&self) -> bool {
+        self.roles.iter().any(|role| role.paths.are_all_eligible)
+    }
+
     /// The bindings that no role of this list stands for: expired ones, and those of roles that the signed-in user may not read.
     pub(super) fn other_bindings<'a>(&self, assignments: &'a Assignments) -> Vec<&'a Assignment> {
         assignments.list.iter().filter(|one| !self.roles.iter().any(|role| role.comes_from(one))).collect()

@@ -1,7 +1,7 @@
 //! The groups that a user may request, with the applications that they open.
 
 use super::eligibility::all_standing_groups;
-use super::store::OpenIndex;
+use super::store::{self, OpenIndex};
 use super::{RequestSettings, settings};
 use crate::group::{self, Group, nested};
 use crate::openid::access::{self, Access};
@@ -60,6 +60,29 @@ pub fn list_requestable(
     }
     found.sort_by_cached_key(|one| one.group.name.as_str().to_lowercase());
     Ok(found)
+}
+
+/// Unlike [`list_requestable`], it reads no applications, so that every page can ask.
+pub fn is_eligible_for_any(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
+    if !settings::has_any(rows, account) {
+        return Ok(false);
+    }
+    let own = all_standing_groups(rows, account, user)?;
+    Ok(settings::list(rows, account)?.iter().any(|(_, one)| one.admits(&own)))
+}
+
+/// `None` for a user who has no requests in any state, and can send none.
+pub fn count_own_pending(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    now: Timestamp,
+) -> Result<Option<usize>, Rejection> {
+    if store::list_newest(rows, account, Some(user), None, 1)?.is_empty() {
+        return Ok(is_eligible_for_any(rows, account, user)?.then_some(0));
+    }
+    let pending = OpenIndex::Pending.list(rows, account, Some(user))?;
+    Ok(Some(pending.iter().filter(|one| !one.is_overdue(now)).count()))
 }
 
 /// An application that is hidden in **My apps** is named only to a user who asks for it.

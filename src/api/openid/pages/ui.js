@@ -50,6 +50,8 @@ for (const time of document.querySelectorAll("time")) {
   time.title = at.toLocaleString(language);
   if (time.dateTime.startsWith(time.textContent)) {
     time.textContent = at.toLocaleDateString(language, { year: "numeric", month: "short", day: "numeric" });
+  } else if (time.textContent.endsWith(" UTC")) {
+    time.textContent = at.toLocaleString(language, { dateStyle: "medium", timeStyle: "short" });
   }
 }
 
