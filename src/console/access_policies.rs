@@ -134,7 +134,11 @@ fn existing(page: &Page<'_>, rows: &View) -> Result<Stored<AccessPolicy>, Proble
 }
 
 /// The error that a form with these fields shows. Other failures, such as a missing step-up, have a page of their own.
-fn explain_failure(page: &Page<'_>, failure: Failure, fields: &[&'static str]) -> Result<Errors, Problem> {
+pub(super) fn explain_failure(
+    page: &Page<'_>,
+    failure: Failure,
+    fields: &[&'static str],
+) -> Result<Errors, Problem> {
     if let Failure::Rejected(Rejection::WouldLockOut(lost)) = &failure {
         return Ok(Errors::one("", format!("Nothing was saved, because you would lose {lost}.")));
     }
@@ -147,7 +151,7 @@ fn explain_failure(page: &Page<'_>, failure: Failure, fields: &[&'static str]) -
 }
 
 /// The error of a field is plain text, so backticks would show.
-fn describe_error(error: impl Into<Problem>) -> String {
+pub(super) fn describe_error(error: impl Into<Problem>) -> String {
     field_error(&error.into()).replacen('`', "“", 1).replacen('`', "”", 1)
 }
 

@@ -11,6 +11,7 @@ mod users;
 
 use askama::Template;
 
+use super::access_reviews::link_to_start;
 use super::frame::{Frame, Section};
 use super::page::{Page, page};
 use crate::api::call::bad_id;
@@ -45,6 +46,7 @@ pub(super) fn routes() -> Vec<Route> {
 struct AdministratorsPage {
     frame: Frame,
     users: UserList,
+    new_review: Option<String>,
 }
 
 /// Requires the permission to read users.
@@ -65,7 +67,8 @@ pub(super) fn link_to_administrators(page: &Page<'_>) -> Result<Option<String>, 
 
 async fn show_administrators(page: &Page<'_>) -> Answer {
     let users = UserList::new(page, &Audience::Administrators).await?;
-    page.show(&AdministratorsPage { frame: Frame::new(page, Section::Users, "Administrators")?, users })
+    let frame = Frame::new(page, Section::Users, "Administrators")?;
+    page.show(&AdministratorsPage { frame, users, new_review: link_to_start(page, "administrators", "true") })
 }
 
 async fn export_administrators(page: &Page<'_>) -> Answer {

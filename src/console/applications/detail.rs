@@ -18,6 +18,7 @@ use super::shared_groups::GroupsPanel;
 use super::tab::{Tab, Tabs};
 use super::users::Users;
 use super::{enabling, existing, fields, page_of};
+use crate::access_reviews::link_from_application;
 use crate::api::Answer;
 use crate::app::permit::ReadClients;
 use crate::controls::Rejected;
@@ -57,6 +58,7 @@ struct ApplicationPage<'c> {
     content: Content,
     saml_status: saml::Status,
     may: May,
+    new_review: Option<String>,
     redirect_prefixes: Vec<String>,
 }
 
@@ -152,6 +154,7 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
         content,
         saml_status: saml::Status::of(page, rows, &client)?,
         may,
+        new_review: link_from_application(page, &client.id)?,
         redirect_prefixes: prefixes.redirect.into_iter().map(String::from).collect(),
     };
     page.render(Rejected::status(rejected), &template)

@@ -4,6 +4,7 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 
 use super::{MemberCounts, UserList, may_list};
+use crate::access_reviews::link_to_start;
 use crate::api::Answer;
 use crate::domain::AccountId;
 use crate::domain::authority::permission;
@@ -24,6 +25,7 @@ pub(crate) struct MembersHeader {
     pub(crate) all_users: Option<String>,
     is_on_all_users: bool,
     may_write: bool,
+    new_review: Option<String>,
 }
 
 impl HtmlSafe for MembersHeader {}
@@ -60,7 +62,9 @@ impl MembersHeader {
             name: group.name.to_string(),
             description: group.description.as_ref().map(ToString::to_string),
         };
-        Self::new(page, subject, permission::WRITE_GROUPS).await
+        let new_review = link_to_start(page, "groups", &subject.id);
+        let header = Self::new(page, subject, permission::WRITE_GROUPS).await?;
+        Ok(Self { new_review, ..header })
     }
 
     pub(crate) async fn of_role(page: &Page<'_>, role: &Role) -> Result<Self, Problem> {
@@ -85,6 +89,7 @@ impl MembersHeader {
             all_users: has_list.then(|| format!("/console/{account}/{}/users", subject.path())),
             is_on_all_users: false,
             may_write: page.holds(write_permission)?,
+            new_review: None,
             subject,
         })
     }

@@ -27,6 +27,7 @@ pub(super) enum Tab {
     Data,
     Requests,
     Approvals,
+    Reviews,
 }
 
 /// The shared parts of a page.
@@ -89,6 +90,7 @@ impl Tab {
             Self::Data => "/data",
             Self::Requests => "/requests",
             Self::Approvals => "/approvals",
+            Self::Reviews => "/reviews",
         }
     }
 
@@ -107,6 +109,7 @@ impl Tab {
             Self::Data => t.your_data,
             Self::Requests => t.requests.title,
             Self::Approvals => t.requests.approvals,
+            Self::Reviews => t.reviews,
         }
     }
 }
@@ -154,6 +157,7 @@ fn list_tabs(me: &Me<'_>, current: Tab) -> Result<Vec<TabLink>, Problem> {
     let optional = [
         (Tab::Requests, access_request::count_own_pending(page.view, page.account, me.user.id, me.now)?),
         (Tab::Approvals, Some(open_reader(page).count_decidable()?).filter(|count| *count > 0)),
+        (Tab::Reviews, Some(super::reviews::count_open(me)?).filter(|count| *count > 0)),
     ];
 
     let all = Tab::ALL.into_iter().map(|tab| (tab, Some(0))).chain(optional);

@@ -3,12 +3,14 @@
 use conclave_cluster::state::View;
 
 use super::{counted, lifecycle};
+use crate::access_reviews::may_oversee;
 use crate::alerts::AlertEntry;
 use crate::app::user_list::State;
 use crate::applications::needs_secret;
 use crate::calendar::Date;
 use crate::cluster::degradation;
 use crate::directories::Expiry;
+use crate::domain::access_review::{AccessReview, list_unreviewable};
 use crate::domain::authority::permission;
 use crate::domain::directory::ldap::sync;
 use crate::domain::federation::provider;
@@ -89,6 +91,9 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
     if page.holds(permission::READ_WEBHOOKS)? {
         issues.extend(webhooks(view, account)?);
     }
+    if may_oversee(page)? {
+        issues.extend(list_unreviewable(view, account)?.iter().map(describe_unreviewable));
+    }
     if let Some((title, hint)) = degradation(page).await? {
         issues.insert(0, Issue::new("bad", "cluster", title.to_owned(), &hint, CLUSTER));
     }
@@ -158,6 +163,13 @@ fn alerts(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
 
     let issue = |entry: AlertEntry| Issue::new("bad", "alert", entry.title, &entry.hint, "alerts");
     Ok(open.into_iter().take(ALERTS).map(issue).chain(rest).collect())
+}
+
+fn describe_unreviewable(review: &AccessReview) -> Issue {
+    let items = counted(review.unreviewable as usize, "item", "items");
+    let title = format!("Nobody can review {items} of {}", review.settings.name);
+    let path = format!("access-reviews/{}", review.id.0);
+    Issue::new("warn", "user", title, "Add a second administrator or a manager", &path)
 }
 
 fn invitations(view: &View, account: AccountId, now: Timestamp) -> Result<Option<Issue>, Rejection> {
