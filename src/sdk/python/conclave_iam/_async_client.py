@@ -202,6 +202,461 @@ class AsyncClient(AsyncBaseClient):
         )
         return cast("types.Network", await self._json(call))
 
+    async def approve_access_request(
+        self,
+        request: str,
+        body: types.AccessRequestApproval | None = None,
+        **options: Unpack[WriteOptions],
+    ) -> types.AccessRequest:
+        """Approves an access request.
+
+        It requires step-up and the right to add members to the group. Nobody decides their own request, or one of
+        somebody who has set their credentials. The duration starts now, and shortens no membership. The status is
+        404 if the user is no longer eligible, and 409 `already_decided` if the request is not pending.
+
+        `request`: The access request's ID.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/access-requests/{request}/approve",
+            WriteOptions,
+            options,
+            path_values={"request": request},
+            json=body,
+        )
+        return cast("types.AccessRequest", await self._json(call))
+
+    async def cancel_access_request(self, request: str, **options: Unpack[WriteOptions]) -> types.AccessRequest:
+        """Cancels your access request.
+
+        After an approval, the membership ends, or gets its earlier end date back. The status is 409
+        `already_decided` if the request is neither pending nor `active`.
+
+        `request`: The access request's ID.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/access-requests/{request}/cancel",
+            WriteOptions,
+            options,
+            path_values={"request": request},
+        )
+        return cast("types.AccessRequest", await self._json(call))
+
+    async def create_access_request(
+        self,
+        body: types.NewAccessRequest,
+        **options: Unpack[WriteOptions],
+    ) -> types.AccessRequest:
+        """Requests or activates a group for yourself.
+
+        If the group requires no approval, you are a member at once. That requires MFA within the last 10 minutes.
+        A group for which you are not eligible is 404. The status 409 is `already_requested` or `already_member`;
+        a member with an end date may ask an approver to extend it. A user can send 20 requests a day.
+        """
+        call = Call("POST", "/v1/accounts/{account}/access-requests", WriteOptions, options, json=body)
+        return cast("types.AccessRequest", await self._json(call))
+
+    async def deny_access_request(
+        self,
+        request: str,
+        body: types.AccessRequestDenial | None = None,
+        **options: Unpack[WriteOptions],
+    ) -> types.AccessRequest:
+        """Denies an access request.
+
+        It requires the same as an approval, except step-up.
+
+        `request`: The access request's ID.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/access-requests/{request}/deny",
+            WriteOptions,
+            options,
+            path_values={"request": request},
+            json=body,
+        )
+        return cast("types.AccessRequest", await self._json(call))
+
+    async def export_access_requests(
+        self,
+        *,
+        format: Literal["csv"],
+        state: str | None = None,
+        group: str | None = None,
+        user: str | None = None,
+        decidable: bool | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Lists access requests, the newest first, as CSV.
+
+        You get your own, and those for groups to which you may add members. With `iam:audit:read`, you get all.
+
+        `state`: Only requests in this state: `pending`, `approved`, `denied`, `canceled` or `expired`.
+
+        `group`: Only requests for the group with this ID or name.
+
+        `user`: Only requests of this user: an ID, a username, an email address, or `me`.
+
+        `decidable`: `true`: only requests that you may decide now.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-requests",
+            ReadOptions,
+            options,
+            query={"format": format, "state": state, "group": group, "user": user, "decidable": decidable},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
+
+    async def get_access_request(self, request: str, **options: Unpack[ReadOptions]) -> types.AccessRequest:
+        """Shows an access request.
+
+        If you may decide it, `briefing` shows what the user would gain, and who has set the user's credentials.
+
+        `request`: The access request's ID.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-requests/{request}",
+            ReadOptions,
+            options,
+            path_values={"request": request},
+        )
+        return cast("types.AccessRequest", await self._json(call))
+
+    async def list_access_requests(
+        self,
+        *,
+        state: str | None = None,
+        group: str | None = None,
+        user: str | None = None,
+        decidable: bool | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.AccessRequestPage:
+        """Lists access requests, the newest first.
+
+        You get your own, and those for groups to which you may add members. With `iam:audit:read`, you get all.
+
+        `state`: Only requests in this state: `pending`, `approved`, `denied`, `canceled` or `expired`.
+
+        `group`: Only requests for the group with this ID or name.
+
+        `user`: Only requests of this user: an ID, a username, an email address, or `me`.
+
+        `decidable`: `true`: only requests that you may decide now.
+
+        `limit`: The page size: 1 to 200, by default 50. A page scans a limited number of requests: it can be
+        short or empty and still have a `next`.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-requests",
+            ReadOptions,
+            options,
+            query={
+                "state": state,
+                "group": group,
+                "user": user,
+                "decidable": decidable,
+                "limit": limit,
+                "cursor": cursor,
+            },
+        )
+        return cast("types.AccessRequestPage", await self._json(call))
+
+    def iter_access_requests(
+        self,
+        *,
+        state: str | None = None,
+        group: str | None = None,
+        user: str | None = None,
+        decidable: bool | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.AccessRequest]:
+        """Yields the items of all pages of `list_access_requests`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-requests",
+            ReadOptions,
+            options,
+            query={
+                "state": state,
+                "group": group,
+                "user": user,
+                "decidable": decidable,
+                "limit": limit,
+                "cursor": cursor,
+            },
+        )
+        return self._items(call)
+
+    async def list_requestable_groups(
+        self,
+        *,
+        application: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.RequestableGroupPage:
+        """Lists the groups that you can request.
+
+        They are ordered by name. Groups that you are in without an end date are left out.
+
+        `application`: Only groups whose members may use the application with this client ID.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/me/requestable-groups",
+            ReadOptions,
+            options,
+            query={"application": application},
+        )
+        return cast("types.RequestableGroupPage", await self._json(call))
+
+    async def close_access_review(self, review: str, **options: Unpack[WriteOptions]) -> types.AccessReview:
+        """Ends an access review early.
+
+        It requires the same rights as starting one, and removes nothing. Open items become `not_reviewed`. A
+        large review is still `closing` in the response. Permission: `iam:groups:write`.
+
+        `review`: The access review's ID.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/access-reviews/{review}/close",
+            WriteOptions,
+            options,
+            path_values={"review": review},
+        )
+        return cast("types.AccessReview", await self._json(call))
+
+    async def create_access_review(
+        self,
+        body: types.NewAccessReview,
+        **options: Unpack[WriteOptions],
+    ) -> types.AccessReview:
+        """Starts an access review.
+
+        It also requires `iam:users:read`, and `*` or a role that manages all roles and groups. Each direct grant
+        that leads to the applications, the groups or administrative rights becomes an item. A review without
+        items or with more than 50,000 is rejected, as is an application that admits everyone. A large review is
+        still `listing` in the response. An account has at most 20 open reviews. Permission: `iam:groups:write`.
+        """
+        call = Call("POST", "/v1/accounts/{account}/access-reviews", WriteOptions, options, json=body)
+        return cast("types.AccessReview", await self._json(call))
+
+    async def decide_access_review_items(
+        self,
+        review: str,
+        body: types.AccessReviewDecisions,
+        **options: Unpack[WriteOptions],
+    ) -> types.AccessReviewOutcome:
+        """Keeps or removes the grants of some items.
+
+        Whoever may remove a grant decides about it, except its holder. All decisions apply together or not at
+        all. A second decision, or one after the review has ended, is `already_decided`. A member of a group that
+        a directory manages or an identity provider maps is `removal_pending` until that source removes the
+        member.
+
+        `review`: The access review's ID.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/access-reviews/{review}/decisions",
+            WriteOptions,
+            options,
+            path_values={"review": review},
+            json=body,
+        )
+        return cast("types.AccessReviewOutcome", await self._json(call))
+
+    async def export_access_review_items(
+        self,
+        review: str,
+        *,
+        format: Literal["csv"],
+        state: Literal["open", "kept", "removed", "removal_pending", "not_reviewed"] | None = None,
+        mine: bool | None = None,
+        logins: bool | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Lists the items of an access review, as CSV.
+
+        With `iam:audit:read` these are all items, otherwise those that the caller reviews. For a closed review,
+        the CSV file of all items, without `logins`, has the review's `sha256`.
+
+        `review`: The access review's ID.
+
+        `state`: Only items in this state.
+
+        `mine`: `true`: only the items that the caller reviews.
+
+        `logins`: With `format=csv`: `true` adds columns with the current logins. That file has another SHA-256.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-reviews/{review}/items",
+            ReadOptions,
+            options,
+            path_values={"review": review},
+            query={"format": format, "state": state, "mine": mine, "logins": logins},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
+
+    async def get_access_review(self, review: str, **options: Unpack[ReadOptions]) -> types.AccessReview:
+        """Shows an access review and its progress.
+
+        Without `iam:audit:read` or the right to start reviews, it counts only the caller's items, and is 404 if
+        there are none.
+
+        `review`: The access review's ID.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-reviews/{review}",
+            ReadOptions,
+            options,
+            path_values={"review": review},
+        )
+        return cast("types.AccessReview", await self._json(call))
+
+    async def list_access_review_items(
+        self,
+        review: str,
+        *,
+        state: Literal["open", "kept", "removed", "removal_pending", "not_reviewed"] | None = None,
+        mine: bool | None = None,
+        logins: bool | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.AccessReviewItemPage:
+        """Lists the items of an access review.
+
+        With `iam:audit:read` these are all items, otherwise those that the caller reviews. For a closed review,
+        the CSV file of all items, without `logins`, has the review's `sha256`.
+
+        `review`: The access review's ID.
+
+        `state`: Only items in this state.
+
+        `mine`: `true`: only the items that the caller reviews.
+
+        `logins`: With `format=csv`: `true` adds columns with the current logins. That file has another SHA-256.
+
+        `limit`: The page size: 1 to 200, by default 50. Items are ordered by what they grant.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-reviews/{review}/items",
+            ReadOptions,
+            options,
+            path_values={"review": review},
+            query={"state": state, "mine": mine, "logins": logins, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.AccessReviewItemPage", await self._json(call))
+
+    def iter_access_review_items(
+        self,
+        review: str,
+        *,
+        state: Literal["open", "kept", "removed", "removal_pending", "not_reviewed"] | None = None,
+        mine: bool | None = None,
+        logins: bool | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.AccessReviewItem]:
+        """Yields the items of all pages of `list_access_review_items`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-reviews/{review}/items",
+            ReadOptions,
+            options,
+            path_values={"review": review},
+            query={"state": state, "mine": mine, "logins": logins, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def list_access_reviews(
+        self,
+        *,
+        mine: bool | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.AccessReviewPage:
+        """Lists access reviews.
+
+        The newest come first. Whoever holds `iam:audit:read` or may start reviews sees all. Others see the open
+        reviews in which they have items.
+
+        `mine`: `true`: only open reviews in which the caller has items, with the progress of these.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-reviews",
+            ReadOptions,
+            options,
+            query={"mine": mine, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.AccessReviewPage", await self._json(call))
+
+    def iter_access_reviews(
+        self,
+        *,
+        mine: bool | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.AccessReview]:
+        """Yields the items of all pages of `list_access_reviews`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/access-reviews",
+            ReadOptions,
+            options,
+            query={"mine": mine, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def repeat_access_review(
+        self,
+        review: str,
+        body: types.RepeatedAccessReview | None = None,
+        **options: Unpack[WriteOptions],
+    ) -> types.AccessReview:
+        """Starts an access review with the settings of an earlier one.
+
+        It requires the same rights as starting one. Deleted applications and groups are left out. Permission:
+        `iam:groups:write`.
+
+        `review`: The access review's ID.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/access-reviews/{review}/repeat",
+            WriteOptions,
+            options,
+            path_values={"review": review},
+            json=body,
+        )
+        return cast("types.AccessReview", await self._json(call))
+
     async def create_account(self, body: types.NewAccount, **options: Unpack[WriteOptions]) -> types.OpenedAccount:
         """Creates an account (tenant) with its root user.
 
@@ -3377,7 +3832,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def get_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         **options: Unpack[ReadOptions],
     ) -> types.MailText:
@@ -3403,10 +3858,14 @@ class AsyncClient(AsyncBaseClient):
         signed in from a new IP address | | `webhook_fails` | the endpoint of a webhook has failed for a day | |
         `deactivation_overdue` | a provisioned application has not deactivated a user for an hour | |
         `sign_in_alert` | failed sign-ins have raised an alert | | `policies_suspended` | an operator has
-        suspended the access policies for administration | | `test` | an administrator tests the delivery | |
-        `sign_in` | somebody asks for a code to sign in with | | `step_up_code` | a user needs a code to add or
-        change MFA factors on the hosted pages | | `password_demanded` | an administrator requires a new password
-        in the console | Permission: `iam:settings:read`.
+        suspended the access policies for administration | | `access_requested` | a user has requested a group; to
+        its managers, or else to administrators | | `access_approved` | a request for a group was approved | |
+        `access_not_approved` | a request for a group was denied, or has expired | | `review_started` | an access
+        review starts | | `review_reminder` | an access review with open items is due in 3 days | | `test` | an
+        administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with | |
+        `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages | |
+        `password_demanded` | an administrator requires a new password in the console | Permission:
+        `iam:settings:read`.
 
         `kind`: The kind of email that the template is for.
 
@@ -3473,7 +3932,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def preview_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         body: types.TriedMailText,
         **options: Unpack[WriteOptions],
@@ -3507,7 +3966,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def reset_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         **options: Unpack[WriteOptions],
     ) -> types.MailText:
@@ -3555,7 +4014,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def set_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         body: types.NewMailText,
         **options: Unpack[WriteOptions],
@@ -4059,7 +4518,9 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.Group:
         """Changes a group.
 
-        Permission: `iam:groups:write`.
+        A change of `requests` requires step-up, the right to add members, and `*` or a role that manages all
+        groups. It is 409 `managed_elsewhere` if a directory or a group mapping sets the members. Permission:
+        `iam:groups:write`.
 
         `group`: The group's ID or name.
         """
@@ -4554,7 +5015,9 @@ class AsyncClient(AsyncBaseClient):
         could give its roles, groups and attributes. A new invitation replaces earlier ones to the same address.
         An address gets at most 3 in 15 minutes, and 10 a day; `skipped` lists the addresses beyond that. An
         account can invite at most 1,000 people a day. If the cluster has no SMTP server, the response contains
-        the links, which you pass on yourself. Permission: `iam:users:write`.
+        the links, which you pass on yourself. With only `iam:users:invite`, you can send `emails`, `language`,
+        and `groups` that you manage. That requires an SMTP server, and replaces only your own invitations.
+        Permission: `iam:users:write`.
         """
         call = Call("POST", "/v1/accounts/{account}/invitations", WriteOptions, options, json=body)
         return cast("types.SentInvitations", await self._json(call))
@@ -4569,7 +5032,7 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.InvitationPage:
         """Lists the pending invitations.
 
-        Permission: `iam:users:read`.
+        With only `iam:users:invite`, you get your own. Permission: `iam:users:read`.
 
         `status`: `expired` lists the invitations that expired in the last 30 days, and those whose inviter can no
         longer assign their roles. By default, the list has the invitations that can be accepted.
@@ -4608,7 +5071,7 @@ class AsyncClient(AsyncBaseClient):
     async def withdraw_invitation(self, invitation: str, **options: Unpack[WriteOptions]) -> None:
         """Revokes an invitation: its link no longer works.
 
-        Permission: `iam:users:write`.
+        With only `iam:users:invite`, you can revoke your own. Permission: `iam:users:write`.
 
         `invitation`: The invitation's ID.
         """

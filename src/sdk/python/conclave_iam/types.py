@@ -43,6 +43,8 @@ class AccessEntry(TypedDict):
 
     assurance: NotRequired[str]
     """For an application that the caller may read: the `assurance` that its access rule requires of a sign-in."""
+    eligible: NotRequired[bool]
+    """Only if each listed path requires that the user activates a group first."""
     expires_at: NotRequired[str]
     """For such a role: when it expires (RFC 3339)."""
     id: NotRequired[str]
@@ -72,7 +74,7 @@ class AccessGrantor(TypedDict):
     """`user`, `service_account`, or `system` if neither decided."""
     via: str
     """`direct` (the console, the API or configuration as code), `invitation`, `import`, `scim`, `ldap`,
-    `identity_provider`, `registration`, `account_key` or `system`.
+    `identity_provider`, `registration`, `request`, `account_key` or `system`.
     """
     via_name: NotRequired[str]
     """The name of the directory or identity provider. Requires `iam:settings:read`."""
@@ -244,9 +246,343 @@ class AccessProfile(TypedDict):
     """
 
 
+class AccessRequest(TypedDict):
+    """A request for a group, or an activation."""
+
+    activation: bool
+    """Whether it required no approval."""
+    active: bool
+    """Whether the user has the membership from this request now."""
+    briefing: NotRequired[AccessRequestBriefing]
+    """Only when you get one request that you may decide."""
+    canceled_at: NotRequired[str]
+    """When it was canceled (RFC 3339)."""
+    comment: NotRequired[str]
+    """The approver's note. Missing once the user is deleted."""
+    created_at: str
+    """When it was sent (RFC 3339)."""
+    decidable: bool
+    """Whether you may approve or deny it now."""
+    decided_at: NotRequired[str]
+    """When that was (RFC 3339)."""
+    decided_by: NotRequired[AccessRequestParty]
+    """Who approved, denied or activated it."""
+    duration_s: int
+    """The requested duration in seconds."""
+    expires_at: NotRequired[str]
+    """When a pending request expires, or until when the membership was granted (RFC 3339). Missing if it has granted
+    nothing.
+    """
+    group: AccessRequestObject
+    """The requested group."""
+    id: str
+    """The request's ID."""
+    reason: NotRequired[str]
+    """Why the user needs it. Missing once the user is deleted."""
+    state: str
+    """`pending`, `approved` (also after the membership has ended), `denied`, `canceled`, or `expired` after 7 days
+    without a decision.
+    """
+    user: AccessRequestParty
+    """The requester."""
+
+
+class AccessRequestApproval(TypedDict):
+    """The approval of a request."""
+
+    comment: NotRequired[str | None]
+    """A note to the requester."""
+    duration_s: NotRequired[int | None]
+    """Fewer seconds than were requested."""
+
+
+class AccessRequestBriefing(TypedDict):
+    """What an approver needs for a decision."""
+
+    complete: bool
+    """`false` if the approval could not be previewed completely. Then `gains` and `revokes_credentials` may lack
+    something.
+    """
+    credential_warning: NotRequired[AccessRequestWarning]
+    """Present if somebody else has set the user's credentials, and so may have sent the request."""
+    earlier_requests: list[EarlierAccessRequest]
+    """The user's last 10 requests before this one, as far as you may see them."""
+    eligible: bool
+    """Whether the user is still eligible. If not, the request can only be denied."""
+    gains: list[AccessRequestGain]
+    """What the user lacks now, and would have."""
+
+
+class AccessRequestDenial(TypedDict):
+    """The denial of a request."""
+
+    comment: NotRequired[str | None]
+    """A note to the requester."""
+
+
+class AccessRequestGain(TypedDict):
+    """Something that an approval gives."""
+
+    kind: str
+    """`administration`, `application`, `provisioned_account`, `role`, `permission` or `resource_permission`."""
+    name: NotRequired[str]
+    """The name of the application, the role or the permission."""
+    on: NotRequired[str]
+    """Where a role applies: `*`, a type or a resource."""
+
+
+class AccessRequestObject(TypedDict):
+    """A group or an application."""
+
+    id: str
+    """The group's ID or the client ID."""
+    name: str
+    """Its name."""
+
+
+class AccessRequestPage(TypedDict):
+    """A page of a list."""
+
+    items: list[AccessRequest]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class AccessRequestParty(TypedDict):
+    """A user or service account in an access request."""
+
+    id: str
+    """Its ID."""
+    kind: str
+    """`user` or `service_account`."""
+    login: NotRequired[str]
+    """The username, else the email address, or the name of the service account. Missing once it is deleted."""
+    name: NotRequired[str]
+    """Its name for people. Missing once it is deleted."""
+
+
+class AccessRequestWarning(TypedDict):
+    """Who else may be able to sign in as the requester."""
+
+    authors: list[AccessRequestParty]
+    """The administrators without `*` who have set a credential or the email address."""
+    has_unknown_author: bool
+    """Whether an application has set one, or more administrators than are recorded."""
+    revokes_credentials: bool
+    """Whether an approval revokes these credentials, because an author could not grant the group."""
+
+
+class AccessReview(TypedDict):
+    """An access review. A mere reviewer gets no optional field but `closed_at`."""
+
+    administrators: NotRequired[bool]
+    """Whether it reviews administrative rights."""
+    applications: NotRequired[list[str]]
+    """The client IDs of the reviewed applications."""
+    closed_at: NotRequired[str]
+    """When it was closed (RFC 3339)."""
+    closed_by: NotRequired[str]
+    """Who ended it early."""
+    created_at: str
+    """When it was started (RFC 3339)."""
+    created_by: NotRequired[str]
+    """Who started it: `user/ID` or `service-account/ID`."""
+    due_at: str
+    """When it closes by itself (RFC 3339)."""
+    groups: NotRequired[list[str]]
+    """The IDs of the reviewed groups."""
+    id: str
+    """Its ID. Reviews are numbered from 1."""
+    name: str
+    """The name that reviewers see."""
+    progress: AccessReviewProgress
+    """The number of items in each state. For a mere reviewer, only those that it reviews."""
+    sha256: NotRequired[str]
+    """Once it is closed: the SHA-256 of its CSV file in hexadecimal, as in the event `access-review.close`."""
+    state: str
+    """`listing` (its items), `open`, `closing`, `closed`, or `canceled`: by a restore, or before all items were
+    listed.
+    """
+    undecided: str
+    """What happens to open group memberships then: `keep` or `remove`."""
+    unreviewable: NotRequired[int]
+    """The number of open items that no user can review."""
+
+
+class AccessReviewDecision(TypedDict):
+    """The decision about one item."""
+
+    comment: NotRequired[str | None]
+    """Why. It stays in the evidence, also after the deletion of a user, so leave out personal data."""
+    decision: Literal["keep", "remove"]
+    """`keep`, or `remove`, which ends the grant at once."""
+    id: str
+    """The item's ID."""
+
+
+class AccessReviewDecisions(TypedDict):
+    """Decisions about items of one review."""
+
+    dry_run: NotRequired[bool | None]
+    """`true` changes nothing, and shows who would lose what."""
+    items: list[AccessReviewDecision]
+    """1 to 100 decisions."""
+
+
+class AccessReviewGrant(TypedDict):
+    """What an item grants."""
+
+    id: str
+    """The group's ID, the role's name, the client ID, or `cluster`."""
+    name: str
+    """Its name."""
+    type: str
+    """`group`, `role`, `application` for an entry of `access.users`, or `operator`."""
+
+
+class AccessReviewItem(TypedDict):
+    """One direct grant, as it was when the review started. Only the names of users and service accounts are current."""
+
+    can_decide: bool
+    """Whether the caller can decide it now."""
+    comment: NotRequired[str]
+    """The reviewer's comment."""
+    decided_at: NotRequired[str]
+    """When it was decided (RFC 3339)."""
+    decided_by: NotRequired[AccessReviewPrincipal]
+    """The reviewer. Missing for a removal at the due date."""
+    decision: NotRequired[str]
+    """`keep` or `remove`. Missing also if the grant has ended in another way."""
+    expires_at: NotRequired[str]
+    """The end date of a membership (RFC 3339)."""
+    grant: AccessReviewGrant
+    """What is granted."""
+    granted_at: NotRequired[str]
+    """When it was granted (RFC 3339)."""
+    granted_by: NotRequired[AccessReviewPrincipal]
+    """Who granted it, if that is known."""
+    granted_via: NotRequired[str]
+    """`direct`, `request`, `invitation`, `import`, `directory`, `identity_provider`, `registration`, `account_key`
+    or `system`.
+    """
+    holder: AccessReviewPrincipal
+    """Who has the grant."""
+    id: str
+    """Its ID within the review."""
+    last_sign_in_at: NotRequired[str]
+    """When the user had last signed in (RFC 3339)."""
+    mfa: NotRequired[str]
+    """For a user: `on`, `optional` (the password alone also signs in) or `none`."""
+    paths: list[AccessReviewPath]
+    """Where it leads: a shortest path to each subject of the review that it gives."""
+    removed_at: NotRequired[str]
+    """When the review removed the grant, or found it gone (RFC 3339)."""
+    state: str
+    """`open`, `kept`, `removed`, `removal_pending` or `not_reviewed`."""
+    status: str
+    """The holder's status: `active` or `disabled`."""
+
+
+class AccessReviewItemOutcome(TypedDict):
+    """An item after a decision."""
+
+    id: str
+    """The item's ID."""
+    state: str
+    """`kept`, `removed` or `removal_pending`. A grant that has ended meanwhile is `removed`, whatever the decision."""
+
+
+class AccessReviewItemPage(TypedDict):
+    """A page of a list."""
+
+    items: list[AccessReviewItem]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class AccessReviewLoss(TypedDict):
+    """Something that the removed grants give."""
+
+    kept: int
+    """How many would keep it in another way."""
+    kind: str
+    """`administration`, `application`, `provisioned_account`, or with `iam:roles:read` also `role`."""
+    lost: int
+    """How many users and service accounts would lose it."""
+    name: NotRequired[str]
+    """The name of the application or the role."""
+
+
+class AccessReviewOutcome(TypedDict):
+    """What decisions have done, or would do."""
+
+    complete: NotRequired[bool]
+    """In a dry run: `false` if the comparison took too long, so that losses may be missing."""
+    items: list[AccessReviewItemOutcome]
+    """The items, in the order of the request."""
+    losses: NotRequired[list[AccessReviewLoss]]
+    """In a dry run: what the holders would lose."""
+
+
+class AccessReviewPage(TypedDict):
+    """A page of a list."""
+
+    items: list[AccessReview]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class AccessReviewPath(TypedDict):
+    """Where a grant leads."""
+
+    application: NotRequired[str]
+    """The name of the application at its end."""
+    eligible: bool
+    """Whether the holder must first activate a group on the way."""
+    last_used_at: NotRequired[str]
+    """The user's last sign-in to that application (RFC 3339). Only the day (UTC) is exact. Missing if none is known."""
+    text: str
+    """The path for people, such as `Platform > Engineering > Vault`."""
+
+
+class AccessReviewPrincipal(TypedDict):
+    """A user or service account in a review."""
+
+    id: str
+    """Its ID."""
+    login: NotRequired[str]
+    """The username, else the email address, or the name of the service account. Missing after its deletion."""
+    name: NotRequired[str]
+    """The user's first and last name."""
+    type: str
+    """`user` or `service_account`."""
+
+
+class AccessReviewProgress(TypedDict):
+    """Numbers of items."""
+
+    kept: int
+    """Those that a reviewer has confirmed."""
+    not_reviewed: int
+    """Those that were open when the review ended."""
+    open: int
+    """Those that await a decision."""
+    removal_pending: int
+    """Those that a directory or an identity provider must still remove."""
+    removed: int
+    """Those whose grant is gone."""
+    total: int
+    """All items."""
+
+
 class AccessStep(TypedDict):
     """One grant: the user, or what the step before leads to, has this."""
 
+    eligible: NotRequired[bool]
+    """Only for a group that the user may activate without approval. Until then, the path gives nothing."""
     everyone: bool
     """Whether this is an application that allows all users."""
     expires_at: NotRequired[str]
@@ -878,6 +1214,8 @@ class Client(TypedDict):
     """Which of the client's tokens this API accepts, if they were requested with the scope `conclave`."""
     claims: NotRequired[list[ClaimMapping]]
     """Claim mappings: at most 50."""
+    contact_url: NotRequired[str]
+    """Where a user without access can ask for it: an `https` or `mailto` URL."""
     launcher: NotRequired[Launcher]
     """How the application appears in My apps."""
     ldap: NotRequired[ClientLdap]
@@ -1052,6 +1390,10 @@ class ClientPatch(TypedDict):
     """
     consent: NotRequired[ConsentRequest]
     """`ask` requires the user's consent before the client gets a token. Default: `never`."""
+    contact_url: NotRequired[str | None]
+    """Where a user without access can ask for it: an `https` or `mailto` URL of at most 200 characters. The denial
+    page links to it.
+    """
     default_resource: NotRequired[str | None]
     """The audience of access tokens if a request names no `resource`. Default: the issuer."""
     default_scopes: NotRequired[list[str] | None]
@@ -1586,6 +1928,21 @@ class DirectoryPatch(TypedDict):
     """The complete list. An email address is verified when the directory next sends its user."""
 
 
+class EarlierAccessRequest(TypedDict):
+    """An earlier request of the same user."""
+
+    created_at: str
+    """When it was sent (RFC 3339)."""
+    group: AccessRequestObject
+    """The requested group."""
+    id: str
+    """The request's ID."""
+    reason: str
+    """Why the user needed it."""
+    state: str
+    """`pending`, `approved`, `denied`, `canceled` or `expired`."""
+
+
 class EmailConfirmation(TypedDict):
     """Verifies an email address, with `token` or `code`."""
 
@@ -1887,6 +2244,8 @@ class Group(TypedDict):
     """The ID of the SCIM directory that manages it. Others cannot change the name and the members."""
     name: str
     """The name: 1 to 200 characters, unique in the account, ignoring case."""
+    requests: NotRequired[GroupRequests]
+    """Present if users can request the group."""
     updated_at: str
     """When it was last changed (RFC 3339)."""
     warning: NotRequired[str]
@@ -1916,6 +2275,25 @@ class GroupPatch(TypedDict):
     """What it is for: at most 200 characters."""
     name: NotRequired[str | None]
     """The name: 1 to 200 characters, unique in the account, ignoring case."""
+    requests: NotRequired[GroupRequests | None]
+    """Lets users request the group. It is replaced as a whole. `null` removes it, which cancels pending requests and
+    activations.
+    """
+
+
+class GroupRequests(TypedDict):
+    """Who may request a group, and for how long."""
+
+    approval: NotRequired[bool | None]
+    """By default `true`. With `false`, eligible users activate the membership themselves, with MFA. That requires a
+    list of groups. Adding members to these then requires the same as adding them to this group.
+    """
+    eligible: EligibleUsers
+    """`everyone`, or 1 to 50 groups by ID or name. Responses have IDs. A deleted group drops out, and the last one
+    removes `requests`.
+    """
+    max_duration_s: int
+    """The longest membership, in seconds: from 5 minutes to a year, or to 24 hours without approval."""
 
 
 class Holder(TypedDict):
@@ -3049,6 +3427,36 @@ class NetworkSettings(TypedDict):
     """
 
 
+class NewAccessRequest(TypedDict):
+    """A request for a group."""
+
+    duration_s: int
+    """For how many seconds: from 300 to the group's `max_duration_s`."""
+    group: str
+    """The group's ID or name."""
+    reason: str
+    """Why you need it. Approvers and auditors can read it, but it is not in the audit log."""
+
+
+class NewAccessReview(TypedDict):
+    """What to review, and until when. It must name an application, a group or the administrators."""
+
+    administrators: NotRequired[bool | None]
+    """Whether to review administrative roles, and the cluster's operators."""
+    applications: NotRequired[list[str] | None]
+    """The client IDs of up to 50 applications."""
+    due_at: str
+    """When it closes: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC."""
+    groups: NotRequired[list[str] | None]
+    """The IDs or names of up to 50 groups."""
+    name: str
+    """The name that reviewers see."""
+    undecided: NotRequired[Literal["keep", "remove"] | None]
+    """`remove` ends the group memberships that are open at `due_at`, if the caller may still remove them then.
+    Default: `keep`.
+    """
+
+
 class NewAccount(TypedDict):
     """The root user of a new account."""
 
@@ -3154,6 +3562,10 @@ class NewClient(TypedDict):
     """
     consent: NotRequired[ConsentRequest | None]
     """`ask` requires the user's consent before the client gets a token. Default: `never`."""
+    contact_url: NotRequired[str | None]
+    """Where a user without access can ask for it: an `https` or `mailto` URL of at most 200 characters. The denial
+    page links to it.
+    """
     default_resource: NotRequired[str | None]
     """The audience of access tokens if a request names no `resource`. Default: the issuer."""
     default_scopes: NotRequired[list[str]]
@@ -3282,6 +3694,8 @@ class NewClientWithSecret(TypedDict):
     """Which of the client's tokens this API accepts, if they were requested with the scope `conclave`."""
     claims: NotRequired[list[ClaimMapping]]
     """Claim mappings: at most 50."""
+    contact_url: NotRequired[str]
+    """Where a user without access can ask for it: an `https` or `mailto` URL."""
     launcher: NotRequired[Launcher]
     """How the application appears in My apps."""
     ldap: NotRequired[ClientLdap]
@@ -4913,6 +5327,15 @@ class Reopening(TypedDict):
     """A new password for the root user."""
 
 
+class RepeatedAccessReview(TypedDict):
+    """What differs from the earlier review."""
+
+    due_at: NotRequired[str | None]
+    """When it closes: RFC 3339, or a day. By default, reviewers get as much time as in the earlier review."""
+    name: NotRequired[str | None]
+    """The name that reviewers see. By default, that of the earlier review."""
+
+
 Replacement = TypedDict(
     "Replacement",
     {
@@ -4968,6 +5391,36 @@ class Reports(TypedDict):
     """Milliseconds that the cluster's time, which decides all expiry, is ahead of the clocks of a majority of the
     voters; negative if behind.
     """
+
+
+class RequestableGroup(TypedDict):
+    """A group that you can request."""
+
+    applications: list[AccessRequestObject]
+    """The restricted applications that its members may use, except hidden ones."""
+    approval: bool
+    """`false` if you activate it yourself, with MFA."""
+    description: NotRequired[str]
+    """What it is for."""
+    id: str
+    """The group's ID."""
+    max_duration_s: int
+    """The most seconds that you can request."""
+    member_until: NotRequired[str]
+    """If you are a member: until when (RFC 3339)."""
+    name: str
+    """Its name."""
+    pending_request: NotRequired[str]
+    """The ID of your pending request for it."""
+
+
+class RequestableGroupPage(TypedDict):
+    """A page of a list."""
+
+    items: list[RequestableGroup]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
 
 
 class Resource(TypedDict):
@@ -6288,6 +6741,8 @@ class UserRecovery(TypedDict):
 class UserWithAccess(TypedDict):
     """A user, with the paths by which the user has access."""
 
+    eligible: NotRequired[bool]
+    """Only if each listed path requires that the user activates a group first."""
     last_used_at: NotRequired[str]
     """In the list of an application: the user's last sign-in to it (RFC 3339). Only the day (UTC) is exact. Missing
     if none is known.
@@ -6473,6 +6928,10 @@ ConfigAction: TypeAlias = Literal["create", "update", "delete"]
 ConsentRequest: TypeAlias = Literal["never", "ask"]
 
 
+EligibleEveryone: TypeAlias = Literal["everyone"]
+"""All users of the account."""
+
+
 EvaluationsSemantic: TypeAlias = Literal["execute_all", "deny_on_first_deny", "permit_on_first_permit"]
 """With `deny_on_first_deny` and `permit_on_first_permit`, the response ends with the first such decision."""
 
@@ -6582,6 +7041,10 @@ UserAttributes: TypeAlias = dict[str, Any]
 
 
 WantedState: TypeAlias = Literal["active", "paused"]
+
+
+EligibleUsers: TypeAlias = EligibleEveryone | list[str]
+"""The users who may request a group."""
 
 
 Manages: TypeAlias = ManagesAll | ManagesNamed

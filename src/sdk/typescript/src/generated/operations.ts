@@ -111,6 +111,181 @@ export abstract class Operations {
   }
 
   /**
+   * Approves an access request
+   *
+   * It requires step-up and the right to add members to the group. Nobody decides their own request, or one of
+   * somebody who has set their credentials. The duration starts now, and shortens no membership. The status is 404
+   * if the user is no longer eligible, and 409 `already_decided` if the request is not pending.
+   */
+  approveAccessRequest(request: string, body?: t.AccessRequestApproval, options?: c.WriteOptions): c.Call<t.AccessRequest> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access-requests/${request}/approve`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Cancels your access request
+   *
+   * After an approval, the membership ends, or gets its earlier end date back. The status is 409 `already_decided`
+   * if the request is neither pending nor `active`.
+   */
+  cancelAccessRequest(request: string, options?: c.WriteOptions): c.Call<t.AccessRequest> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access-requests/${request}/cancel`, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Requests or activates a group for yourself
+   *
+   * If the group requires no approval, you are a member at once. That requires MFA within the last 10 minutes. A
+   * group for which you are not eligible is 404. The status 409 is `already_requested` or `already_member`; a
+   * member with an end date may ask an approver to extend it. A user can send 20 requests a day.
+   */
+  createAccessRequest(body: t.NewAccessRequest, options?: c.WriteOptions): c.Call<t.AccessRequest> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access-requests`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Denies an access request
+   *
+   * It requires the same as an approval, except step-up.
+   */
+  denyAccessRequest(request: string, body?: t.AccessRequestDenial, options?: c.WriteOptions): c.Call<t.AccessRequest> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access-requests/${request}/deny`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Lists access requests, the newest first, as CSV
+   *
+   * You get your own, and those for groups to which you may add members. With `iam:audit:read`, you get all.
+   */
+  exportAccessRequests(query: t.ExportAccessRequestsQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, response: "bytes" }, options);
+  }
+
+  /**
+   * Shows an access request
+   *
+   * If you may decide it, `briefing` shows what the user would gain, and who has set the user's credentials.
+   */
+  getAccessRequest(request: string, options?: c.ReadOptions): c.Call<t.AccessRequest> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests/${request}`, response: "json" }, options);
+  }
+
+  /**
+   * Lists access requests, the newest first
+   *
+   * You get your own, and those for groups to which you may add members. With `iam:audit:read`, you get all.
+   */
+  listAccessRequests(query?: t.ListAccessRequestsQuery, options?: c.ReadOptions): c.Call<t.AccessRequestPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listAccessRequests`. `limit` is the page size. */
+  iterAccessRequests(query?: t.ListAccessRequestsQuery, options?: c.ReadOptions): AsyncGenerator<t.AccessRequest, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, response: "json" }, options);
+  }
+
+  /**
+   * Lists the groups that you can request
+   *
+   * They are ordered by name. Groups that you are in without an end date are left out.
+   */
+  listRequestableGroups(query?: t.ListRequestableGroupsQuery, options?: c.ReadOptions): c.Call<t.RequestableGroupPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/me/requestable-groups`, query, response: "json" }, options);
+  }
+
+  /**
+   * Ends an access review early
+   *
+   * It requires the same rights as starting one, and removes nothing. Open items become `not_reviewed`. A large
+   * review is still `closing` in the response. Permission: `iam:groups:write`.
+   */
+  closeAccessReview(review: string, options?: c.WriteOptions): c.Call<t.AccessReview> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/close`, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Starts an access review
+   *
+   * It also requires `iam:users:read`, and `*` or a role that manages all roles and groups. Each direct grant that
+   * leads to the applications, the groups or administrative rights becomes an item. A review without items or with
+   * more than 50,000 is rejected, as is an application that admits everyone. A large review is still `listing` in
+   * the response. An account has at most 20 open reviews. Permission: `iam:groups:write`.
+   */
+  createAccessReview(body: t.NewAccessReview, options?: c.WriteOptions): c.Call<t.AccessReview> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access-reviews`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Keeps or removes the grants of some items
+   *
+   * Whoever may remove a grant decides about it, except its holder. All decisions apply together or not at all. A
+   * second decision, or one after the review has ended, is `already_decided`. A member of a group that a directory
+   * manages or an identity provider maps is `removal_pending` until that source removes the member.
+   */
+  decideAccessReviewItems(review: string, body: t.AccessReviewDecisions, options?: c.WriteOptions): c.Call<t.AccessReviewOutcome> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/decisions`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Lists the items of an access review, as CSV
+   *
+   * With `iam:audit:read` these are all items, otherwise those that the caller reviews. For a closed review, the
+   * CSV file of all items, without `logins`, has the review's `sha256`.
+   */
+  exportAccessReviewItems(review: string, query: t.ExportAccessReviewItemsQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/items`, query, response: "bytes" }, options);
+  }
+
+  /**
+   * Shows an access review and its progress
+   *
+   * Without `iam:audit:read` or the right to start reviews, it counts only the caller's items, and is 404 if there
+   * are none.
+   */
+  getAccessReview(review: string, options?: c.ReadOptions): c.Call<t.AccessReview> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the items of an access review
+   *
+   * With `iam:audit:read` these are all items, otherwise those that the caller reviews. For a closed review, the
+   * CSV file of all items, without `logins`, has the review's `sha256`.
+   */
+  listAccessReviewItems(review: string, query?: t.ListAccessReviewItemsQuery, options?: c.ReadOptions): c.Call<t.AccessReviewItemPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/items`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listAccessReviewItems`. `limit` is the page size. */
+  iterAccessReviewItems(review: string, query?: t.ListAccessReviewItemsQuery, options?: c.ReadOptions): AsyncGenerator<t.AccessReviewItem, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/items`, query, response: "json" }, options);
+  }
+
+  /**
+   * Lists access reviews
+   *
+   * The newest come first. Whoever holds `iam:audit:read` or may start reviews sees all. Others see the open
+   * reviews in which they have items.
+   */
+  listAccessReviews(query?: t.ListAccessReviewsQuery, options?: c.ReadOptions): c.Call<t.AccessReviewPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listAccessReviews`. `limit` is the page size. */
+  iterAccessReviews(query?: t.ListAccessReviewsQuery, options?: c.ReadOptions): AsyncGenerator<t.AccessReview, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews`, query, response: "json" }, options);
+  }
+
+  /**
+   * Starts an access review with the settings of an earlier one
+   *
+   * It requires the same rights as starting one. Deleted applications and groups are left out. Permission:
+   * `iam:groups:write`.
+   */
+  repeatAccessReview(review: string, body?: t.RepeatedAccessReview, options?: c.WriteOptions): c.Call<t.AccessReview> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/repeat`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Creates an account (tenant) with its root user
    *
    * The root user may do everything in the account. No other root user can have the same email address.
@@ -1479,12 +1654,15 @@ export abstract class Operations {
    * | a user has signed in from a new IP address | | `webhook_fails` | the endpoint of a webhook has failed for a
    * day | | `deactivation_overdue` | a provisioned application has not deactivated a user for an hour | |
    * `sign_in_alert` | failed sign-ins have raised an alert | | `policies_suspended` | an operator has suspended
-   * the access policies for administration | | `test` | an administrator tests the delivery | | `sign_in` |
-   * somebody asks for a code to sign in with | | `step_up_code` | a user needs a code to add or change MFA factors
-   * on the hosted pages | | `password_demanded` | an administrator requires a new password in the console |
-   * Permission: `iam:settings:read`.
+   * the access policies for administration | | `access_requested` | a user has requested a group; to its managers,
+   * or else to administrators | | `access_approved` | a request for a group was approved | | `access_not_approved`
+   * | a request for a group was denied, or has expired | | `review_started` | an access review starts | |
+   * `review_reminder` | an access review with open items is due in 3 days | | `test` | an administrator tests the
+   * delivery | | `sign_in` | somebody asks for a code to sign in with | | `step_up_code` | a user needs a code to
+   * add or change MFA factors on the hosted pages | | `password_demanded` | an administrator requires a new
+   * password in the console | Permission: `iam:settings:read`.
    */
-  getMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.ReadOptions): c.Call<t.MailText> {
+  getMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended" | "access_requested" | "access_approved" | "access_not_approved" | "review_started" | "review_reminder", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.ReadOptions): c.Call<t.MailText> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, response: "json" }, options);
   }
 
@@ -1517,7 +1695,7 @@ export abstract class Operations {
    * The link in the preview does not work. `send` requires that your own email address is confirmed. Permission:
    * `iam:settings:write`.
    */
-  previewMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.TriedMailText, options?: c.WriteOptions): c.Call<t.MailPreview> {
+  previewMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended" | "access_requested" | "access_approved" | "access_not_approved" | "review_started" | "review_reminder", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.TriedMailText, options?: c.WriteOptions): c.Call<t.MailPreview> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}/preview`, json: body, response: "json", keyed: true }, options);
   }
 
@@ -1535,7 +1713,7 @@ export abstract class Operations {
    *
    * Permission: `iam:settings:write`.
    */
-  resetMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.WriteOptions): c.Call<t.MailText> {
+  resetMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended" | "access_requested" | "access_approved" | "access_not_approved" | "review_started" | "review_reminder", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.WriteOptions): c.Call<t.MailText> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, response: "json", keyed: true }, options);
   }
 
@@ -1566,7 +1744,7 @@ export abstract class Operations {
    * for a contact. An English or German template is also sent to users whose language has no template. Permission:
    * `iam:settings:write`.
    */
-  setMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.NewMailText, options?: c.WriteOptions): c.Call<t.MailText> {
+  setMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed" | "deactivation_overdue" | "sign_in_alert" | "policies_suspended" | "access_requested" | "access_approved" | "access_not_approved" | "review_started" | "review_reminder", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.NewMailText, options?: c.WriteOptions): c.Call<t.MailText> {
     return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, json: body, response: "json", keyed: true }, options);
   }
 
@@ -1762,7 +1940,9 @@ export abstract class Operations {
   /**
    * Changes a group
    *
-   * Permission: `iam:groups:write`.
+   * A change of `requests` requires step-up, the right to add members, and `*` or a role that manages all groups.
+   * It is 409 `managed_elsewhere` if a directory or a group mapping sets the members. Permission:
+   * `iam:groups:write`.
    */
   updateGroup(group: string, body: t.GroupPatch, options?: c.ConditionalOptions): c.Call<t.Group> {
     return this.call({ method: "PATCH", path: () => path`/v1/accounts/${this.account}/groups/${group}`, json: body, response: "json", keyed: true }, options);
@@ -1988,7 +2168,8 @@ export abstract class Operations {
    * give its roles, groups and attributes. A new invitation replaces earlier ones to the same address. An address
    * gets at most 3 in 15 minutes, and 10 a day; `skipped` lists the addresses beyond that. An account can invite
    * at most 1,000 people a day. If the cluster has no SMTP server, the response contains the links, which you pass
-   * on yourself. Permission: `iam:users:write`.
+   * on yourself. With only `iam:users:invite`, you can send `emails`, `language`, and `groups` that you manage.
+   * That requires an SMTP server, and replaces only your own invitations. Permission: `iam:users:write`.
    */
   inviteUsers(body: t.NewInvitations, options?: c.WriteOptions): c.Call<t.SentInvitations> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/invitations`, json: body, response: "json", keyed: true }, options);
@@ -1997,7 +2178,7 @@ export abstract class Operations {
   /**
    * Lists the pending invitations
    *
-   * Permission: `iam:users:read`.
+   * With only `iam:users:invite`, you get your own. Permission: `iam:users:read`.
    */
   listInvitations(query?: t.ListInvitationsQuery, options?: c.ReadOptions): c.Call<t.InvitationPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/invitations`, query, response: "json" }, options);
@@ -2011,7 +2192,7 @@ export abstract class Operations {
   /**
    * Revokes an invitation: its link no longer works
    *
-   * Permission: `iam:users:write`.
+   * With only `iam:users:invite`, you can revoke your own. Permission: `iam:users:write`.
    */
   withdrawInvitation(invitation: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/invitations/${invitation}`, keyed: true }, options);

@@ -33,6 +33,8 @@ export interface AccessDifference {
 export interface AccessEntry {
   /** For an application that the caller may read: the `assurance` that its access rule requires of a sign-in. */
   assurance?: string;
+  /** Only if each listed path requires that the user activates a group first. */
+  eligible?: boolean;
   /** For such a role: when it expires (RFC 3339). */
   expires_at?: string;
   /** The client ID, the group's ID or the role's name. Missing for an application that the caller may not read. */
@@ -61,7 +63,7 @@ export interface AccessGrantor {
   type: string;
   /**
    * `direct` (the console, the API or configuration as code), `invitation`, `import`, `scim`, `ldap`,
-   * `identity_provider`, `registration`, `account_key` or `system`.
+   * `identity_provider`, `registration`, `request`, `account_key` or `system`.
    */
   via: string;
   /** The name of the directory or identity provider. Requires `iam:settings:read`. */
@@ -225,8 +227,325 @@ export interface AccessProfile {
   status: string;
 }
 
+/** A request for a group, or an activation. */
+export interface AccessRequest {
+  /** Whether it required no approval. */
+  activation: boolean;
+  /** Whether the user has the membership from this request now. */
+  active: boolean;
+  /** Only when you get one request that you may decide. */
+  briefing?: AccessRequestBriefing;
+  /** When it was canceled (RFC 3339). */
+  canceled_at?: string;
+  /** The approver's note. Missing once the user is deleted. */
+  comment?: string;
+  /** When it was sent (RFC 3339). */
+  created_at: string;
+  /** Whether you may approve or deny it now. */
+  decidable: boolean;
+  /** When that was (RFC 3339). */
+  decided_at?: string;
+  /** Who approved, denied or activated it. */
+  decided_by?: AccessRequestParty;
+  /** The requested duration in seconds. */
+  duration_s: number;
+  /**
+   * When a pending request expires, or until when the membership was granted (RFC 3339). Missing if it has granted
+   * nothing.
+   */
+  expires_at?: string;
+  /** The requested group. */
+  group: AccessRequestObject;
+  /** The request's ID. */
+  id: string;
+  /** Why the user needs it. Missing once the user is deleted. */
+  reason?: string;
+  /**
+   * `pending`, `approved` (also after the membership has ended), `denied`, `canceled`, or `expired` after 7 days
+   * without a decision.
+   */
+  state: string;
+  /** The requester. */
+  user: AccessRequestParty;
+}
+
+/** The approval of a request. */
+export interface AccessRequestApproval {
+  /** A note to the requester. */
+  comment?: string | null;
+  /** Fewer seconds than were requested. */
+  duration_s?: number | null;
+}
+
+/** What an approver needs for a decision. */
+export interface AccessRequestBriefing {
+  /**
+   * `false` if the approval could not be previewed completely. Then `gains` and `revokes_credentials` may lack
+   * something.
+   */
+  complete: boolean;
+  /** Present if somebody else has set the user's credentials, and so may have sent the request. */
+  credential_warning?: AccessRequestWarning;
+  /** The user's last 10 requests before this one, as far as you may see them. */
+  earlier_requests: EarlierAccessRequest[];
+  /** Whether the user is still eligible. If not, the request can only be denied. */
+  eligible: boolean;
+  /** What the user lacks now, and would have. */
+  gains: AccessRequestGain[];
+}
+
+/** The denial of a request. */
+export interface AccessRequestDenial {
+  /** A note to the requester. */
+  comment?: string | null;
+}
+
+/** Something that an approval gives. */
+export interface AccessRequestGain {
+  /** `administration`, `application`, `provisioned_account`, `role`, `permission` or `resource_permission`. */
+  kind: string;
+  /** The name of the application, the role or the permission. */
+  name?: string;
+  /** Where a role applies: `*`, a type or a resource. */
+  on?: string;
+}
+
+/** A group or an application. */
+export interface AccessRequestObject {
+  /** The group's ID or the client ID. */
+  id: string;
+  /** Its name. */
+  name: string;
+}
+
+/** A page of a list. */
+export interface AccessRequestPage {
+  /** The items on this page. */
+  items: AccessRequest[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** A user or service account in an access request. */
+export interface AccessRequestParty {
+  /** Its ID. */
+  id: string;
+  /** `user` or `service_account`. */
+  kind: string;
+  /** The username, else the email address, or the name of the service account. Missing once it is deleted. */
+  login?: string;
+  /** Its name for people. Missing once it is deleted. */
+  name?: string;
+}
+
+/** Who else may be able to sign in as the requester. */
+export interface AccessRequestWarning {
+  /** The administrators without `*` who have set a credential or the email address. */
+  authors: AccessRequestParty[];
+  /** Whether an application has set one, or more administrators than are recorded. */
+  has_unknown_author: boolean;
+  /** Whether an approval revokes these credentials, because an author could not grant the group. */
+  revokes_credentials: boolean;
+}
+
+/** An access review. A mere reviewer gets no optional field but `closed_at`. */
+export interface AccessReview {
+  /** Whether it reviews administrative rights. */
+  administrators?: boolean;
+  /** The client IDs of the reviewed applications. */
+  applications?: string[];
+  /** When it was closed (RFC 3339). */
+  closed_at?: string;
+  /** Who ended it early. */
+  closed_by?: string;
+  /** When it was started (RFC 3339). */
+  created_at: string;
+  /** Who started it: `user/ID` or `service-account/ID`. */
+  created_by?: string;
+  /** When it closes by itself (RFC 3339). */
+  due_at: string;
+  /** The IDs of the reviewed groups. */
+  groups?: string[];
+  /** Its ID. Reviews are numbered from 1. */
+  id: string;
+  /** The name that reviewers see. */
+  name: string;
+  /** The number of items in each state. For a mere reviewer, only those that it reviews. */
+  progress: AccessReviewProgress;
+  /** Once it is closed: the SHA-256 of its CSV file in hexadecimal, as in the event `access-review.close`. */
+  sha256?: string;
+  /**
+   * `listing` (its items), `open`, `closing`, `closed`, or `canceled`: by a restore, or before all items were
+   * listed.
+   */
+  state: string;
+  /** What happens to open group memberships then: `keep` or `remove`. */
+  undecided: string;
+  /** The number of open items that no user can review. */
+  unreviewable?: number;
+}
+
+/** The decision about one item. */
+export interface AccessReviewDecision {
+  /** Why. It stays in the evidence, also after the deletion of a user, so leave out personal data. */
+  comment?: string | null;
+  /** `keep`, or `remove`, which ends the grant at once. */
+  decision: "keep" | "remove";
+  /** The item's ID. */
+  id: string;
+}
+
+/** Decisions about items of one review. */
+export interface AccessReviewDecisions {
+  /** `true` changes nothing, and shows who would lose what. */
+  dry_run?: boolean | null;
+  /** 1 to 100 decisions. */
+  items: AccessReviewDecision[];
+}
+
+/** What an item grants. */
+export interface AccessReviewGrant {
+  /** The group's ID, the role's name, the client ID, or `cluster`. */
+  id: string;
+  /** Its name. */
+  name: string;
+  /** `group`, `role`, `application` for an entry of `access.users`, or `operator`. */
+  type: string;
+}
+
+/** One direct grant, as it was when the review started. Only the names of users and service accounts are current. */
+export interface AccessReviewItem {
+  /** Whether the caller can decide it now. */
+  can_decide: boolean;
+  /** The reviewer's comment. */
+  comment?: string;
+  /** When it was decided (RFC 3339). */
+  decided_at?: string;
+  /** The reviewer. Missing for a removal at the due date. */
+  decided_by?: AccessReviewPrincipal;
+  /** `keep` or `remove`. Missing also if the grant has ended in another way. */
+  decision?: string;
+  /** The end date of a membership (RFC 3339). */
+  expires_at?: string;
+  /** What is granted. */
+  grant: AccessReviewGrant;
+  /** When it was granted (RFC 3339). */
+  granted_at?: string;
+  /** Who granted it, if that is known. */
+  granted_by?: AccessReviewPrincipal;
+  /**
+   * `direct`, `request`, `invitation`, `import`, `directory`, `identity_provider`, `registration`, `account_key`
+   * or `system`.
+   */
+  granted_via?: string;
+  /** Who has the grant. */
+  holder: AccessReviewPrincipal;
+  /** Its ID within the review. */
+  id: string;
+  /** When the user had last signed in (RFC 3339). */
+  last_sign_in_at?: string;
+  /** For a user: `on`, `optional` (the password alone also signs in) or `none`. */
+  mfa?: string;
+  /** Where it leads: a shortest path to each subject of the review that it gives. */
+  paths: AccessReviewPath[];
+  /** When the review removed the grant, or found it gone (RFC 3339). */
+  removed_at?: string;
+  /** `open`, `kept`, `removed`, `removal_pending` or `not_reviewed`. */
+  state: string;
+  /** The holder's status: `active` or `disabled`. */
+  status: string;
+}
+
+/** An item after a decision. */
+export interface AccessReviewItemOutcome {
+  /** The item's ID. */
+  id: string;
+  /** `kept`, `removed` or `removal_pending`. A grant that has ended meanwhile is `removed`, whatever the decision. */
+  state: string;
+}
+
+/** A page of a list. */
+export interface AccessReviewItemPage {
+  /** The items on this page. */
+  items: AccessReviewItem[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** Something that the removed grants give. */
+export interface AccessReviewLoss {
+  /** How many would keep it in another way. */
+  kept: number;
+  /** `administration`, `application`, `provisioned_account`, or with `iam:roles:read` also `role`. */
+  kind: string;
+  /** How many users and service accounts would lose it. */
+  lost: number;
+  /** The name of the application or the role. */
+  name?: string;
+}
+
+/** What decisions have done, or would do. */
+export interface AccessReviewOutcome {
+  /** In a dry run: `false` if the comparison took too long, so that losses may be missing. */
+  complete?: boolean;
+  /** The items, in the order of the request. */
+  items: AccessReviewItemOutcome[];
+  /** In a dry run: what the holders would lose. */
+  losses?: AccessReviewLoss[];
+}
+
+/** A page of a list. */
+export interface AccessReviewPage {
+  /** The items on this page. */
+  items: AccessReview[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** Where a grant leads. */
+export interface AccessReviewPath {
+  /** The name of the application at its end. */
+  application?: string;
+  /** Whether the holder must first activate a group on the way. */
+  eligible: boolean;
+  /** The user's last sign-in to that application (RFC 3339). Only the day (UTC) is exact. Missing if none is known. */
+  last_used_at?: string;
+  /** The path for people, such as `Platform > Engineering > Vault`. */
+  text: string;
+}
+
+/** A user or service account in a review. */
+export interface AccessReviewPrincipal {
+  /** Its ID. */
+  id: string;
+  /** The username, else the email address, or the name of the service account. Missing after its deletion. */
+  login?: string;
+  /** The user's first and last name. */
+  name?: string;
+  /** `user` or `service_account`. */
+  type: string;
+}
+
+/** Numbers of items. */
+export interface AccessReviewProgress {
+  /** Those that a reviewer has confirmed. */
+  kept: number;
+  /** Those that were open when the review ended. */
+  not_reviewed: number;
+  /** Those that await a decision. */
+  open: number;
+  /** Those that a directory or an identity provider must still remove. */
+  removal_pending: number;
+  /** Those whose grant is gone. */
+  removed: number;
+  /** All items. */
+  total: number;
+}
+
 /** One grant: the user, or what the step before leads to, has this. */
 export interface AccessStep {
+  /** Only for a group that the user may activate without approval. Until then, the path gives nothing. */
+  eligible?: boolean;
   /** Whether this is an application that allows all users. */
   everyone: boolean;
   /** For the user's own membership in a group: when it ends (RFC 3339). */
@@ -833,6 +1152,8 @@ export interface Client {
   api_access?: ApiAccess;
   /** Claim mappings: at most 50. */
   claims?: ClaimMapping[];
+  /** Where a user without access can ask for it: an `https` or `mailto` URL. */
+  contact_url?: string;
   /** How the application appears in My apps. */
   launcher?: Launcher;
   /** A read-only LDAP tree of its users and groups. */
@@ -1009,6 +1330,11 @@ export interface ClientPatch {
   claims?: ClaimMapping[] | null;
   /** `ask` requires the user's consent before the client gets a token. Default: `never`. */
   consent?: ConsentRequest;
+  /**
+   * Where a user without access can ask for it: an `https` or `mailto` URL of at most 200 characters. The denial
+   * page links to it.
+   */
+  contact_url?: string | null;
   /** The audience of access tokens if a request names no `resource`. Default: the issuer. */
   default_resource?: string | null;
   /** The scopes of a request that names none. Default: `openid`. */
@@ -1553,6 +1879,26 @@ export interface DirectoryPatch {
   trusted_domains?: string[] | null;
 }
 
+/** An earlier request of the same user. */
+export interface EarlierAccessRequest {
+  /** When it was sent (RFC 3339). */
+  created_at: string;
+  /** The requested group. */
+  group: AccessRequestObject;
+  /** The request's ID. */
+  id: string;
+  /** Why the user needed it. */
+  reason: string;
+  /** `pending`, `approved`, `denied`, `canceled` or `expired`. */
+  state: string;
+}
+
+/** All users of the account. */
+export type EligibleEveryone = "everyone";
+
+/** The users who may request a group. */
+export type EligibleUsers = EligibleEveryone | string[];
+
 /** Verifies an email address, with `token` or `code`. */
 export interface EmailConfirmation {
   /** The code in the email. It requires an access token of the user. */
@@ -1855,6 +2201,8 @@ export interface Group {
   managed_by?: string;
   /** The name: 1 to 200 characters, unique in the account, ignoring case. */
   name: string;
+  /** Present if users can request the group. */
+  requests?: GroupRequests;
   /** When it was last changed (RFC 3339). */
   updated_at: string;
   /**
@@ -1883,6 +2231,27 @@ export interface GroupPatch {
   description?: string | null;
   /** The name: 1 to 200 characters, unique in the account, ignoring case. */
   name?: string | null;
+  /**
+   * Lets users request the group. It is replaced as a whole. `null` removes it, which cancels pending requests and
+   * activations.
+   */
+  requests?: GroupRequests | null;
+}
+
+/** Who may request a group, and for how long. */
+export interface GroupRequests {
+  /**
+   * By default `true`. With `false`, eligible users activate the membership themselves, with MFA. That requires a
+   * list of groups. Adding members to these then requires the same as adding them to this group.
+   */
+  approval?: boolean | null;
+  /**
+   * `everyone`, or 1 to 50 groups by ID or name. Responses have IDs. A deleted group drops out, and the last one
+   * removes `requests`.
+   */
+  eligible: EligibleUsers;
+  /** The longest membership, in seconds: from 5 minutes to a year, or to 24 hours without approval. */
+  max_duration_s: number;
 }
 
 /** The names in the claim `groups`: those of the user's roles, or of the user's groups. */
@@ -2973,6 +3342,35 @@ export interface NetworkSettings {
   ranges: string[];
 }
 
+/** A request for a group. */
+export interface NewAccessRequest {
+  /** For how many seconds: from 300 to the group's `max_duration_s`. */
+  duration_s: number;
+  /** The group's ID or name. */
+  group: string;
+  /** Why you need it. Approvers and auditors can read it, but it is not in the audit log. */
+  reason: string;
+}
+
+/** What to review, and until when. It must name an application, a group or the administrators. */
+export interface NewAccessReview {
+  /** Whether to review administrative roles, and the cluster's operators. */
+  administrators?: boolean | null;
+  /** The client IDs of up to 50 applications. */
+  applications?: string[] | null;
+  /** When it closes: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. */
+  due_at: string;
+  /** The IDs or names of up to 50 groups. */
+  groups?: string[] | null;
+  /** The name that reviewers see. */
+  name: string;
+  /**
+   * `remove` ends the group memberships that are open at `due_at`, if the caller may still remove them then.
+   * Default: `keep`.
+   */
+  undecided?: "keep" | "remove" | null;
+}
+
 /** The root user of a new account. */
 export interface NewAccount {
   /** The root user's email address. No other root user may have it. */
@@ -3078,6 +3476,11 @@ export interface NewClient {
   client_secret?: string | null;
   /** `ask` requires the user's consent before the client gets a token. Default: `never`. */
   consent?: ConsentRequest | null;
+  /**
+   * Where a user without access can ask for it: an `https` or `mailto` URL of at most 200 characters. The denial
+   * page links to it.
+   */
+  contact_url?: string | null;
   /** The audience of access tokens if a request names no `resource`. Default: the issuer. */
   default_resource?: string | null;
   /** The scopes of a request that names none. Default: `openid`. */
@@ -3217,6 +3620,8 @@ export interface NewClientWithSecret {
   api_access?: ApiAccess;
   /** Claim mappings: at most 50. */
   claims?: ClaimMapping[];
+  /** Where a user without access can ask for it: an `https` or `mailto` URL. */
+  contact_url?: string;
   /** How the application appears in My apps. */
   launcher?: Launcher;
   /** A read-only LDAP tree of its users and groups. */
@@ -4842,6 +5247,14 @@ export interface Reopening {
   password?: string | null;
 }
 
+/** What differs from the earlier review. */
+export interface RepeatedAccessReview {
+  /** When it closes: RFC 3339, or a day. By default, reviewers get as much time as in the earlier review. */
+  due_at?: string | null;
+  /** The name that reviewers see. By default, that of the earlier review. */
+  name?: string | null;
+}
+
 export interface Replacement {
   /** The ID of the member that replaces the node. */
   with: number;
@@ -4895,6 +5308,34 @@ export interface Reports {
    * voters; negative if behind.
    */
   time_ahead_ms: number;
+}
+
+/** A group that you can request. */
+export interface RequestableGroup {
+  /** The restricted applications that its members may use, except hidden ones. */
+  applications: AccessRequestObject[];
+  /** `false` if you activate it yourself, with MFA. */
+  approval: boolean;
+  /** What it is for. */
+  description?: string;
+  /** The group's ID. */
+  id: string;
+  /** The most seconds that you can request. */
+  max_duration_s: number;
+  /** If you are a member: until when (RFC 3339). */
+  member_until?: string;
+  /** Its name. */
+  name: string;
+  /** The ID of your pending request for it. */
+  pending_request?: string;
+}
+
+/** A page of a list. */
+export interface RequestableGroupPage {
+  /** The items on this page. */
+  items: RequestableGroup[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
 }
 
 /** A registered resource. */
@@ -6211,6 +6652,8 @@ export interface UserRecovery {
 
 /** A user, with the paths by which the user has access. */
 export interface UserWithAccess {
+  /** Only if each listed path requires that the user activates a group first. */
+  eligible?: boolean;
   /**
    * In the list of an application: the user's last sign-in to it (RFC 3339). Only the day (UTC) is exact. Missing
    * if none is known.
@@ -6371,6 +6814,73 @@ export interface GetAdministrationAccessQuery {
   assurance?: string;
   /** The seconds since that authentication. Default: 0. */
   age_s?: number;
+}
+
+export interface ExportAccessRequestsQuery {
+  format: "csv";
+  /** Only requests in this state: `pending`, `approved`, `denied`, `canceled` or `expired`. */
+  state?: string;
+  /** Only requests for the group with this ID or name. */
+  group?: string;
+  /** Only requests of this user: an ID, a username, an email address, or `me`. */
+  user?: string;
+  /** `true`: only requests that you may decide now. */
+  decidable?: boolean;
+}
+
+export interface ListAccessRequestsQuery {
+  /** Only requests in this state: `pending`, `approved`, `denied`, `canceled` or `expired`. */
+  state?: string;
+  /** Only requests for the group with this ID or name. */
+  group?: string;
+  /** Only requests of this user: an ID, a username, an email address, or `me`. */
+  user?: string;
+  /** `true`: only requests that you may decide now. */
+  decidable?: boolean;
+  /**
+   * The page size: 1 to 200, by default 50. A page scans a limited number of requests: it can be short or empty
+   * and still have a `next`.
+   */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListRequestableGroupsQuery {
+  /** Only groups whose members may use the application with this client ID. */
+  application?: string;
+}
+
+export interface ExportAccessReviewItemsQuery {
+  format: "csv";
+  /** Only items in this state. */
+  state?: "open" | "kept" | "removed" | "removal_pending" | "not_reviewed";
+  /** `true`: only the items that the caller reviews. */
+  mine?: boolean;
+  /** With `format=csv`: `true` adds columns with the current logins. That file has another SHA-256. */
+  logins?: boolean;
+}
+
+export interface ListAccessReviewItemsQuery {
+  /** Only items in this state. */
+  state?: "open" | "kept" | "removed" | "removal_pending" | "not_reviewed";
+  /** `true`: only the items that the caller reviews. */
+  mine?: boolean;
+  /** With `format=csv`: `true` adds columns with the current logins. That file has another SHA-256. */
+  logins?: boolean;
+  /** The page size: 1 to 200, by default 50. Items are ordered by what they grant. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListAccessReviewsQuery {
+  /** `true`: only open reviews in which the caller has items, with the progress of these. */
+  mine?: boolean;
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
 }
 
 export interface FollowClusterEventsQuery {
