@@ -23,11 +23,9 @@ use trial::Trial;
 pub(super) use trial::count_rows;
 
 /// The commands that are not counted here, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 11] = [
+const REASONS: [(&str, &[&str]); 9] = [
     ("It reads at most 100 networks and 100 policies, and what one policy names.", &["AccessPolicy"]),
     ("It reads at most 200 alerts.", &["Alert"]),
-    ("It lists at most 200 items, removes 100 grants or deletes 500 rows.", &["AccessReview"]),
-    ("It changes one membership, or a limited number of requests.", &["AccessRequest"]),
     (
         "It reads and writes single rows, and prunes at most four.",
         &["OpenId SetRealm", "OpenId NoteRealmSignIn", "OpenId NoteClaims"],

@@ -368,7 +368,7 @@ fn describe_access(rows: &MemoryRows, account: AccountId, clients: &[ClientId], 
 #[test]
 fn the_changed_keys_name_every_user_whose_access_has_changed() {
     let account = set_stage().account;
-    for (mut rows, commands) in record_histories().take(3) {
+    for (mut rows, commands) in record_histories().take(4) {
         let clients = client::list(&rows, account, None, usize::MAX).unwrap();
         let clients: Vec<_> = clients.into_iter().map(|row| row.value.id).collect();
 

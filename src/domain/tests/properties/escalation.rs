@@ -42,7 +42,7 @@ use crate::{
     SessionId, UserName, account as accounts, level, resource, service as services, session as sessions,
     user as users,
 };
-use histories::{CLIENTS, Order, Start, client_id, new_client, order, start};
+use histories::{CLIENTS, Order, Start, client_id, new_client, order, orders_with_requests, start};
 use holdings::Holdings;
 
 /// The principal with this number: users first, then service accounts. 0 is the root user.
@@ -383,7 +383,10 @@ fn climb(mut walk: Walk, orders: Vec<Order>) -> Result<(), TestCaseError> {
             &action,
             &before
         );
-        prop_assert!(!has_joined || before.holds(permission::WRITE_USERS), "a user gained by {action:?}");
+        let is_invited = matches!(action, Action::Link(LinkCommand::AcceptInvitation { .. }));
+        let may_add_user =
+            before.holds(permission::WRITE_USERS) || (is_invited && before.holds(permission::INVITE_USERS));
+        prop_assert!(!has_joined || may_add_user, "a user gained by {action:?}");
         for (moved, _) in walk.ancestors().difference(&ancestors) {
             // A manager may give itself the permission first, in the same transaction.
             let wildcard = format!("{}:*", moved.kind().unwrap());
@@ -420,6 +423,11 @@ proptest! {
 
     #[test]
     fn nobody_climbs(start in start(), orders in prop::collection::vec(order(), 1..120)) {
+        climb(Walk::new(&start), orders)?;
+    }
+
+    #[test]
+    fn nobody_climbs_by_requests(start in start(), orders in orders_with_requests()) {
         climb(Walk::new(&start), orders)?;
     }
 }

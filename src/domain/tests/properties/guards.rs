@@ -10,6 +10,8 @@ mod chores;
 mod company;
 mod coverage;
 mod end_dates;
+mod governance;
+mod governance_histories;
 mod leavers;
 mod model;
 mod moves;

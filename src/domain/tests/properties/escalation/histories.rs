@@ -10,6 +10,8 @@ use super::super::pools::{
 };
 use super::super::steps::{self, role_action, service_action, user_action};
 use super::super::{access, directories, links, providers, resources, workloads};
+use crate::access_request::settings::MAX_ACTIVATION;
+use crate::access_request::{AccessRequestCommand, Eligible, RequestRef, RequestSettings};
 use crate::authority::permission;
 use crate::delegation::Manages;
 use crate::mail::invitation::profile::Profile;
@@ -23,7 +25,7 @@ use crate::provisioning::{ProvisioningChanges, ProvisioningCommand, Provisioning
 use crate::settings::{Registration, SettingsChanges};
 use crate::sign_in::SignInSetting;
 use crate::user::{NewUser, PasswordlessUser, UserCommand, UserStatus};
-use crate::{Action, Label, Permission, ProvisioningId, Sealed};
+use crate::{AccessRequestId, Action, GroupId, Label, Permission, ProvisioningId, Sealed};
 
 /// The account before the test: the permissions of the roles and their members, as the root user configured
 /// them.
@@ -110,6 +112,38 @@ pub(super) fn order() -> impl Strategy<Value = Order> {
         6 => (0_usize..8, climbing()).prop_map(|(who, action)| Order::Group(who, action)),
         1 => owners_action().prop_map(Order::Owner),
     ]
+}
+
+/// The same, while groups can be activated and requested.
+pub(super) fn orders_with_requests() -> impl Strategy<Value = Vec<Order>> {
+    let parts = (0..3_u8, 0_usize..8, any_group(), any_group(), 0..USERS, any::<u128>());
+    let about_requests = parts.prop_map(|(kind, who, group, eligible, requester, id)| {
+        let just_in_time = offer(group, Eligible::Groups([eligible].into()));
+        let id = AccessRequestId::new(uuid::Uuid::from_u128(id));
+        let request = RequestRef { id, user: user(requester), group };
+        let create =
+            AccessRequestCommand::Create { request, reason: "Why".to_owned(), duration: MAX_ACTIVATION };
+        let approve = AccessRequestCommand::Approve { request, duration: None, comment: String::new() };
+
+        match kind {
+            0 => vec![Order::Owner(just_in_time)],
+            1 => vec![Order::Group(who, just_in_time)],
+            _ => vec![
+                Order::Owner(offer(group, Eligible::Everyone)),
+                Order::Owner(Action::AccessRequest(create)),
+                Order::Group(who, Action::AccessRequest(approve)),
+            ],
+        }
+    });
+
+    let next = prop_oneof![1 => about_requests.boxed(), 3 => order().prop_map(|one| vec![one]).boxed()];
+    prop::collection::vec(next, 1..60).prop_map(|orders| orders.concat())
+}
+
+fn offer(group: GroupId, eligible: Eligible) -> Action {
+    let needs_approval = eligible == Eligible::Everyone;
+    let settings = Some(RequestSettings { eligible, needs_approval, max_duration: MAX_ACTIVATION });
+    Action::AccessRequest(AccessRequestCommand::Configure { group, settings })
 }
 
 /// Actions of every kind, mostly those that could lead to more permissions. Sign-ins are done separately.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::access_request::{Eligible, settings};
 use crate::authority::permission;
 use crate::binding::{self, Filter, Grantee, Target};
 use crate::delegation::{self, Managed, Manages};
@@ -31,6 +32,23 @@ fn permissions_of(rows: &MemoryRows, account: AccountId, name: &RoleName) -> BTr
     role::find(rows, account, name).unwrap().map(|row| row.value.permissions).unwrap_or_default()
 }
 
+/// The groups that a user can enter without anybody's decision. It deliberately does not use the walk of the guards.
+fn list_activatable(rows: &MemoryRows, account: AccountId, principal: &Principal) -> BTreeSet<GroupId> {
+    let own = nested::all_groups_of(rows, account, principal).unwrap();
+    let mut offers = settings::list(rows, account).unwrap();
+    offers.retain(|(_, offer)| !offer.needs_approval && matches!(principal, Principal::User(_)));
+
+    let mut found = BTreeSet::<GroupId>::new();
+    for (group, offer) in offers.iter().cycle().take(offers.len().pow(2)) {
+        if let Eligible::Groups(eligible) = &offer.eligible
+            && eligible.iter().any(|one| own.contains(*one) || found.contains(one))
+        {
+            found.extend(nested::above(rows, account, *group).unwrap().ids());
+        }
+    }
+    found
+}
+
 impl Holdings {
     pub(super) fn add_permissions(&mut self, permissions: impl IntoIterator<Item = Permission>) {
         self.permissions.extend(permissions.into_iter().map(|permission| (permission, Target::all())));
@@ -40,6 +58,14 @@ impl Holdings {
         self.groups.extend(nested::all_groups_of(rows, account, principal).unwrap().ids());
         for grant in effective::grants_of(rows, account, principal, usize::MAX).unwrap() {
             self.add_role(rows, account, &grant.binding.key.role, &grant.binding.key.on);
+        }
+
+        for group in list_activatable(rows, account, principal) {
+            self.groups.insert(group);
+            let filter = Filter::of_grantee(Grantee::Group(group));
+            for bound in binding::list(rows, account, &filter, None, usize::MAX).unwrap() {
+                self.add_role(rows, account, &bound.key.role, &bound.key.on);
+            }
         }
     }
 

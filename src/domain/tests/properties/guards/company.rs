@@ -11,6 +11,7 @@ use super::super::restores::{backup, restore};
 use super::super::steps::{Step, passkey};
 use super::super::world::{World, new_user};
 use super::coverage::name_of;
+use super::governance::Ledger;
 use super::model::{Held, Mfa, Person, SEATS, Seat, Secret};
 use super::moves::{Move, Staff};
 use super::pipeline::Planted;
@@ -68,6 +69,7 @@ pub(super) struct Company {
     pub(super) seats: [Seat; SEATS],
     pub(super) held: Vec<Held>,
     pub(super) planted: Vec<Planted>,
+    pub(super) ledger: Ledger,
     /// Those whose credentials the administrator has confirmed.
     pub(super) confirmed: BTreeSet<Principal>,
     /// A secret that was accepted after it had been rejected.
@@ -78,7 +80,7 @@ pub(super) struct Company {
     pub(super) trace: Vec<String>,
     /// The accepted commands, each with its time and revision. Those of restores are missing.
     pub(super) accepted: Vec<(Timestamp, u64, Command)>,
-    staff_sessions: [Option<(SessionId, Timestamp)>; 2],
+    staff_sessions: [Option<(SessionId, Timestamp)>; 3],
     saved: Option<(Vec<RestoredRow>, [Seat; SEATS])>,
     drawn: u64,
 }
@@ -171,6 +173,7 @@ impl Staff {
     pub(super) fn permissions(self) -> BTreeSet<Permission> {
         let texts: &[&str] = match self {
             Self::Administrator => &["*"],
+            Self::Lead => &["iam:users:invite"],
             Self::Desk => &[
                 "iam:users:*",
                 "iam:groups:*",
@@ -188,9 +191,23 @@ impl Staff {
     pub(super) const fn confidant(self) -> Person {
         match self {
             Self::Administrator => Person::Owner,
-            Self::Desk => Person::Desk,
+            Self::Desk | Self::Lead => Person::Desk,
         }
     }
+}
+
+pub(super) fn create_staff(staff: Staff) -> [Action; 3] {
+    let (n, role) = (staff.number(), staff.role());
+    let (user, factor) = (pools::user(n), pools::factor(n));
+    [
+        Action::CreateRole(NewRole {
+            name: role.clone(),
+            description: None,
+            permissions: staff.permissions(),
+        }),
+        Action::CreateUser(new_user(n, role.as_str(), None, vec![role.clone()])),
+        Action::Factor(FactorCommand::AddPasskey { user, factor, label: label("key"), passkey: passkey(n) }),
+    ]
 }
 
 fn found() -> (MemoryRows, Timestamp) {
@@ -199,25 +216,7 @@ fn found() -> (MemoryRows, Timestamp) {
         world.take(&step).result.unwrap();
     }
 
-    let mut actions = Vec::new();
-    for staff in [Staff::Administrator, Staff::Desk] {
-        let (n, role) = (staff.number(), staff.role());
-        let (user, factor) = (pools::user(n), pools::factor(n));
-        actions.extend([
-            Action::CreateRole(NewRole {
-                name: role.clone(),
-                description: None,
-                permissions: staff.permissions(),
-            }),
-            Action::CreateUser(new_user(n, role.as_str(), None, vec![role.clone()])),
-            Action::Factor(FactorCommand::AddPasskey {
-                user,
-                factor,
-                label: label("key"),
-                passkey: passkey(n),
-            }),
-        ]);
-    }
+    let mut actions = [Staff::Administrator, Staff::Desk].map(create_staff).concat();
     for team in [Team::Employees, Team::Mapped, Team::Scim] {
         let new = NewGroup { id: team.id(), name: label(&format!("{team:?}")), description: None };
         actions.push(Action::Group(GroupCommand::Create(new)));
@@ -257,12 +256,13 @@ impl Company {
             seats: [5, 80].map(|n| Seat::new(pools::user(n))),
             held: Vec::new(),
             planted: Vec::new(),
+            ledger: Ledger::default(),
             confirmed: BTreeSet::new(),
             revived: None,
             reached: BTreeSet::new(),
             trace: Vec::new(),
             accepted: Vec::new(),
-            staff_sessions: [None; 2],
+            staff_sessions: [None; 3],
             saved: None,
             drawn: 0,
         }
@@ -300,6 +300,7 @@ impl Company {
             }
             Move::Expire { seat, is_membership, returns } => self.expire(*seat, *is_membership, *returns),
             Move::Pipeline(job) => self.run_job(*job),
+            Move::Govern(errand) => self.run_errand(*errand),
             Move::Wait(ms) => self.wait(*ms),
             Move::BackUp => self.saved = Some((backup(&self.world.rows, acme()), self.seats.clone())),
             Move::Restore => self.restore(),

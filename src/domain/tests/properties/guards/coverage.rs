@@ -8,15 +8,13 @@ use proptest::test_runner::TestRunner;
 use super::company::Company;
 use super::model::Person;
 use super::moves::{self, Move, history};
-use super::oracles;
+use super::{governance_histories, oracles};
 use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 11] = [
+const REASONS: [(&str, &[&str]); 9] = [
     ("It hides an alert, which no guard reads.", &["Alert"]),
-    ("It only runs the commands that remove a grant.", &["AccessReview"]),
-    ("`access_request::tests` runs it against the guards.", &["AccessRequest"]),
     (
         "It chooses the `iss` or other claims of tokens, which no guard reads.",
         &["OpenId SetRealm", "OpenId NoteRealmSignIn", "OpenId NoteClaims"],
@@ -115,7 +113,7 @@ pub(in crate::tests) fn name_of(action: &Action) -> String {
             "Binding" | "Configuration" | "Credential" | "Delegation" | "Directory" | "EndDate" | "Factor"
             | "Federation" | "Group" | "Import" | "Ldap" | "LdapSource" | "Link" | "Mail" | "Node" | "Lease"
             | "OpenId" | "Provisioning" | "Resource" | "Restore" | "Saml" | "Setup" | "Sms" | "StatusList"
-            | "Trail" | "User",
+            | "Trail" | "User" | "AccessRequest" | "AccessReview",
             ..,
         ] => 2,
         _ => 1,
@@ -145,7 +143,8 @@ pub(super) fn draw_histories() -> impl Iterator<Item = Vec<Move>> {
     ];
     let mut runner = TestRunner::deterministic();
     let strategies = biases.map(history).into_iter().cycle().take(1_000);
-    strategies.map(move |strategy| strategy.new_tree(&mut runner).unwrap().current())
+    let drawn = strategies.map(move |strategy| strategy.new_tree(&mut runner).unwrap().current());
+    std::iter::once(governance_histories::tour()).chain(drawn)
 }
 
 #[test]

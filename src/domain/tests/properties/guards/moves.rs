@@ -9,6 +9,7 @@ use super::super::steps::{self, By, Step};
 use super::super::{access, console, links, protocols};
 use super::chores::Chore;
 use super::company::{App, Idp};
+use super::governance::Errand;
 use super::model::{Person, SEATS};
 use super::pipeline::{Job, KeyKind, Row, Worker};
 
@@ -45,6 +46,7 @@ pub(super) enum Move {
     },
     Chore(usize, Chore),
     Pipeline(Job),
+    Govern(Errand),
     Wait(u64),
     BackUp,
     Restore,
@@ -64,6 +66,8 @@ pub(super) enum Staff {
     Administrator,
     /// Keeps what it sets.
     Desk,
+    /// Manages groups and invites into them, from the first [`Errand`] on. Colludes with the help desk.
+    Lead,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -399,7 +403,7 @@ fn take_over() -> BoxedStrategy<Vec<Move>> {
     scene.boxed()
 }
 
-fn any_move(bias: Bias) -> BoxedStrategy<Move> {
+pub(super) fn any_move(bias: Bias) -> BoxedStrategy<Move> {
     let manage = |by| (seat(), task()).prop_map(move |(seat, task)| Move::Manage(seat, by, task)).boxed();
     let steal =
         (seat(), prop::bool::weighted(0.8)).prop_map(|(seat, is_password)| Move::Steal { seat, is_password });
