@@ -7,6 +7,7 @@ mod command;
 mod decision;
 pub(crate) mod eligibility;
 pub(crate) mod guard;
+mod ineligible;
 mod requestable;
 pub mod settings;
 pub(crate) mod store;

@@ -6,8 +6,10 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::access_request::eligibility::GuardWalk;
 use crate::alert::{self, AlertSettings};
 use crate::authority::{Me, permission};
+use crate::binding::Grantee;
 use crate::effective::RoleScope;
 use crate::rows::{Table, tables};
 use crate::session::limits;
@@ -227,14 +229,28 @@ pub fn demanded_from(
         return Ok(Some(user.created_at));
     }
     let Some(demand) = policy.demand else { return Ok(None) };
-    let principal = Principal::User(user.id);
-    let is_meant = demand.roles.is_empty()
-        || effective::any_of(rows, account, &principal, &demand.roles, mfa_role_scope(rows, account)?)?
-            .is_some();
+    let is_meant = demand.roles.is_empty() || demand.names_role_of(rows, account, user)?;
     is_meant.then(|| demand.end_of_grace(rows, account, user)).transpose()
 }
 
 impl Demand {
+    /// A role that the user can activate counts: the activation gives it to all sessions, also to one of a stolen password.
+    fn names_role_of(&self, rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+        let principal = Principal::User(user.id);
+        let scope = mfa_role_scope(rows, account)?;
+        if effective::any_of(rows, account, &principal, &self.roles, scope)?.is_some() {
+            return Ok(true);
+        }
+
+        let walk = GuardWalk::new(rows, account);
+        if !walk.has_eligible() {
+            return Ok(false);
+        }
+        let groups = walk.all_groups_of(&principal)?;
+        let grantees = groups.ids().map(Grantee::Group);
+        Ok(effective::any_bound_to(rows, account, grantees, &self.roles, scope)?.is_some())
+    }
+
     /// The grace period of an imported user begins with the import.
     pub(crate) fn end_of_grace(
         &self,

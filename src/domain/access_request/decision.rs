@@ -139,6 +139,19 @@ pub(super) fn list_behind(
     Ok(behind)
 }
 
+/// Whether the request is for administrative rights, and the approver may be able to sign in as the requester. For other groups,
+/// a manager must be able to decide for those whom she has invited.
+pub(super) fn may_promote_self(
+    rows: &dyn Read,
+    account: AccountId,
+    approver: Principal,
+    of: &RequestRef,
+    now: Timestamp,
+) -> Result<bool, Rejection> {
+    Ok(list_behind(rows, account, of.member(), None, now)?.contains(&approver)
+        && !group::select_administrative(rows, account, [of.group])?.is_empty())
+}
+
 pub(super) fn own_request() -> Rejection {
     Rejection::Forbidden("another approver, whose credentials the requester has not set".to_owned())
 }
@@ -155,6 +168,12 @@ fn take_pending(
             .contains(&of.member())
     {
         return Err(own_request());
+    }
+    if let Caller::SignedIn { principal, .. } = *context.caller
+        && may_promote_self(context.rows, context.account, principal, of, context.at)?
+    {
+        let needed = "another approver, who has neither invited the requester nor set their credentials";
+        return Err(Rejection::Forbidden(needed.to_owned()));
     }
     if request.state_at(context.at) != RequestState::Pending {
         return Err(Rejection::AlreadyDecided);

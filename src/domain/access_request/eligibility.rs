@@ -11,7 +11,7 @@ use super::settings::{self, parse_group};
 use super::store::OpenIndex;
 use crate::group::nested::{self, Reached};
 use crate::rows::tables;
-use crate::{AccountId, GroupId, Principal, Read, Rejection, UserId, group};
+use crate::{AccountId, GroupId, Principal, Read, Rejection, Timestamp, UserId, end_date, group};
 
 /// The steps from a group to those whose rights its members have, or can get without anybody's decision.
 pub(crate) struct GuardWalk<'r> {
@@ -37,14 +37,17 @@ impl<'r> GuardWalk<'r> {
         if !matches!(principal, Principal::User(_)) {
             return nested::all_groups_of(self.rows, self.account, principal);
         }
-        nested::walk(group::groups_of(self.rows, self.account, principal)?, |one| self.parents_of(one))
+        self.above_any(group::groups_of(self.rows, self.account, principal)?)
     }
 
-    /// The groups, followed by those that their members can activate.
-    pub(crate) fn with_activatable(&self, mut groups: Vec<GroupId>) -> Result<Vec<GroupId>, Rejection> {
-        let activatable = self.list_activatable(&groups)?;
-        groups.extend(activatable);
-        Ok(groups)
+    /// Like [`nested::above_any`].
+    pub(crate) fn above_any(&self, groups: Vec<GroupId>) -> Result<Reached, Rejection> {
+        nested::walk(groups, |one| self.parents_of(one))
+    }
+
+    /// If not, this walk is that of nested groups.
+    pub(crate) const fn has_eligible(&self) -> bool {
+        self.has_eligible
     }
 
     /// Whether the principal can activate administrative rights.
@@ -52,16 +55,15 @@ impl<'r> GuardWalk<'r> {
         if !self.has_eligible || !matches!(principal, Principal::User(_)) {
             return Ok(false);
         }
-        let activatable = self.list_activatable(&group::groups_of(self.rows, self.account, principal)?)?;
+        let activatable = self.list_activatable(&self.all_groups_of(principal)?)?;
         Ok(!group::select_administrative(self.rows, self.account, activatable)?.is_empty())
     }
 
-    fn list_activatable(&self, groups: &[GroupId]) -> Result<BTreeSet<GroupId>, Rejection> {
+    /// The groups for which one of these is eligible itself.
+    pub(crate) fn list_activatable(&self, groups: &Reached) -> Result<BTreeSet<GroupId>, Rejection> {
         let mut activatable = BTreeSet::new();
-        if self.has_eligible {
-            for reached in nested::walk(groups.to_vec(), |one| self.parents_of(one))?.ids() {
-                activatable.extend(self.targets_of(reached)?);
-            }
+        for one in groups.ids() {
+            activatable.extend(self.targets_of(one)?);
         }
         Ok(activatable)
     }
@@ -121,6 +123,28 @@ pub fn is_eligible(
 ) -> Result<bool, Rejection> {
     let Some(settings) = settings::of(rows, account, group)? else { return Ok(false) };
     Ok(is_enabled(rows, account, user)? && settings.admits(&all_standing_groups(rows, account, user)?))
+}
+
+/// If the membership is an activation: the time at which end dates take the last of its eligibility away.
+pub(crate) fn find_end(
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+    member: &Principal,
+) -> Result<Option<Timestamp>, Rejection> {
+    let Principal::User(user) = *member else { return Ok(None) };
+    if !OpenIndex::Activations.has(rows, account, user, group) {
+        return Ok(None);
+    }
+
+    let named = Vec::from_iter(settings::list_activating(rows, account, group)?);
+    let eligible = nested::walk(named, |one| nested::children_of(rows, account, one))?;
+    let mut last = None;
+    for own in list_standing_groups(rows, account, user)?.into_iter().filter(|one| eligible.contains(*one)) {
+        let Some(date) = end_date::of_member(rows, account, own, member)? else { return Ok(None) };
+        last = last.max(Some(date));
+    }
+    Ok(last)
 }
 
 /// The eligible group, and the one that it may activate, in a key of `ELIGIBLE_GROUP`.

@@ -2,15 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::eligibility::{self, is_enabled};
+use super::ineligible::select_ineligible;
 use super::store::{self, OpenIndex, RequestRow};
 use super::{AccessRequest, RequestRef, RequestState, decision, settings};
 use crate::end_date::{self, Expiring};
-use crate::group::{self, nested};
 use crate::guard::{Change, Diff};
 use crate::rows::tables;
 use crate::user::UserStatus;
-use crate::{Context, GroupId, Principal, Rejection, UserId, audit, level, purge};
+use crate::{Context, GroupId, Principal, Rejection, UserId, audit, group, level, purge};
 
 /// What a command has changed, as far as requests depend on it.
 #[derive(Default)]
@@ -158,32 +157,6 @@ fn close_ended(
         }
     }
     Ok(open)
-}
-
-/// Walks once for each activated group, and not for each user.
-fn select_ineligible(
-    context: &Context<'_>,
-    activations: Vec<AccessRequest>,
-) -> Result<Vec<AccessRequest>, Rejection> {
-    let (rows, account) = (&*context.rows, context.account);
-    let mut by_group = BTreeMap::<GroupId, Vec<AccessRequest>>::new();
-    for activation in activations {
-        by_group.entry(activation.reference.group).or_default().push(activation);
-    }
-
-    let mut ineligible = Vec::new();
-    for (group, activations) in by_group {
-        let named = Vec::from_iter(settings::list_activating(rows, account, group)?);
-        let eligible = nested::walk(named, |one| nested::children_of(rows, account, one))?;
-        for activation in activations {
-            let user = activation.reference.user;
-            let own = eligibility::list_standing_groups(rows, account, user)?;
-            if !is_enabled(rows, account, user)? || !own.iter().any(|one| eligible.contains(*one)) {
-                ineligible.push(activation);
-            }
-        }
-    }
-    Ok(ineligible)
 }
 
 fn cancel(context: &mut Context<'_>, request: AccessRequest, cause: &str) -> Result<(), Rejection> {

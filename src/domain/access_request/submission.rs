@@ -136,6 +136,7 @@ fn select_approvers(
     for user in users {
         let principal = Principal::User(user);
         if !decision::list_behind(rows, account, principal, None, context.at)?.contains(&of.member())
+            && !decision::may_promote_self(rows, account, principal, of, context.at)?
             && is_allowed(Me::of(rows, account, &principal).and_then(|me| me.add_to_group(of.group)))?
         {
             approvers.push(user);

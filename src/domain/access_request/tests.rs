@@ -1,5 +1,7 @@
 //! Tests requests and activations with commands in log order.
 
+mod boundaries;
+
 use uuid::Uuid;
 
 use super::AccessRequestCommand::{Approve, Cancel, ClearUp, Configure, Create};

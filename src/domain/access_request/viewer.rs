@@ -117,6 +117,13 @@ impl<'r> RequestViewer<'r> {
         request.state_at(self.now) == RequestState::Pending
             && !self.behind.contains(&request.reference.member())
             && self.is_approver(&request.reference)
+            && decision::may_promote_self(
+                self.newest,
+                self.account,
+                self.principal,
+                &request.reference,
+                self.now,
+            ) == Ok(false)
     }
 
     fn may_see(&mut self, of: &RequestRef) -> bool {

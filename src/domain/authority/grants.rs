@@ -13,6 +13,7 @@
 
 use std::collections::BTreeSet;
 
+use super::known::GroupCheck;
 use super::{Me, permission};
 use crate::access_policy::index::exempts_from_administration;
 use crate::access_request::eligibility::GuardWalk;
@@ -197,13 +198,7 @@ impl Me<'_> {
 
     /// Adding a principal or a group to a group.
     pub(crate) fn add_to_group(&self, group: GroupId) -> Result<(), Rejection> {
-        for one in self.with_activatable(vec![group])? {
-            if !self.managed()?.groups.contains(&one) {
-                self.write_group(one)?;
-            }
-            self.give_membership(one)?;
-        }
-        Ok(())
+        self.check_with_activatable(vec![group], GroupCheck::AddMembers)
     }
 
     /// Nesting affects the inner group too: the managers of the outer one see its members, and changing them may require more.
@@ -221,13 +216,19 @@ impl Me<'_> {
         if !self.is_strict()? {
             return Ok(());
         }
-        self.with_activatable(vec![group])?.into_iter().try_for_each(|one| self.give_roles_of(one))
+        self.check_with_activatable(vec![group], GroupCheck::GiveRoles)
     }
 
     /// Many callers hold `iam:groups:write` from the time when groups gave nothing. So it is not enough for a group with rights.
     pub(crate) fn write_group(&self, group: GroupId) -> Result<(), Rejection> {
+        self.write_groups(vec![group])
+    }
+
+    fn write_groups(&self, groups: Vec<GroupId>) -> Result<(), Rejection> {
         self.need(permission::WRITE_GROUPS)?;
-        if self.holds(permission::ASSIGN_ROLES)? || !group::gives_rights(self.rows, self.account, group)? {
+        if self.holds(permission::ASSIGN_ROLES)?
+            || group::select_giving_rights(self.rows, self.account, groups)?.is_empty()
+        {
             return Ok(());
         }
         Err(Rejection::Forbidden(permission::ASSIGN_ROLES.to_owned()))
@@ -238,11 +239,40 @@ impl Me<'_> {
     }
 
     fn give_groups(&self, groups: Vec<GroupId>) -> Result<(), Rejection> {
-        self.with_activatable(groups)?.into_iter().try_for_each(|one| self.give_membership(one))
+        self.check_with_activatable(groups, GroupCheck::GiveMembership)
     }
 
-    fn with_activatable(&self, groups: Vec<GroupId>) -> Result<Vec<GroupId>, Rejection> {
-        GuardWalk::new(self.rows, self.account).with_activatable(groups)
+    /// Checks the groups, and those that their members can activate. The actions of a command share the walk.
+    fn check_with_activatable(&self, groups: Vec<GroupId>, check: GroupCheck) -> Result<(), Rejection> {
+        self.check_groups(&groups, check)?;
+        let walk = GuardWalk::new(self.rows, self.account);
+        if !walk.has_eligible() || self.holds(permission::EVERYTHING)? {
+            return Ok(());
+        }
+
+        let is_new = |one: &GroupId| !self.known.eligible_groups.borrow().contains(&(*one, check));
+        let above = nested::walk(groups.into_iter().filter(is_new).collect(), |inner| {
+            Ok(walk.parents_of(inner)?.into_iter().filter(is_new).collect())
+        })?;
+        self.check_groups(&Vec::from_iter(walk.list_activatable(&above)?), check)?;
+
+        self.known.eligible_groups.borrow_mut().extend(above.ids().map(|one| (one, check)));
+        Ok(())
+    }
+
+    fn check_groups(&self, groups: &[GroupId], check: GroupCheck) -> Result<(), Rejection> {
+        if check == GroupCheck::AddMembers {
+            let managed = &self.managed()?.groups;
+            let others: Vec<_> = groups.iter().copied().filter(|one| !managed.contains(one)).collect();
+            if !others.is_empty() {
+                self.write_groups(others)?;
+            }
+        }
+
+        groups.iter().try_for_each(|one| match check {
+            GroupCheck::AddMembers | GroupCheck::GiveMembership => self.give_membership(*one),
+            GroupCheck::GiveRoles => self.give_roles_of(*one),
+        })
     }
 
     fn give_membership(&self, group: GroupId) -> Result<(), Rejection> {

@@ -25,6 +25,16 @@ pub(crate) struct KnownRights {
     pub(super) givable_roles: RefCell<BTreeSet<(RoleName, bool)>>,
     /// Likewise, the groups whose roles the caller may give, with those of all groups around them.
     pub(super) givable_groups: RefCell<BTreeSet<(GroupId, bool)>>,
+    /// The groups whose members can activate only groups that have passed this check.
+    pub(super) eligible_groups: RefCell<BTreeSet<(GroupId, GroupCheck)>>,
+}
+
+/// What the caller must be allowed to do with a group.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum GroupCheck {
+    AddMembers,
+    GiveMembership,
+    GiveRoles,
 }
 
 impl KnownRights {
@@ -47,6 +57,11 @@ impl KnownRights {
         let mut givable = self.givable_groups.borrow_mut();
         if givable.contains(&(group, false)) || givable.contains(&(group, true)) {
             givable.clear();
+        }
+
+        let mut eligible = self.eligible_groups.borrow_mut();
+        if eligible.iter().any(|(one, _)| *one == group) {
+            eligible.clear();
         }
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Expiring, earliest, or_never};
 use crate::access_policy::{self, PolicyState, Target};
+use crate::access_request::eligibility;
 use crate::group::{self, nested};
 use crate::openid::access;
 use crate::openid::client::ClientId;
@@ -152,7 +153,10 @@ impl UsedGrants {
         let mut lasting = Vec::new();
         let mut ending = BTreeSet::new();
         for id in group::groups_of(rows, account, principal)? {
-            let date = or_never(Expiring::Member(id, *principal).stored_date(rows, account)?);
+            let date = match Expiring::Member(id, *principal).stored_date(rows, account)? {
+                Some(own) => own.min(or_never(eligibility::find_end(rows, account, id, principal)?)),
+                None => end,
+            };
             if date < end {
                 ending.insert((date, id));
             } else {

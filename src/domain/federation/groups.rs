@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use super::assertion::Assertion;
 use super::identity;
 use super::provider::{self, Provider};
+use crate::access_request::eligibility::GuardWalk;
 use crate::binding::Grantee;
 use crate::credential::origin;
 use crate::effective::{self, Grantor, Source};
@@ -184,7 +185,7 @@ pub(super) fn would_require_mfa(
     let mut joined = wanted(context, provider, assertion)?;
     joined.retain(|_, is_wanted| *is_wanted);
 
-    let above = nested::above_any(rows, account, joined.into_keys().collect())?;
+    let above = GuardWalk::new(rows, account).above_any(joined.into_keys().collect())?;
     let grantees = above.ids().map(Grantee::Group);
     Ok(effective::any_bound_to(rows, account, grantees, &demand.roles, scope)?.is_some())
 }

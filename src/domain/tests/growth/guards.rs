@@ -2,6 +2,8 @@
 
 use super::ballast::{self, Kind, WORLD, everybody, id, label};
 use super::trial::{Trial, command};
+use crate::access_request::settings::MAX_ACTIVATION;
+use crate::access_request::{AccessRequestCommand, Eligible, RequestSettings};
 use crate::apply::dispatch;
 use crate::binding::{BindingCommand, BindingKey, Grantee, Target};
 use crate::credential::origin::{Address, Authors};
@@ -28,7 +30,7 @@ fn user(number: usize) -> Principal {
     Principal::User(UserId::new(id(Kind::User, number)))
 }
 
-/// The top of the chain has an administrative role.
+/// The top of the chain has an administrative role, and can be activated.
 fn add_groups(context: &mut Context<'_>, depth: usize) {
     for number in 0..TEAMS + depth {
         let new = NewGroup { id: team(number), name: label(&format!("nested-{number}")), description: None };
@@ -45,6 +47,11 @@ fn add_groups(context: &mut Context<'_>, depth: usize) {
     let key =
         BindingKey { grantee: Grantee::Group(chained(depth - 1)), on: Target::all(), role: everybody() };
     dispatch(context, &Action::Binding(BindingCommand::Create { key, expires_at: None })).unwrap();
+
+    let eligible = Eligible::Groups([chained(0)].into());
+    let settings = Some(RequestSettings { eligible, needs_approval: false, max_duration: MAX_ACTIVATION });
+    let configure = AccessRequestCommand::Configure { group: chained(depth - 1), settings };
+    dispatch(context, &Action::AccessRequest(configure)).unwrap();
 }
 
 /// The last user is in all teams, and has set the passwords of the others.
