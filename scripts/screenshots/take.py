@@ -15,6 +15,8 @@ from playwright.sync_api import FloatRect, Page, sync_playwright
 
 ACCOUNT = "000000000001"
 ADMINISTRATOR = "maya.lindqvist"
+TEAM_LEAD = "marta.weber"
+EMPLOYEE = "ines.costa"
 # What the manual shows in place of this machine's URL and IP address.
 SHOWN_URL = "https://id.example.com"
 SHOWN_ADDRESS = "198.51.100.7"
@@ -34,31 +36,32 @@ REPLACE_TEXTS = """replacements => {
 
 @dataclass
 class Console:
-    """A browser at the console, and the API with the same administrator."""
+    """A browser at the console, and the API with the same user."""
 
     page: Page
     url: str
     directory: Path
     token: str = ""
 
-    def sign_in(self, password: str) -> None:
-        self.token = self.call("POST", "sign-in", {"login": ADMINISTRATOR, "password": password})["access_token"]
+    def sign_in(self, login: str, password: str) -> None:
+        self.page.context.clear_cookies()
+        self.token = self.call("POST", "sign-in", {"login": login, "password": password})["access_token"]
 
-        self.open("")
-        self.page.fill("[name=login]", ADMINISTRATOR)
+        self.open("", site="me")
+        self.page.fill("[name=login]", login)
         self.page.fill("[name=password]", password)
         self.page.keyboard.press("Enter")
-        self.page.wait_for_selector("body.console")
+        self.page.wait_for_url(f"{self.url}/me/**")
 
     def call(self, method: str, path: str, body: object = None) -> Any:
         headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
         url = f"{self.url}/v1/accounts/{ACCOUNT}/{path}"
         return self.page.request.fetch(url, method=method, headers=headers, data=body, fail_on_status_code=True).json()
 
-    def open(self, path: str) -> None:
-        response = self.page.goto(f"{self.url}/console/{ACCOUNT}{path}")
+    def open(self, path: str, site: str = "console") -> None:
+        response = self.page.goto(f"{self.url}/{site}/{ACCOUNT}{path}")
         if response is None or not response.ok:
-            sys.exit(f"the console has no page {path}")
+            sys.exit(f"/{site} has no page {path}")
 
     def open_object(self, api_path: str, suffix: str = "") -> None:
         """Opens the page of a user or a group, whose URL has its ID."""
@@ -121,8 +124,18 @@ def select_row(number: int) -> str:
     return f"tbody tr:nth-child({number})"
 
 
+def open_overview(console: Console) -> None:
+    """A new node first counts the sign-ins in its audit log."""
+    for _ in range(120):
+        console.open("")
+        if console.page.get_by_text("are being counted").count() == 0:
+            return
+        console.page.wait_for_timeout(1000)
+    sys.exit("the overview has no figures")
+
+
 def photograph_sample(console: Console) -> None:
-    console.open("")
+    open_overview(console)
     console.photograph("console.png", "body", "body", margin=0)
 
     console.open("/users")
@@ -161,6 +174,9 @@ def photograph_sample(console: Console) -> None:
     console.open("/applications/aws?tab=provisioning")
     console.photograph("images/provisioning.png", "#provisioning", "#provisioning", max_height=640)
 
+    console.open("/access-reviews/1")
+    console.photograph("images/access-review-evidence.png", ".head", "main .cards")
+
     console.open_object("groups/Platform", "/delete")
     console.photograph("images/access-preview.png", "h1", "main .panel")
 
@@ -182,6 +198,21 @@ def photograph_changes(console: Console) -> None:
     console.photograph("images/audit-change.png", ".list details", ".list details", margin=0)
 
 
+def photograph_team_lead(console: Console, password: str) -> None:
+    review = console.call("POST", "access-reviews/1/repeat", {"name": "AWS audit"})
+
+    console.sign_in(EMPLOYEE, password)
+    wish = {"group": "AWS developers", "reason": "Restart the nightly export", "duration_s": 300}
+    request = console.call("POST", "access-requests", wish)
+
+    console.sign_in(TEAM_LEAD, password)
+    console.open(f"/approvals/{request['id']}", site="me")
+    console.photograph("images/access-approval.png", ".head", "main form.panel")
+
+    console.open(f"/reviews/{review['id']}", site="me")
+    console.photograph("images/access-review-items.png", "h1", select_row(4))
+
+
 def main(chromium: str, url: str, directory: str) -> None:
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=chromium, args=["--font-render-hinting=none"])
@@ -189,9 +220,11 @@ def main(chromium: str, url: str, directory: str) -> None:
         page = browser.new_page(viewport={"width": 1320, "height": 860}, device_scale_factor=1.25, bypass_csp=True)
         console = Console(page, url, Path(directory))
 
-        console.sign_in(input())
+        password = input()
+        console.sign_in(ADMINISTRATOR, password)
         photograph_sample(console)
         photograph_changes(console)
+        photograph_team_lead(console, password)
 
 
 if __name__ == "__main__":
