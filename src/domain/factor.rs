@@ -18,6 +18,7 @@ mod attempts;
 pub mod demand;
 mod devices;
 mod first;
+mod gate;
 mod passkeys;
 pub(crate) mod phones;
 pub(crate) mod provider_mfa;

@@ -1,6 +1,7 @@
 //! Tests requests and activations with commands in log order.
 
 mod boundaries;
+mod first_factors;
 
 use uuid::Uuid;
 

@@ -8,12 +8,12 @@
 //! An attacker with an open session could change the user's address and receive the code there. So the user needs a passkey, or
 //! must wait a few days, in which the owner can restore the former address.
 //!
-//! # Why access policies ask for more
-//! Where a policy requires MFA, a new factor is all that a stolen password lacks. So the code is required of every user there, and
-//! only at an address that the password alone cannot have chosen.
+//! # Why access policies and activations ask for more
+//! Behind an [`MfaGate`], the code is required of every user, and only at an address that the password alone cannot have chosen.
 
 use core::net::IpAddr;
 
+use super::gate::MfaGate;
 use super::provider_mfa;
 use super::recent::{RECENT_FOR, has_verified_factor, is_recent};
 use super::required::turn_on_mfa;
@@ -21,7 +21,6 @@ use super::{
     Factor, FactorKind, Phone, Totp, apps, attempts, check_new, has_any, is_first_step_expired, is_on,
     passkeys, phones, save, step_up, usable,
 };
-use crate::access_policy::{PolicyName, find_mfa_policy};
 use crate::credential::origin::non_operators;
 use crate::credential::{self, Bounds, Cause};
 use crate::federation::Denial;
@@ -74,10 +73,10 @@ pub fn check_address(
     if is_typed_in(&confirmed, session, now) { Ok(()) } else { Err(Rejection::AddressUnproven) }
 }
 
-/// Refuses a new factor that `gives` an assurance, where a policy requires more than this session has proved.
+/// Refuses a new factor that `gives` an assurance, where a policy or an activation requires more than this session has proved.
 ///
 /// # Errors
-/// [`Rejection::AddressUnproven`] if a code from a mail would do, otherwise [`Rejection::DeniedByPolicy`].
+/// [`Rejection::AddressUnproven`] if a code from a mail would do, otherwise [`Rejection::DeniedByPolicy`] or [`Rejection::Forbidden`].
 pub fn check_policies(
     rows: &dyn Read,
     account: AccountId,
@@ -86,15 +85,15 @@ pub fn check_policies(
     gives: Assurance,
     now: Timestamp,
 ) -> Result<(), Rejection> {
-    let Some((policy, required)) = find_mfa_policy(rows, account, Principal::User(user), address)? else {
+    let Some(gate) = MfaGate::find(rows, account, user, address)? else {
         return Ok(());
     };
-    if has_reached(rows, account, session, required.min(gives))? {
+    if has_reached(rows, account, session, gate.required().min(gives))? {
         return Ok(());
     }
 
     let found = user::existing(rows, account, user)?;
-    check_mailbox(rows, account, &found, policy, now)?;
+    check_mailbox(rows, account, &found, gate, now)?;
     let confirmed = mail::confirmed_email(rows, account, &found)?;
     if confirmed.is_some_and(|one| is_typed_in(&one, session, now)) {
         Ok(())
@@ -128,14 +127,14 @@ fn check_mailbox(
     rows: &dyn Read,
     account: AccountId,
     user: &User,
-    policy: PolicyName,
+    gate: MfaGate,
     now: Timestamp,
 ) -> Result<(), Rejection> {
     if user.email.is_none()
         || !mail::is_configured(rows)?
         || !step_up::is_address_trusted(rows, account, user)?
     {
-        return Err(Rejection::DeniedByPolicy(policy));
+        return Err(gate.into_rejection());
     }
     mail::check_former(rows, account, user.id, now)
 }
@@ -154,8 +153,8 @@ pub fn takes_mail_code(
     {
         return Err(Denial::ProviderMfaNeeded.into());
     }
-    if let Some((policy, _)) = find_mfa_policy(rows, account, Principal::User(user.id), address)? {
-        check_mailbox(rows, account, user, policy, now)?;
+    if let Some(gate) = MfaGate::find(rows, account, user.id, address)? {
+        check_mailbox(rows, account, user, gate, now)?;
         // After a change of the address, the first step may have proved another mailbox.
         let may_have_changed = tables::TRUSTED_EMAIL.has(rows, account, user.id.uuid().as_bytes());
         if may_have_changed || !mail::is_confirmed(rows, account, user)? {

@@ -10,10 +10,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::gate::MfaGate;
 use super::recent::has_verified_factor;
 use super::{apps, first, has_any, is_on};
 use super::{provider_mfa, recent};
-use crate::access_policy::find_mfa_policy;
 use crate::address::is_same;
 use crate::authority::Caller;
 use crate::mail::ItemId;
@@ -107,11 +107,10 @@ fn has_more_than_password(rows: &dyn Read, account: AccountId, user: UserId) -> 
     Ok(has_any(rows, account, user)? || provider_mfa::was_used(rows, account, user))
 }
 
-/// Whether it matters who chooses the user's address: the user has more than the password, or a policy requires that somewhere.
+/// Whether it matters who chooses the user's address: the user has more than the password, or needs that somewhere.
 pub(crate) fn is_address_guarded(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
     Ok(has_more_than_password(rows, account, id)?
-        || (find_mfa_policy(rows, account, Principal::User(id), None)?.is_some()
-            && user::existing(rows, account, id).is_ok()))
+        || (MfaGate::find(rows, account, id, None)?.is_some() && user::existing(rows, account, id).is_ok()))
 }
 
 /// Whether an address that the user chooses in this session is trusted.
@@ -119,8 +118,8 @@ fn may_choose_address(context: &Context<'_>, id: UserId, session: SessionId) -> 
     let (rows, account) = (&*context.rows, context.account);
     let is_verified = has_verified_factor(rows, account, session, context.at)?;
 
-    Ok(match find_mfa_policy(rows, account, Principal::User(id), context.address)? {
-        Some((_, required)) => is_verified && first::has_reached(rows, account, session, required)?,
+    Ok(match MfaGate::find(rows, account, id, context.address)? {
+        Some(gate) => is_verified && first::has_reached(rows, account, session, gate.required())?,
         None => is_verified || !has_more_than_password(rows, account, id)?,
     })
 }
@@ -244,7 +243,7 @@ pub(super) fn protect(context: &mut Context<'_>, user: UserId) -> Result<(), Rej
     apps::forget_waiting(context, user)?;
     let found = user::existing(context.rows, context.account, user)?;
     // A factor that the owner adds in the office must not vouch for an address that was chosen outside.
-    if find_mfa_policy(context.rows, context.account, Principal::User(user), None)?.is_some()
+    if MfaGate::find(context.rows, context.account, user, None)?.is_some()
         && !is_address_trusted(context.rows, context.account, &found)?
     {
         return Ok(());

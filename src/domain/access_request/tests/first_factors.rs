@@ -1,0 +1,55 @@
+//! Tests that a stolen password cannot add the factor that an activation requires.
+
+use super::*;
+use crate::factor;
+use crate::mail::server::MailServer;
+use crate::openid::Base;
+use crate::openid::assurance::Assurance;
+use crate::session::First;
+
+fn configure_mail(world: &mut World) {
+    let text = Label::parse("https://id.example.com").unwrap();
+    let server = MailServer {
+        url: text.clone(),
+        user: None,
+        password: None,
+        from: text.clone(),
+        reply_to: None,
+        rate: 1,
+    };
+    tables::MAIL_SERVER.put(&mut world.rows, &[], &server).unwrap();
+    tables::OPENID_BASE.put(&mut world.rows, &[], &Base::new(text)).unwrap();
+}
+
+fn takes_code_at_sign_in(world: &World, id: UserId) -> Result<bool, Rejection> {
+    let found = user::existing(&world.rows, acme(), id).unwrap();
+    factor::takes_mail_code(&world.rows, acme(), &found, (First::Password, world.now), None, world.now)
+}
+
+#[test]
+fn an_eligible_user_proves_even_an_unverified_address() {
+    let mut world = World::new();
+    world.run(just_in_time(ADMINS, STAFF));
+    assert_eq!(takes_code_at_sign_in(&world, ANN), Ok(false));
+
+    configure_mail(&mut world);
+    assert_eq!(takes_code_at_sign_in(&world, ANN), Ok(true));
+    assert_eq!(takes_code_at_sign_in(&world, HANK), Ok(false));
+
+    let without_mfa = (ANN, SessionId::new(Uuid::nil()));
+    let added =
+        factor::check_policies(&world.rows, acme(), without_mfa, None, Assurance::TwoFactors, world.now);
+    assert_eq!(added, Err(Rejection::AddressUnproven));
+}
+
+#[test]
+fn an_address_that_the_password_has_chosen_proves_nothing() {
+    let mut world = World::new();
+    world.run(just_in_time(ADMINS, STAFF));
+    configure_mail(&mut world);
+    assert_eq!(factor::is_address_guarded(&world.rows, acme(), ANN), Ok(true));
+
+    let former = factor::TrustedEmail::only(Email::parse("former@example.com").ok());
+    tables::TRUSTED_EMAIL.put(&mut world.rows, acme(), ANN.uuid().as_bytes(), &former).unwrap();
+    assert!(matches!(takes_code_at_sign_in(&world, ANN), Err(Rejection::Forbidden(_))));
+}
