@@ -15,9 +15,8 @@ use super::frame::{Frame, Section};
 use super::page::{Page, page};
 use crate::api::{Answer, Route};
 use crate::app::access_reviews::ReviewReader;
-use crate::domain::Action;
-use crate::domain::access_review::{AccessReviewCommand, ReviewId};
-use crate::domain::authority::{self, permission};
+use crate::domain::access_review::{self, ReviewId};
+use crate::domain::authority::permission;
 use crate::domain::openid::access;
 use crate::domain::openid::client::ClientId;
 use crate::http::problem::Problem;
@@ -90,11 +89,9 @@ fn require_overseer(page: &Page<'_>) -> Result<(), Problem> {
     if may_run(page) { Ok(()) } else { page.require(permission::READ_AUDIT) }
 }
 
-/// Starting and closing require the same rights.
 fn require_runner(page: &Page<'_>) -> Result<(), Problem> {
     let caller = page.caller.look_up(page.view, page.now())?;
-    let action = Action::AccessReview(AccessReviewCommand::Close { review: ReviewId(0) });
-    Ok(authority::may(page.view, page.account, &caller, &action)?)
+    Ok(access_review::may_run(page.view, page.account, &caller)?)
 }
 
 fn may_run(page: &Page<'_>) -> bool {

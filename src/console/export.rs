@@ -12,8 +12,10 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
+use super::me::request_entry::open_reader;
 use super::page::{Page, page};
 use crate::api::call::bad_id;
+use crate::api::native::access_requests::list_of_user;
 use crate::api::native::whole_user::WholeUser;
 use crate::api::{Answer, Route, reply};
 use crate::app::admit::reads::LongRead;
@@ -46,6 +48,7 @@ struct Beginning {
     exported_at: String,
     #[serde(flatten)]
     user: WholeUser,
+    access_requests: Vec<serde_json::Value>,
 }
 
 /// An export in progress.
@@ -86,11 +89,13 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
     let (account, now) = (page.account, page.now());
     let found = user::find(rows, account, id)?.map(|row| row.value);
     let found = found.filter(|user| user.status != UserStatus::Deleted).ok_or_else(bad_id)?;
+    let access_requests = list_of_user(open_reader(page), id).await?;
     let beginning = Beginning {
         format: FORMAT,
         account: account.to_string(),
         exported_at: reply::time(now),
         user: WholeUser::new(page.app, rows, account, &found, page.caller.session(), now)?,
+        access_requests,
     };
     let beginning = serde_json::to_string(&beginning).map_err(|_| Problem::internal())?;
     let (to, parts) = mpsc::channel(2);

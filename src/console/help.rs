@@ -21,7 +21,7 @@ const TOPICS: &[(&str, &str)] = &[
     ("/new-user", "docs/administer/users.md"),
     ("/bulk", "docs/administer/users.md"),
     ("/invitations", "docs/administer/users.md"),
-    ("/administrators", "docs/guides/access-review.md"),
+    ("/administrators", "docs/guides/audit-questions.md"),
     ("/offboardings", "docs/guides/offboarding.md"),
     ("/groups/{group}/end-date", "docs/administer/end-dates.md"),
     ("/groups/{group}/requests", "docs/administer/access-requests.md"),

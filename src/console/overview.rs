@@ -7,11 +7,12 @@ mod lifecycle;
 mod steps;
 
 use askama::Template;
+use serde_json::json;
 use tokio::time::{Duration, Instant};
 
 use super::audit::{self as log_page, Sentence};
 use super::calendar::Date;
-use super::frame::{Frame, Section};
+use super::frame::{Frame, LINKS, Section};
 use super::numbers::grouped;
 use super::page::{Page, page};
 use super::statistics::{Figure, Tile, failed_sign_ins};
@@ -132,7 +133,11 @@ async fn overview(page: &Page<'_>) -> Answer {
 fn frame(page: &Page<'_>) -> Result<Frame, Problem> {
     let frame = Frame::new(page, Section::Overview, "Overview")?;
     if !frame.leads_to(Section::Overview) {
-        page.require(permission::READ_USERS)?;
+        // An employee who has followed a link to the console needs a way on.
+        let links = json!([["My account", format!("/me/{}", page.account)]]);
+        page.require(permission::READ_USERS).map_err(|problem| {
+            if problem.extra().contains_key(LINKS) { problem } else { problem.with(LINKS, links) }
+        })?;
     }
     Ok(frame)
 }

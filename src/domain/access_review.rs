@@ -12,6 +12,7 @@
 mod command;
 mod decisions;
 mod item;
+pub(crate) mod kept_out;
 mod listing;
 mod plan;
 mod retention;
@@ -31,7 +32,7 @@ use serde::{Deserialize, Serialize};
 use crate::openid::client::ClientId;
 use crate::rows::tables;
 use crate::{AccountId, GroupId, Label, Lifetime, Principal, Read, Rejection, Rows, Timestamp, UserId};
-pub use command::AccessReviewCommand;
+pub use command::{AccessReviewCommand, may_run};
 pub use decisions::{ItemDecision, MAX_COMMENT, MAX_DECISIONS, ReviewDecision, rehearse};
 pub use item::{ItemCounts, ItemState, ItemVerdict, ReviewItem, ReviewItemId, ReviewPath, ReviewSection};
 pub use plan::plan_steps;

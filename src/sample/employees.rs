@@ -32,6 +32,8 @@ use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::session::{CODE_LIFETIME, Redemption};
+use crate::domain::saml::SamlCommand;
+use crate::domain::saml::session::{SessionIndex, SignIn};
 use crate::domain::session::{
     self, Factors, First, Grant, NewRefresh, NewSession, Proof, Second, TokenProfile, UsedPasskey,
 };
@@ -142,7 +144,28 @@ impl<'a> Staff<'a> {
         if slot.ago * MINUTE_MS < report::PERIOD.0 {
             self.report_policies(browser, client)?;
         }
+        // One in five never uses AWS, for reviewers to find.
+        if !employee.0.is_multiple_of(5) && employee.roll("uses AWS", slot.ago, 2) == 0 {
+            Box::pin(self.open_aws(browser)).await?;
+        }
         self.open(browser, client).await
+    }
+
+    /// Signs in with SAML, if the access rule admits the employee.
+    async fn open_aws(&self, browser: Browser) -> Result<(), Failure> {
+        let client = ClientId::parse("aws")?;
+        let principal = Principal::User(browser.user);
+        let denial =
+            access::denial_by_rules(&self.rows(), ACCOUNT, &principal, (&client, &[]), Assurance::Password)?;
+        if denial.is_some() {
+            return Ok(());
+        }
+
+        let index = SessionIndex { session: SessionId::new(random_id()?), nonce: random_id()? };
+        let acs_url = RedirectUri::parse("https://signin.aws.amazon.com/saml")?;
+        let sign_in = SignIn { index, client, browser: browser.session, acs_url, scopes: Vec::new() };
+        let action = Action::Saml(SamlCommand::SignIn(sign_in));
+        self.execute(Actor::System, &origin(browser.employee), action).await.map(drop)
     }
 
     /// Asks the report-only policies, as the authorization endpoint does.

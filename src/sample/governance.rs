@@ -112,7 +112,8 @@ impl Staff<'_> {
     }
 
     async fn decide_items(&self, by: Browser, review: ReviewId, removed: Principal) -> Result<(), Failure> {
-        let open = Reviewer::of_principal(&self.rows(), ACCOUNT, Principal::User(by.user))?.list_items(
+        let now = self.app.now(&self.rows());
+        let open = Reviewer::of_principal(&self.rows(), ACCOUNT, Principal::User(by.user), now)?.list_items(
             review,
             Some(ItemState::Open),
             None,

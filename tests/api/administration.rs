@@ -61,6 +61,7 @@ async fn an_administrator_outside_signs_in_and_waits_for_the_operator() {
     outside(world.post(1, account.at("/sign-in"))).json(&credentials).await.is(200);
     ask("PATCH", "/users/me").json(&json!({"first_name": "Ada"})).await.is(200);
     ask("GET", "/users").await.says(403, "denied_by_policy");
+    ask("GET", "/access-requests?format=csv").await.says(403, "denied_by_policy");
     outside(world.delete(1, format!("/iam/v1/users/{}", account.root)))
         .by(&account.token)
         .await

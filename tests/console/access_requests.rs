@@ -80,6 +80,8 @@ async fn a_denied_user_asks_and_a_team_lead_approves_for_less_time() {
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     ada.get(&format!("/groups/{group}/users")).await.says("lena (request)");
     ann.get("/me/requests").await.says("One hour").says("Extend: AWS").says("End access: AWS");
+    ann.get("/me/export").await.says("<b>Release").says("One hour");
+    ann.get("").await.answers(403, ">My account<");
     let extension = ann.get(&format!("/me/requests/{group}")).await.says(">4 h<");
     assert!(!extension.text.contains(">30 min<"));
     ann.post("/me/cancel-request", &[("request", &id)]).await.says("Canceled: AWS");

@@ -96,6 +96,7 @@ async fn a_team_lead_follows_the_link_and_decides_her_own_items() {
     let page = lena.post(&format!("/oidc/{}/sign-in", company.account.id), &form).await;
     let page = page.says("0 of 2 done").says("amara").says("No recorded use").says("Granted by");
     assert!(!page.text.contains("chiara"));
+    assert!(page.text.find("amara") < page.text.find("benno"));
 
     lena.get("/me").await.says("/reviews");
     lena.get("/me/reviews").await.says("To review: 2");
@@ -113,7 +114,8 @@ async fn a_team_lead_follows_the_link_and_decides_her_own_items() {
 
     let amara = company.item_of("amara").await;
     let removal = press(&page, "remove").with(&[("item", &amara), ("comment", "Left the team")]);
-    let preview = removal.submit(&mut lena).await.says("Lose access: 1");
+    let preview = removal.submit(&mut lena).await.says("Lose access: 1").says("amara");
+    assert!(preview.text.find("amara") < preview.text.find("Lose access"));
     let canceled =
         preview.form("reviews/1").submit(&mut lena).await.says("0 of 2 done").says("Left the team");
     assert_eq!(count_selected(&canceled), 1);

@@ -4,15 +4,14 @@ pub(super) mod settings;
 mod views;
 
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
-use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
 use super::export::begin_long_read;
-use super::{Answer, Api, Call, Operation, end_dates, find_user, resolve_group, route};
+use super::{Answer, Api, Call, Operation, csv_file, end_dates, find_user, resolve_group, route};
 use crate::app::Caller;
 use crate::app::access_requests::RequestReader;
-use crate::call::{REVISION, bad_id};
+use crate::call::bad_id;
 use crate::domain::access_request::{
     self, AccessRequestCommand, RequestFilter, RequestRef, RequestState, parse_text,
 };
@@ -21,7 +20,6 @@ use crate::domain::{AccessRequestId, Action, GroupId, Lifetime, Noun, Principal,
 use crate::fields::PageSizeText;
 use crate::handler::{Issued, Json, JsonOrCsv, Listed, OptionalJson, Query, Shown};
 use crate::http::problem::Problem;
-use crate::http::stream;
 use crate::reply::{self, Page, PageQuery};
 use crate::signed::{Signed, Varied, Writer};
 use views::{RequestView, RequestableView};
@@ -156,12 +154,23 @@ pub fn download(
     filter: RequestFilter,
 ) -> Answer {
     let file = reader.export(filter, begin_long_read(&api.app, caller)?, call.origin())?;
-    let name = HeaderValue::from_static("attachment; filename=\"access-requests.csv\"");
+    csv_file::reply("access-requests.csv", file)
+}
 
-    let mut response = stream::reply("text/csv; charset=utf-8", file.parts);
-    response.headers_mut().insert(REVISION, HeaderValue::from(file.revision));
-    response.headers_mut().insert(CONTENT_DISPOSITION, name);
-    Ok(response)
+/// All requests of a user that the reader may see, for the export of that user's data.
+pub async fn list_of_user(reader: RequestReader, user: UserId) -> Result<Vec<Value>, Problem> {
+    let filter = RequestFilter { user: Some(user), ..RequestFilter::default() };
+    let mut views = Vec::new();
+    let mut before = None;
+    loop {
+        let page = reader.list(filter, before, usize::MAX).await?;
+        views.extend(page.requests.into_iter().map(|one| json!(RequestView::new(one, None))));
+
+        before = page.next;
+        if before.is_none() {
+            return Ok(views);
+        }
+    }
 }
 
 async fn list_requestable(
@@ -197,10 +206,7 @@ async fn list(
     let reader = open_reader(api, &by);
 
     if format == Some(Format::Csv) {
-        if limit.is_some() || cursor.is_some() {
-            let detail = "A CSV file has no pages: remove `limit` and `cursor`.";
-            return Err(Problem::bad_request("invalid_value", detail).with("field", "format"));
-        }
+        csv_file::reject_paging(limit.as_deref(), cursor.as_deref())?;
         return download(api, call, &by.caller, reader, filter).map(JsonOrCsv::Csv);
     }
 

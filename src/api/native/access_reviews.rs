@@ -5,20 +5,18 @@ mod views;
 
 use conclave_cluster::state::View;
 use serde_json::json;
-use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
 use super::export::begin_long_read;
-use super::{Answer, Api, Call, Operation, route};
+use super::{Answer, Api, Call, Operation, csv_file, route};
 use crate::app::access_reviews::{EvidenceOptions, ItemFilter, ReviewReader, ShownReview};
 use crate::body::BodyLimit;
-use crate::call::{REVISION, bad_id};
+use crate::call::bad_id;
+use crate::domain::Action;
 use crate::domain::access_review::{
     self, AccessReviewCommand, ItemState, ReviewId, ReviewItemId, ReviewSettings,
 };
-use crate::domain::{Action, authority};
 use crate::handler::{Issued, Json, JsonOrCsv, Listed, OptionalJson, Query, Shown};
 use crate::http::problem::Problem;
-use crate::http::stream;
 use crate::reply::{Page, PageQuery};
 use crate::signed::{Signed, Varied, WriteGroups, Writer};
 use bodies::{
@@ -91,13 +89,7 @@ pub async fn download(
 ) -> Answer {
     let reading = begin_long_read(&api.app, reader.caller())?;
     let (name, file) = api.app.export_review(reader, (review, options), reading, call.origin()).await?;
-    let name = HeaderValue::from_str(&format!("attachment; filename=\"{name}\""))
-        .map_err(|_| Problem::internal())?;
-
-    let mut response = stream::reply("text/csv; charset=utf-8", file.parts);
-    response.headers_mut().insert(REVISION, HeaderValue::from(file.revision));
-    response.headers_mut().insert(CONTENT_DISPOSITION, name);
-    Ok(response)
+    csv_file::reply(&name, file)
 }
 
 /// The review in a path.
@@ -127,13 +119,12 @@ async fn repeat(
     start(&by, body.replace_in(&by.app, settings)?).await
 }
 
-/// Comes before any lookup, whose error would say what exists. Closing requires the same rights.
+/// Comes before any lookup, whose error would say what exists.
 async fn authorize_start(by: &Writer<WriteGroups>) -> Result<View, Problem> {
     let rows = by.read_rows().await?;
     let caller = by.caller.look_up(&rows, by.app.now(&rows))?;
-    let action = Action::AccessReview(AccessReviewCommand::Close { review: ReviewId(0) });
 
-    authority::may(&rows, by.account(), &caller, &action)?;
+    access_review::may_run(&rows, by.account(), &caller)?;
     Ok(rows)
 }
 
@@ -183,10 +174,7 @@ async fn list_items(
     let review = parse_id(review)?;
 
     if format == Some(ItemsFormat::Csv) {
-        if limit.is_some() || cursor.is_some() {
-            let detail = "A CSV file has no pages: remove `limit` and `cursor`.";
-            return Err(Problem::bad_request("invalid_value", detail).with("field", "format"));
-        }
+        csv_file::reject_paging(limit.as_deref(), cursor.as_deref())?;
         let options = EvidenceOptions { filter, has_logins: logins == Some(true) };
         return download(api, call, reader, review, options).await.map(JsonOrCsv::Csv);
     }

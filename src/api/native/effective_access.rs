@@ -4,23 +4,21 @@ mod views;
 
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
-use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
 use super::clients::resolve_client;
 use super::export::begin_long_read;
 use super::users::list::{StatusFilter, parse_filter};
-use super::{Answer, Api, Call, Operation, find_user, references, resolve_group, route};
+use super::{Answer, Api, Call, Operation, csv_file, find_user, references, resolve_group, route};
 use crate::app::effective_access::{AccessReader, Report, parse_unused_days};
 use crate::app::permit::{ReadClients, ReadGroups, ReadRoles, ReadUsers};
 use crate::app::user_list::{AttributeColumns, AttributeFilter, Wanted};
 use crate::body::BodyLimit;
-use crate::call::{REVISION, bad_id};
+use crate::call::bad_id;
 use crate::domain::RoleName;
 use crate::domain::effective::{Audience, Entitlement};
 use crate::fields::PageSizeText;
 use crate::handler::{JsonOrCsv, Listed, Query, Shown};
 use crate::http::problem::Problem;
-use crate::http::stream;
 use crate::reply::{self, Page, PageQuery};
 use crate::signed::{Reader, Signed};
 use views::{ListedUserView, UserAccessView};
@@ -106,15 +104,10 @@ enum Format {
 
 /// Audits the export of a report, and responds with its CSV file.
 pub fn download(api: &Api, call: &Call, reader: AccessReader, report: Report) -> Answer {
-    let name = format!("attachment; filename=\"{}\"", report.file_name());
-    let name = HeaderValue::from_str(&name).map_err(|_| Problem::internal())?;
+    let name = report.file_name();
     let reading = begin_long_read(&api.app, reader.caller())?;
     let file = api.app.export_access(reader, report, reading, call.origin())?;
-
-    let mut response = stream::reply("text/csv; charset=utf-8", file.parts);
-    response.headers_mut().insert(REVISION, HeaderValue::from(file.revision));
-    response.headers_mut().insert(CONTENT_DISPOSITION, name);
-    Ok(response)
+    csv_file::reply(&name, file)
 }
 
 async fn list_of_client(
@@ -190,10 +183,7 @@ async fn list_users(
     };
 
     if format == Some(Format::Csv) {
-        if limit.is_some() || cursor.is_some() {
-            let detail = "A CSV file has no pages: remove `limit` and `cursor`.";
-            return Err(Problem::bad_request("invalid_value", detail).with("field", "format"));
-        }
+        csv_file::reject_paging(limit.as_deref(), cursor.as_deref())?;
         let columns = AttributeColumns::parse(attribute_columns.as_deref())?;
         let report = Report::Users { audience, filter: Box::new(filter), columns };
         return download(api, call, reader, report).map(JsonOrCsv::Csv);

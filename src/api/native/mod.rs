@@ -29,6 +29,7 @@ mod cluster_accounts;
 pub mod config;
 mod consents;
 mod credential_authors;
+mod csv_file;
 mod devices;
 mod directories;
 pub mod effective_access;

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use conclave_cluster::state::View;
 
 use super::access_preview::start_timer;
+use super::named_principal::NamedPrincipal;
 use super::read_budget::run_optional;
-use super::user_list::full_name;
 use super::{App, Caller, Failure};
 use crate::domain::access_request::{
     self, AccessRequest, AccessRequestCommand, PENDING_FOR, RequestFilter, RequestPage, RequestState,
@@ -21,9 +21,7 @@ use crate::domain::authority::permission;
 use crate::domain::credential::origin;
 use crate::domain::effective::preview::{self, Preview, Privilege};
 use crate::domain::openid::client::ClientId;
-use crate::domain::{
-    AccessRequestId, Action, Principal, Rejection, Timestamp, group, readable, service, user,
-};
+use crate::domain::{AccessRequestId, Action, Principal, Rejection, Timestamp, group};
 
 #[derive(Clone, Debug)]
 pub struct RequestReader {
@@ -38,24 +36,15 @@ pub struct RequestReader {
 pub struct NamedRequest {
     pub request: AccessRequest,
     pub state: RequestState,
-    pub user: Party,
+    pub user: NamedPrincipal,
     /// The current one, unless the group is deleted.
     pub group_name: String,
-    pub decided_by: Option<Party>,
+    pub decided_by: Option<NamedPrincipal>,
     /// As a date: when a pending request expires, or until when the membership was granted.
     pub expires_at: Option<Timestamp>,
     /// The user has the membership from this request now.
     pub is_active: bool,
     pub may_decide: bool,
-}
-
-/// A user or service account. One that is deleted has no names.
-#[derive(Clone, Debug)]
-pub struct Party {
-    pub principal: Principal,
-    pub name: Option<String>,
-    /// Users choose their names, but this is unique.
-    pub login: Option<String>,
 }
 
 /// What an approver needs for a decision.
@@ -68,7 +57,7 @@ pub struct Briefing {
     /// That of an approval.
     pub preview: Preview,
     /// The administrators without `*` who may be able to sign in as the user.
-    pub credential_authors: Vec<Party>,
+    pub credential_authors: Vec<NamedPrincipal>,
     pub has_unknown_author: bool,
 }
 
@@ -142,6 +131,14 @@ impl RequestReader {
         if !access_request::settings::has_any(&self.newest, self.caller.account()) {
             return Ok(0);
         }
+
+        // Every page of My account asks, and most users can add nobody to any group.
+        let managed = self.caller.managed_ignoring_policies(&self.newest)?;
+        if managed.groups.is_empty()
+            && !self.caller.holds_ignoring_policies(&self.newest, permission::WRITE_GROUPS)?
+        {
+            return Ok(0);
+        }
         self.open_viewer()?.count_decidable()
     }
 
@@ -156,9 +153,9 @@ impl RequestReader {
 
         Ok(NamedRequest {
             state,
-            user: self.name_party(request.reference.member())?,
+            user: self.name_principal(request.reference.member())?,
             group_name: current_name.as_ref().unwrap_or(&request.group_name).to_string(),
-            decided_by: request.decided_by.map(|by| self.name_party(by)).transpose()?,
+            decided_by: request.decided_by.map(|by| self.name_principal(by)).transpose()?,
             expires_at: end.map(|end| self.app.date_of(&self.rows, end)),
             is_active: request.is_active(&self.rows, account)?,
             may_decide: false,
@@ -206,7 +203,7 @@ impl RequestReader {
         let filter = RequestFilter { user: Some(of.user), ..RequestFilter::default() };
         let authors = origin::authors_of(&self.newest, account, of.user)?;
         let named =
-            authors.iter().flat_map(|authors| &authors.principals).map(|author| self.name_party(*author));
+            authors.iter().flat_map(|authors| &authors.principals).map(|author| self.name_principal(*author));
         let credential_authors = named.collect::<Result<_, _>>()?;
 
         Ok(Briefing {
@@ -233,20 +230,7 @@ impl RequestReader {
         Ok(run_optional(compare).and_then(Result::ok).unwrap_or(Preview::UNKNOWN))
     }
 
-    fn name_party(&self, principal: Principal) -> Result<Party, Rejection> {
-        let account = self.caller.account();
-        let (name, login) = match principal {
-            Principal::User(id) => {
-                let found = user::find(&self.newest, account, id)?.map(|row| row.value);
-                let found = found.filter(|user| user.status != user::UserStatus::Deleted);
-                let name = found.as_ref().map(full_name).filter(|name| !name.trim().is_empty());
-                (name, found.map(|user| readable(&user.login())))
-            }
-            Principal::Service(id) => {
-                (None, service::find(&self.newest, account, id)?.map(|row| row.value.name.to_string()))
-            }
-            Principal::Subject(_) => (None, None),
-        };
-        Ok(Party { principal, name: name.or_else(|| login.clone()), login })
+    fn name_principal(&self, principal: Principal) -> Result<NamedPrincipal, Rejection> {
+        NamedPrincipal::read(&self.newest, self.caller.account(), principal)
     }
 }

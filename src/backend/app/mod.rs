@@ -51,6 +51,7 @@ pub mod ldap_source;
 pub mod links;
 pub mod mail;
 pub mod mail_sign_in;
+pub mod named_principal;
 pub mod nodes;
 pub mod observer;
 pub mod openid;

@@ -6,7 +6,7 @@ use conclave_cluster::state::View;
 use warp::http::StatusCode;
 
 use super::items::{ItemInput, link_to_page};
-use super::row::{display_name, label_state};
+use super::row::{describe_holder, label_state, sort_items};
 use super::{ReviewContent, ReviewVisit};
 use crate::api::openid::texts::{Texts, fill};
 use crate::app::access_reviews::{DecisionPreview, PreviewedLoss, ShownItem};
@@ -45,6 +45,7 @@ impl HtmlSafe for RemovalPreview {}
 struct RemovedGrant {
     id: String,
     holder: String,
+    about: String,
     name: String,
     is_pending: bool,
 }
@@ -94,7 +95,8 @@ impl ReviewVisit<'_> {
         }
 
         let ids: Vec<_> = input.items.iter().copied().collect();
-        let selected = reader.select_items(self.id, ids).await?;
+        let mut selected = reader.select_items(self.id, ids).await?;
+        sort_items(&mut selected);
         if selected.len() < input.items.len() {
             return Err(Rejection::Forbidden("the right to remove each selected grant".to_owned()).into());
         }
@@ -191,7 +193,8 @@ impl RemovalPreview {
     ) -> Result<Self, Failure> {
         let grants = items.iter().zip(&preview.states).map(|(one, state)| RemovedGrant {
             id: one.id.to_string(),
-            holder: display_name(&one.holder),
+            holder: one.holder.display_name(),
+            about: describe_holder(visit.t, &one.holder),
             name: one.section.name.clone(),
             is_pending: *state == ItemState::RemovalPending,
         });
@@ -239,7 +242,7 @@ fn read_form(page: &Page<'_>) -> Result<ItemInput, Problem> {
 fn describe_conflict(t: &Texts, decided: &[ShownItem]) -> Option<String> {
     let mut names = Vec::new();
     for one in decided.iter().take(CONFLICT_NAMES) {
-        let name: String = display_name(&one.holder).chars().take(NAME_LENGTH).collect();
+        let name: String = one.holder.display_name().chars().take(NAME_LENGTH).collect();
         names.push(format!("{name} ({})", label_state(t, one.item.state).0));
     }
     if decided.len() > CONFLICT_NAMES {

@@ -3,7 +3,6 @@
 use askama::Template;
 use serde::Deserialize;
 
-use super::row::display_name;
 use super::{DecisionOutcome, ReviewContent, ReviewVisit, may_run, require_runner, review_url};
 use crate::api::Answer;
 use crate::api::native::access_reviews::{download, parse_id};
@@ -121,7 +120,7 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
 fn render(page: &Page<'_>, content: ReviewContent) -> Answer {
     let review = &content.review;
     let reader = ReviewReader::new(page.app, page.caller, page.view)?;
-    let name = |principal: Principal| reader.name_principal(principal).map(|named| display_name(&named));
+    let name = |principal: Principal| reader.name_principal(principal).map(|named| named.display_name());
 
     let template = ReviewPage {
         frame: Frame::new(page, Section::Governance, review.settings.name.as_str())?,

@@ -7,7 +7,7 @@ use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
 use super::ReviewVisit;
-use super::row::{ItemRow, label_state};
+use super::row::{ItemRow, label_state, sort_items};
 use crate::api::openid::texts::Texts;
 use crate::app::Failure;
 use crate::app::access_reviews::{ItemFilter, ReviewReader, ShownReview};
@@ -85,8 +85,13 @@ impl ItemList {
             found = reader.list_items(visit.id, filter, None, PAGE_SIZE + 1).await?;
         }
 
+        // Pages follow each other by ID.
+        let last = found.get(PAGE_SIZE - 1).filter(|_| found.len() > PAGE_SIZE).map(|one| one.id);
+        found.truncate(PAGE_SIZE);
+        sort_items(&mut found);
+
         let mut rows = Vec::new();
-        for one in found.iter().take(PAGE_SIZE) {
+        for one in &found {
             let mut row = ItemRow::new(visit, one, shown.review.created_at);
             row.is_selected = input.items.contains(&one.id)
                 || input.select == ALL
@@ -94,7 +99,6 @@ impl ItemList {
             rows.push(row);
         }
 
-        let last = rows.last().filter(|_| found.len() > PAGE_SIZE);
         let after = after.map(|id| id.to_string()).unwrap_or_default();
         Ok(Self {
             t: visit.t,
@@ -104,7 +108,7 @@ impl ItemList {
             input: ItemInput { state: state.to_owned(), after, ..input.clone() },
             error,
             states: list_filters(visit.t, counts, filter.state),
-            next: last.map(|row| link_to_page(visit, state, &row.id)),
+            next: last.map(|id| link_to_page(visit, state, &id.to_string())),
             rows,
             has_pending: counts.removal_pending > 0,
             is_console: visit.is_console,

@@ -2,11 +2,12 @@
 
 use super::ReviewVisit;
 use crate::api::openid::texts::Texts;
-use crate::app::access_reviews::{NamedPrincipal, ShownItem, name_source};
+use crate::app::access_reviews::{ShownItem, name_source};
+use crate::app::named_principal::NamedPrincipal;
 use crate::calendar::Date;
 use crate::domain::access_review::{ItemState, ReviewItem, ReviewPath};
 use crate::domain::effective::{Mfa, Source};
-use crate::domain::{Lifetime, Principal, Timestamp, readable};
+use crate::domain::{Lifetime, Principal, Timestamp};
 
 pub(super) struct ItemRow {
     pub(super) id: String,
@@ -48,17 +49,6 @@ impl ItemRow {
         let t = visit.t;
         let item = &shown.item;
         let (state, tone) = label_state(t, item.state);
-        let about = if matches!(item.holder, Principal::Service(_)) {
-            t.review_service.to_owned()
-        } else {
-            shown
-                .holder
-                .login
-                .as_deref()
-                .filter(|_| shown.holder.name.is_some())
-                .map(readable)
-                .unwrap_or_default()
-        };
 
         let mut paths: Vec<_> =
             shown.section.paths.iter().map(|path| PathLine::new(t, path, item, started_at)).collect();
@@ -70,8 +60,8 @@ impl ItemRow {
         Self {
             id: shown.id.to_string(),
             holder: item.holder.id().to_string(),
-            name: display_name(&shown.holder),
-            about,
+            name: shown.holder.display_name(),
+            about: describe_holder(t, &shown.holder),
             warning: (!item.is_active).then_some(t.account_disabled),
             paths,
             folded_paths,
@@ -111,10 +101,17 @@ pub(super) const fn label_state(t: &Texts, state: ItemState) -> (&'static str, &
     }
 }
 
-/// A deleted user has only an ID.
-pub(super) fn display_name(named: &NamedPrincipal) -> String {
-    let known = named.name.clone().or_else(|| named.login.as_deref().map(readable));
-    known.unwrap_or_else(|| named.principal.to_string())
+/// What tells namesakes apart.
+pub(super) fn describe_holder(t: &Texts, holder: &NamedPrincipal) -> String {
+    if matches!(holder.principal, Principal::Service(_)) {
+        return t.review_service.to_owned();
+    }
+    holder.display_login().unwrap_or_default()
+}
+
+/// By section, then by name.
+pub(super) fn sort_items(items: &mut [ShownItem]) {
+    items.sort_by_cached_key(|one| (one.id.section, one.holder.display_name().to_lowercase()));
 }
 
 fn warn_if_unused(t: &Texts, last: Option<Timestamp>, started_at: Timestamp) -> Option<&'static str> {
@@ -155,7 +152,7 @@ fn list_facts(visit: &ReviewVisit<'_>, shown: &ShownItem) -> Vec<ItemFact> {
     add(t.review_ends, "", item.expires_at);
 
     let verdict = item.verdict.as_ref();
-    let decider = shown.decider.as_ref().map(display_name).unwrap_or_default();
+    let decider = shown.decider.as_ref().map(NamedPrincipal::display_name).unwrap_or_default();
     add(label_state(t, item.state).0, &decider, verdict.map(|one| one.at).or(item.removed_at));
     add(t.review_comment, verdict.and_then(|one| one.comment.as_deref()).unwrap_or_default(), None);
     facts
@@ -163,7 +160,7 @@ fn list_facts(visit: &ReviewVisit<'_>, shown: &ShownItem) -> Vec<ItemFact> {
 
 fn name_grantor(visit: &ReviewVisit<'_>, shown: &ShownItem) -> Option<String> {
     if let Some(grantor) = &shown.grantor {
-        return Some(display_name(grantor));
+        return Some(grantor.display_name());
     }
 
     let source = &shown.item.granted_by.as_ref()?.source;

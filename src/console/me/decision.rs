@@ -5,12 +5,13 @@ use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
 use super::durations::{DurationChoice, list_choices};
-use super::request_entry::{RequestEntry, name_party, open_reader};
+use super::request_entry::{RequestEntry, open_reader};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::openid::texts::Texts;
 use crate::app::Failure;
 use crate::app::access_requests::Briefing;
+use crate::app::named_principal::NamedPrincipal;
 use crate::domain::access_request::{self, AccessRequestCommand, RequestRef, parse_text, settings};
 use crate::domain::effective::preview::Privilege;
 use crate::domain::{AccessRequestId, Action, Lifetime, Rejection};
@@ -103,7 +104,8 @@ impl Advice {
             }
         }
         let is_cut = briefing.gains().count() > MAX_GAINS;
-        let authors: Vec<String> = briefing.credential_authors.iter().map(name_party).collect();
+        let authors: Vec<String> =
+            briefing.credential_authors.iter().map(NamedPrincipal::display_name).collect();
 
         Self {
             is_eligible: briefing.is_eligible,
@@ -155,7 +157,7 @@ pub(crate) async fn decide(
                 let message = format!(
                     "{}: {} · {}",
                     input.verdict.describe(t),
-                    name_party(&named.user),
+                    named.user.display_name(),
                     named.group_name
                 );
                 return page.done(back, &message, None);

@@ -2,7 +2,8 @@
 
 use super::{When, durations};
 use crate::api::openid::texts::Texts;
-use crate::app::access_requests::{NamedRequest, Party, RequestReader};
+use crate::app::access_requests::{NamedRequest, RequestReader};
+use crate::app::named_principal::NamedPrincipal;
 use crate::domain::access_request::RequestState;
 use crate::domain::{AccessRequestId, Timestamp, UserId};
 use crate::page::Page;
@@ -43,14 +44,13 @@ impl RequestEntry {
         };
         let is_approved = named.state == RequestState::Approved;
         let has_approver = !named.request.is_activation;
-        let name = name_party(&named.user);
         let request = named.request;
 
         Self {
             id: request.reference.id,
             user: request.reference.user,
-            login: named.user.login.filter(|login| *login != name),
-            name,
+            login: named.user.display_login(),
+            name: named.user.display_name(),
             group: named.group_name,
             reason: request.reason,
             comment: request.comment,
@@ -59,7 +59,7 @@ impl RequestEntry {
             state,
             created: When::new(t, request.created_at, now),
             until: named.expires_at.filter(|_| is_approved).map(Moment::with_zone),
-            decided_by: named.decided_by.as_ref().filter(|_| has_approver).map(name_party),
+            decided_by: named.decided_by.as_ref().filter(|_| has_approver).map(NamedPrincipal::display_name),
             may_decide: named.may_decide,
             cancel,
         }
@@ -68,9 +68,4 @@ impl RequestEntry {
 
 pub(crate) fn open_reader(page: &Page<'_>) -> RequestReader {
     RequestReader::new(page.app, page.caller, page.view, page.view)
-}
-
-/// One who is deleted has only an ID.
-pub(super) fn name_party(party: &Party) -> String {
-    party.name.clone().unwrap_or_else(|| party.principal.id())
 }

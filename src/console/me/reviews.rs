@@ -30,7 +30,7 @@ const MOST_COUNTED: u32 = 100;
 
 /// The number on the tab. It ignores access policies, so that the tab can lead to a step-up.
 pub(super) fn count_open(me: &Me<'_>) -> Result<usize, Rejection> {
-    let reviewer = Reviewer::of_principal(me.page.view, me.page.account, me.page.caller.principal())?;
+    let reviewer = Reviewer::of_principal(me.page.view, me.page.account, me.page.caller.principal(), me.now)?;
     Ok(reviewer.count_open(me.now, MOST_COUNTED)? as usize)
 }
 

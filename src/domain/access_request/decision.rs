@@ -1,21 +1,18 @@
 //! Approves, denies and cancels requests.
 
-use std::collections::BTreeSet;
-
 use super::store::{self, OpenIndex};
 use super::{
     AccessRequest, RequestGrant, RequestRef, RequestSettings, RequestState, is_eligible, parse_text, settings,
 };
 use crate::apply::perform_authorized;
 use crate::authority::Caller;
-use crate::credential::{machine, origin};
+use crate::credential::origin::list_behind;
 use crate::effective::grantor::{self, Edge};
 use crate::effective::{Grantor, Source};
 use crate::end_date::{self, EndDateCommand};
 use crate::mail::outbox::{self, Notice};
 use crate::{
-    AccountId, Action, Context, Lifetime, Noun, Principal, Read, Rejection, Reply, SessionId, Timestamp,
-    group, guard, openid,
+    AccountId, Action, Context, Lifetime, Noun, Principal, Read, Rejection, Reply, Timestamp, group, guard,
 };
 
 pub(super) fn approve(
@@ -118,25 +115,6 @@ pub(super) fn record(context: &mut Context<'_>, request: AccessRequest) -> Resul
     let decided_by = Grantor::of_caller(context).principal;
     let decided_at = Some(context.at);
     store::update(context, AccessRequest { decided_by, decided_at, ..request })
-}
-
-/// The principal, and whoever is known to have set one of its credentials, or one of the application that has the session.
-pub(super) fn list_behind(
-    rows: &dyn Read,
-    account: AccountId,
-    principal: Principal,
-    session: Option<SessionId>,
-    now: Timestamp,
-) -> Result<BTreeSet<Principal>, Rejection> {
-    let mut behind = origin::list_able_to_sign_in(rows, account, principal, now)?.principals;
-    behind.insert(principal);
-
-    if let Some(id) = session
-        && let Some(own) = openid::session::find(rows, account, id)?
-    {
-        behind.extend(machine::list_client_authors(rows, account, &own.client, now)?);
-    }
-    Ok(behind)
 }
 
 /// Whether the request is for administrative rights, and the approver may be able to sign in as the requester. For other groups,

@@ -8,6 +8,7 @@ use super::{
     parse_text, settings, upkeep,
 };
 use crate::authority::{Me, is_allowed, permission};
+use crate::credential::origin;
 use crate::mail::administrators;
 use crate::mail::outbox::{self, Notice};
 use crate::{Context, Lifetime, Principal, Rejection, Reply, UserId, delegation, factor, group, mail};
@@ -135,7 +136,7 @@ fn select_approvers(
     let mut approvers = Vec::new();
     for user in users {
         let principal = Principal::User(user);
-        if !decision::list_behind(rows, account, principal, None, context.at)?.contains(&of.member())
+        if !origin::list_behind(rows, account, principal, None, context.at)?.contains(&of.member())
             && !decision::may_promote_self(rows, account, principal, of, context.at)?
             && is_allowed(Me::of(rows, account, &principal).and_then(|me| me.add_to_group(of.group)))?
         {

@@ -7,6 +7,7 @@ use std::rc::Rc;
 use super::store::{self, OpenIndex};
 use super::{AccessRequest, RequestRef, RequestState, decision};
 use crate::authority::{self, Caller, KnownRights};
+use crate::credential::origin;
 use crate::group::GroupCommand;
 use crate::{
     AccessRequestId, AccountId, Action, GroupId, Noun, Principal, Read, Rejection, Timestamp, UserId,
@@ -59,7 +60,7 @@ impl<'r> RequestViewer<'r> {
         let Caller::SignedIn { principal, session, .. } = caller else {
             return Err(Rejection::Unauthenticated);
         };
-        let behind = decision::list_behind(newest, account, principal, Some(session), now)?;
+        let behind = origin::list_behind(newest, account, principal, Some(session), now)?;
         Ok(Self {
             newest,
             account,

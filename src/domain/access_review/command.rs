@@ -6,9 +6,9 @@ use super::{
     AccessReview, ItemCounts, ItemDecision, MAX_ACTIVE, Mailing, ReviewEnding, ReviewId, ReviewPhase,
     ReviewSettings, ReviewStep, decisions, retention, scope, steps, store,
 };
-use crate::authority::{Caller, Me, permission, system_only};
+use crate::authority::{self, Caller, Me, permission, system_only};
 use crate::rule::{Callers, Effect, Rule, Spec};
-use crate::{Context, Principal, Rejection, Reply, audit, level};
+use crate::{AccountId, Action, Context, Principal, Read, Rejection, Reply, audit, level};
 
 /// New variants go at the end: the log stores variants by their number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,6 +85,12 @@ impl Rule for AccessReviewCommand {
             Self::Start(_) | Self::Advance { .. } | Self::DeleteExpired => ("", String::new()),
         }
     }
+}
+
+/// Rejects a caller who may not start and close reviews.
+pub fn may_run(rows: &dyn Read, account: AccountId, caller: &Caller) -> Result<(), Rejection> {
+    let any = AccessReviewCommand::Close { review: ReviewId(0) };
+    authority::may(rows, account, caller, &Action::AccessReview(any))
 }
 
 /// The evidence must name somebody, so the cluster itself cannot act.

@@ -8,14 +8,15 @@ use serde::{Deserialize, Serialize};
 
 use super::command::name_caller;
 use super::{
-    AccessReview, AccessReviewCommand, ItemState, ItemVerdict, ReviewId, ReviewItemId, ReviewPhase, Reviewed,
+    AccessReview, AccessReviewCommand, ItemState, ItemVerdict, ReviewId, ReviewItemId, ReviewPhase, kept_out,
     store,
 };
 use crate::apply::perform_next;
 use crate::authority::{self, KnownRights, Me};
+use crate::credential::origin;
 use crate::effective::preview::{self, Preview};
 use crate::rows::overlay::{Changes, Overlay};
-use crate::{Action, Command, Context, Noun, Read, Rejection, Reply, Timestamp, end_date};
+use crate::{Action, Command, Context, Noun, Read, Rejection, Reply, Timestamp};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ItemDecision {
@@ -93,7 +94,7 @@ pub(super) fn authorize(me: &Me<'_>, review: ReviewId, items: &[ItemDecision]) -
         let reviewed = store::read_section(me.rows(), me.account(), review, item.section)?.reviewed;
         me.may(&reviewed.build_removal(me.rows(), me.account(), Some(item.holder))?)?;
         if item.holder == *me.principal() {
-            return Err(Rejection::Forbidden("another reviewer for your own access".to_owned()));
+            return Err(own_item());
         }
     }
     Ok(())
@@ -104,6 +105,13 @@ pub(super) fn decide(
     id: ReviewId,
     items: &[ItemDecision],
 ) -> Result<Reply, Rejection> {
+    let reviewer = name_caller(context.caller)?;
+    let behind =
+        origin::list_behind(context.rows, context.account, reviewer, context.caller.session(), context.at)?;
+    if items.iter().any(|one| behind.contains(&one.item.holder)) {
+        return Err(own_item());
+    }
+
     let mut review = store::existing(context.rows, context.account, id)?;
     if matches!(review.phase, ReviewPhase::Listing(_)) {
         return Err(Rejection::Misplaced(
@@ -158,8 +166,8 @@ fn decide_item(
         ItemState::Removed
     };
     // Also for a pending removal, which may come after the review has closed.
-    if let (Reviewed::Group(group), ReviewDecision::Remove) = (&reviewed, one.decision) {
-        end_date::keep_out(context, *group, holder)?;
+    if one.decision == ReviewDecision::Remove {
+        kept_out::mark(context, &reviewed, holder)?;
     }
 
     let by = Some(name_caller(context.caller)?);
@@ -167,6 +175,10 @@ fn decide_item(
         Some(ItemVerdict { decision: one.decision, by, at: context.at, comment: one.comment.clone() });
     store::move_item(context, review, &reviewed, item, state)?;
     Ok(known)
+}
+
+fn own_item() -> Rejection {
+    Rejection::Forbidden("another reviewer, whose credentials the holder has not set".to_owned())
 }
 
 fn check(items: &[ItemDecision]) -> Result<(), Rejection> {

@@ -119,6 +119,11 @@ impl FromStr for ReviewItemId {
 }
 
 impl ReviewItem {
+    /// Whether its grant has ended without a decision.
+    pub(super) fn has_vanished(&self) -> bool {
+        self.state == ItemState::Removed && self.verdict.is_none()
+    }
+
     pub fn find_last_use(&self, application: &ClientId) -> Option<Timestamp> {
         self.last_uses.iter().find(|(id, _)| id == application).map(|(_, at)| *at)
     }

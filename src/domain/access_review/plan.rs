@@ -1,7 +1,9 @@
 //! Plans the next steps of a review. It may read all items, so it runs outside the log.
 
 use super::survey::Survey;
-use super::{AccessReview, ItemState, Mailing, ReviewItemId, ReviewPhase, ReviewStep, listing, store};
+use super::{
+    AccessReview, ItemState, Mailing, ReviewId, ReviewItemId, ReviewPhase, ReviewStep, listing, store,
+};
 use crate::{AccountId, Read, Rejection, Timestamp, UserId};
 
 const ITEMS_PER_STEP: usize = 100;
@@ -40,10 +42,12 @@ fn plan_open(
     review: &AccessReview,
     now: Timestamp,
 ) -> Result<Vec<ReviewStep>, Rejection> {
-    let mut steps =
-        plan_settling(&list_vanished(rows, account, review, &[ItemState::Open, ItemState::RemovalPending])?);
+    let mut steps = Vec::new();
+    for state in [ItemState::Open, ItemState::RemovalPending, ItemState::Removed] {
+        steps.extend(plan_settling(&list_outdated(rows, account, review.id, state)?));
+    }
 
-    let survey = Survey::of(rows, account, review)?;
+    let survey = Survey::of(rows, account, review, now)?;
     if survey.unreviewable != review.unreviewable {
         steps.push(ReviewStep::SetUnreviewable(survey.unreviewable));
     }
@@ -70,7 +74,9 @@ fn plan_closing(
     let open = store::list_items(rows, account, review.id, (Some(ItemState::Open), None), None, usize::MAX)?;
     let (own, mut others): (Vec<ReviewItemId>, Vec<ReviewItemId>) =
         open.into_iter().partition(|id| id.holder == review.created_by);
-    others.extend(list_vanished(rows, account, review, &[ItemState::RemovalPending])?);
+    for state in [ItemState::RemovalPending, ItemState::Removed] {
+        others.extend(list_outdated(rows, account, review.id, state)?);
+    }
 
     // The creator's own memberships go last: the other removals may depend on them.
     let mut steps = plan_settling(&others);
@@ -82,29 +88,28 @@ fn plan_settling(items: &[ReviewItemId]) -> Vec<ReviewStep> {
     items.chunks(ITEMS_PER_STEP).map(|page| ReviewStep::Settle(page.to_vec())).collect()
 }
 
-/// The items in these states whose grant is gone.
-fn list_vanished(
+/// The items in this state whose grant is gone. For `Removed`: the undecided ones whose grant is back.
+fn list_outdated(
     rows: &dyn Read,
     account: AccountId,
-    review: &AccessReview,
-    states: &[ItemState],
+    review: ReviewId,
+    state: ItemState,
 ) -> Result<Vec<ReviewItemId>, Rejection> {
-    let mut vanished = Vec::new();
-    for tally in store::list_tallies(rows, account, review.id)? {
-        for state in states.iter().copied().filter(|state| tally.counts.get(*state) > 0) {
-            for id in store::list_items(
-                rows,
-                account,
-                review.id,
-                (Some(state), Some(tally.section)),
-                None,
-                usize::MAX,
-            )? {
-                if !tally.reviewed.is_held(rows, account, id.holder)? {
-                    vanished.push(id);
-                }
-            }
+    let tallies = store::list_tallies(rows, account, review)?;
+
+    let mut outdated = Vec::new();
+    for tally in tallies.iter().filter(|tally| tally.counts.get(state) > 0) {
+        let filter = (Some(state), Some(tally.section));
+        for id in store::list_items(rows, account, review, filter, None, usize::MAX)? {
+            let is_held = tally.reviewed.is_held(rows, account, id.holder)?;
+            let is_outdated = if state == ItemState::Removed {
+                is_held
+                    && store::find_item(rows, account, review, id)?.is_some_and(|item| item.has_vanished())
+            } else {
+                !is_held
+            };
+            outdated.extend(is_outdated.then_some(id));
         }
     }
-    Ok(vanished)
+    Ok(outdated)
 }

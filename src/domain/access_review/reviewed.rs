@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::binding::{BindingKey, Grantee, Target};
+use crate::binding::BindingKey;
 use crate::console::ConsoleCommand;
 use crate::effective::Grantor;
 use crate::effective::grantor::Edge;
@@ -104,8 +104,7 @@ impl Reviewed {
         match self {
             Self::Group(id) => Edge::Member(*id, holder).find_origin(rows, account),
             Self::Role(name) => {
-                let key =
-                    BindingKey { grantee: Grantee::Principal(holder), on: Target::all(), role: name.clone() };
+                let key = BindingKey::of_member(holder, name.clone());
                 Edge::Binding(&key).find_origin(rows, account)
             }
             Self::Application(id) => Edge::Rule(id, &Match::User(user_of(holder))).find_origin(rows, account),

@@ -1,20 +1,24 @@
 //! The items of one reviewer. No review stores its reviewers: they are whoever may remove a grant now.
 //!
-//! Rights are the same for all items of a section, except the reviewer's own and the root user's. So counts read no other item.
+//! Rights are the same for all items of a section, except those of the root user and of whoever is behind the reviewer. So counts
+//! read no other item.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use super::command::name_caller;
 use super::store::{self, SectionTally};
-use super::{AccessReviewCommand, ItemCounts, ItemState, ReviewId, ReviewItemId, Reviewed};
+use super::{ItemCounts, ItemState, ReviewId, ReviewItemId, Reviewed};
 use crate::authority::{self, Caller, KnownRights, Me, permission};
+use crate::credential::origin;
 use crate::{AccountId, Action, Principal, Read, Rejection, Timestamp, account, delegation, operator};
 
 pub struct Reviewer<'r> {
     rows: &'r dyn Read,
     account: AccountId,
     principal: Principal,
+    /// Itself, and whoever may be able to sign in as it. It decides no item of these.
+    behind: BTreeSet<Principal>,
     root: Option<Principal>,
     may: MayRun<'r>,
 }
@@ -30,9 +34,21 @@ pub const REMOVING_PERMISSIONS: [&str; 3] =
 
 impl<'r> Reviewer<'r> {
     /// With the rights of one request.
-    pub fn of_caller(rows: &'r dyn Read, account: AccountId, caller: Caller) -> Result<Self, Rejection> {
+    pub fn of_caller(
+        rows: &'r dyn Read,
+        account: AccountId,
+        caller: Caller,
+        now: Timestamp,
+    ) -> Result<Self, Rejection> {
         let principal = name_caller(&caller)?;
-        Self::new(rows, account, principal, Box::new(authority::prepare_decisions(rows, account, caller)))
+        let behind = origin::list_behind(rows, account, principal, caller.session(), now)?;
+        Self::new(
+            rows,
+            account,
+            principal,
+            behind,
+            Box::new(authority::prepare_decisions(rows, account, caller)),
+        )
     }
 
     /// Outside of a session, so no access policy applies. A disabled principal may do nothing.
@@ -40,31 +56,29 @@ impl<'r> Reviewer<'r> {
         rows: &'r dyn Read,
         account: AccountId,
         principal: Principal,
+        now: Timestamp,
     ) -> Result<Self, Rejection> {
+        let behind = origin::list_behind(rows, account, principal, None, now)?;
         let known: Rc<KnownRights> = Rc::default();
         let may = move |action: &Action| {
             Me::of(rows, account, &principal).is_ok_and(|me| me.knowing(&known).may(action).is_ok())
         };
-        Self::new(rows, account, principal, Box::new(may))
+        Self::new(rows, account, principal, behind, Box::new(may))
     }
 
     fn new(
         rows: &'r dyn Read,
         account: AccountId,
         principal: Principal,
+        behind: BTreeSet<Principal>,
         may: MayRun<'r>,
     ) -> Result<Self, Rejection> {
         let root = account::find(rows, account)?.and_then(|row| row.value.root()).map(Principal::User);
-        Ok(Self { rows, account, principal, root, may })
-    }
-
-    /// Whether it may start and close reviews.
-    pub fn may_run_reviews(&self) -> bool {
-        (self.may)(&Action::AccessReview(AccessReviewCommand::Close { review: ReviewId(0) }))
+        Ok(Self { rows, account, principal, behind, root, may })
     }
 
     pub fn may_decide(&self, reviewed: &Reviewed, holder: Principal) -> Result<bool, Rejection> {
-        Ok(holder != self.principal && self.may_remove(reviewed, Some(holder))?)
+        Ok(!self.behind.contains(&holder) && self.may_remove(reviewed, Some(holder))?)
     }
 
     /// Its items in one review.
@@ -146,7 +160,7 @@ impl<'r> Reviewer<'r> {
         }
 
         let mut exceptions = Exceptions::new();
-        for holder in self.root.into_iter().chain([self.principal]) {
+        for holder in self.root.into_iter().chain(self.behind.iter().copied()) {
             let id = ReviewItemId { section: tally.section, holder };
             if let Some(item) = store::find_item(self.rows, self.account, review, id)?
                 && !self.may_decide(&tally.reviewed, holder)?

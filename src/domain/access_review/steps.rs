@@ -29,9 +29,9 @@ pub enum ReviewStep {
     SetUnreviewable(u32),
     /// Begins to close a review that is due.
     Expire,
-    /// Marks those of the items whose grant is gone. While the review is closing, it ends the open ones too.
+    /// Marks those of the items whose grant is gone, or is back. While the review is closing, it ends the open ones too.
     Settle(Vec<ReviewItemId>),
-    /// Closes the review, if its items are those that were hashed. Every change of an item changes the counts.
+    /// Closes the review, if its items are those that were hashed. While it is closing, no counts recur.
     Seal {
         counts: ItemCounts,
         sha256: String,
@@ -138,14 +138,21 @@ fn settle(
 
     for id in ids {
         let found = store::find_item(context.rows, account, review.id, *id)?;
-        let Some(mut item) =
-            found.filter(|item| matches!(item.state, ItemState::Open | ItemState::RemovalPending))
-        else {
+        let Some(mut item) = found.filter(|item| {
+            item.has_vanished() || matches!(item.state, ItemState::Open | ItemState::RemovalPending)
+        }) else {
             continue;
         };
         let reviewed = store::read_section(context.rows, account, review.id, id.section)?.reviewed;
+        let is_held = reviewed.is_held(context.rows, account, id.holder)?;
 
-        let state = if !reviewed.is_held(context.rows, account, id.holder)? {
+        let state = if item.has_vanished() {
+            if !is_held {
+                continue;
+            }
+            // Otherwise, leaving for a moment would escape the review, and the evidence would say `removed`.
+            if review.phase == ReviewPhase::Open { ItemState::Open } else { ItemState::NotReviewed }
+        } else if !is_held {
             ItemState::Removed
         } else if review.phase == ReviewPhase::Open || item.state == ItemState::RemovalPending {
             continue;
@@ -182,7 +189,7 @@ fn select_removable(
 
     // The creator's own end date may have passed at the same moment. The leader tries again when that is applied.
     end_date::check(rows, account, &review.created_by, context.at)?;
-    let creator = Reviewer::of_principal(rows, account, review.created_by)?;
+    let creator = Reviewer::of_principal(rows, account, review.created_by, context.at)?;
     for id in ids {
         let reviewed = store::read_section(rows, account, review.id, id.section)?.reviewed;
         if creator.may_remove(&reviewed, Some(id.holder))?

@@ -5,6 +5,7 @@
 //! | `l` | the ledger |
 //! | `a`, review | a review that is not closed |
 //! | `c`, time, review | a closed review, until its last row is deleted |
+//! | `o`, grant | a removed grant that no restore brings back |
 //! | `r`, review, `s`, section | a section |
 //! | `r`, review, `t`, what the section grants | its tally |
 //! | `r`, review, `i`, item | an item |
@@ -49,6 +50,7 @@ pub(crate) struct SectionTally {
 const LEDGER: &[u8] = b"l";
 const ACTIVE: &[u8] = b"a";
 pub(super) const CLOSED: &[u8] = b"c";
+pub(super) const KEPT_OUT: &[u8] = b"o";
 
 pub fn find(rows: &dyn Read, account: AccountId, id: ReviewId) -> Result<Option<AccessReview>, Rejection> {
     Ok(ACCESS_REVIEW.get(rows, account, &review_key(id))?.map(|row| row.value))

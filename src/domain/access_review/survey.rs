@@ -9,7 +9,7 @@ use crate::authority::permission;
 use crate::delegation::{MAX_MANAGERS, Manages};
 use crate::mail::administrators;
 use crate::rows::tables;
-use crate::{AccountId, Principal, Read, Rejection, UserId, effective, operator, role};
+use crate::{AccountId, Principal, Read, Rejection, Timestamp, UserId, effective, operator, role};
 
 #[derive(Default)]
 pub(super) struct Survey {
@@ -24,15 +24,20 @@ type Uncovered = Option<BTreeSet<Principal>>;
 const MAX_HOLDERS: usize = 100;
 
 impl Survey {
-    pub(super) fn of(rows: &dyn Read, account: AccountId, review: &AccessReview) -> Result<Self, Rejection> {
+    pub(super) fn of(
+        rows: &dyn Read,
+        account: AccountId,
+        review: &AccessReview,
+        now: Timestamp,
+    ) -> Result<Self, Rejection> {
         let mut managers = map_managers(rows, account)?;
-        let administrators = prepare(rows, account, list_administrators(rows, account, review)?)?;
+        let administrators = prepare(rows, account, list_administrators(rows, account, review)?, now)?;
 
         let mut survey = Self::default();
         for tally in
             store::list_tallies(rows, account, review.id)?.into_iter().filter(|tally| tally.counts.open > 0)
         {
-            let own = prepare(rows, account, managers.remove(&tally.reviewed).unwrap_or_default())?;
+            let own = prepare(rows, account, managers.remove(&tally.reviewed).unwrap_or_default(), now)?;
             let mut uncovered = survey.ask(review.id, &tally, &own, None)?;
             if count(&tally, uncovered.as_ref()) > 0 {
                 uncovered = survey.ask(review.id, &tally, &administrators, uncovered.as_ref())?;
@@ -79,10 +84,11 @@ fn prepare(
     rows: &dyn Read,
     account: AccountId,
     users: BTreeSet<UserId>,
+    now: Timestamp,
 ) -> Result<Vec<(UserId, Reviewer<'_>)>, Rejection> {
     users
         .into_iter()
-        .map(|user| Ok((user, Reviewer::of_principal(rows, account, Principal::User(user))?)))
+        .map(|user| Ok((user, Reviewer::of_principal(rows, account, Principal::User(user), now)?)))
         .collect()
 }
 

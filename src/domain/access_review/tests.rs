@@ -11,7 +11,7 @@ use crate::delegation::{DelegationCommand, Manages};
 use crate::group::{self, GroupCommand, NewGroup};
 use crate::key::{KeyAlgorithm, NewSigningKey};
 use crate::leader_work::{self, Work};
-use crate::membership::Membership;
+use crate::membership::{self, Membership};
 use crate::openid::OpenIdCommand;
 use crate::openid::access::{self, AccessChanges};
 use crate::openid::client::{ClientSetting, ClientType, NewClient};
@@ -96,12 +96,15 @@ impl World {
     }
 
     fn send(&mut self, who: u8, command: AccessReviewCommand) -> Result<Reply, Rejection> {
-        let by = Actor::SignedIn { principal: person(who), session: SessionId::new(*user(who).uuid()) };
-        self.execute(by, Action::AccessReview(command))
+        self.execute(signed_in(who), Action::AccessReview(command))
     }
 
     fn add_user(&mut self, who: u8, roles: &[&str]) {
-        self.run(Action::CreateUser(NewUser {
+        self.add_user_by(Actor::System, who, roles);
+    }
+
+    fn add_user_by(&mut self, by: Actor, who: u8, roles: &[&str]) {
+        let creation = Action::CreateUser(NewUser {
             id: user(who),
             name: None,
             email: Some(Email::parse(&format!("user-{who}@example.com")).unwrap()),
@@ -109,7 +112,8 @@ impl World {
             last_name: None,
             password: PasswordHash::new("hash".to_owned()),
             roles: roles.iter().copied().map(role).collect(),
-        }));
+        });
+        self.execute(by, creation).unwrap();
 
         let revision = crate::user::find_password(&self.rows, ACCOUNT, user(who)).unwrap().unwrap().revision;
         let new = NewSession {
@@ -176,6 +180,39 @@ impl World {
         )
     }
 
+    fn back_up(&self) -> Vec<RestoredRow> {
+        let prefix = prefix_of(ACCOUNT);
+        let own = self.rows.rows.iter().filter(|(key, _)| key.starts_with(&prefix));
+        own.map(|(key, row)| RestoredRow { key: key[prefix.len()..].to_vec(), value: row.value.clone() })
+            .collect()
+    }
+
+    fn restore(&mut self, rows: Vec<RestoredRow>) {
+        let id = RestoreId::new(Uuid::nil());
+        let whole = WholeRestore { id, parts: 1, rows: rows.len() as u64, backup: 1 };
+        self.run(Action::BeginRestore { id });
+        self.run(Action::RestoreRows(NewPart { id, number: 0, rows }));
+        self.run(Action::FinishRestore(whole));
+    }
+
+    fn add_aws(&mut self) -> ClientId {
+        let aws = ClientId::parse("aws").unwrap();
+        let rule = AccessChanges {
+            groups: Some(vec![team(2)]),
+            roles: Some(vec![role("lead")]),
+            users: Some(vec![user(BEN), user(ANN)]),
+            ..AccessChanges::default()
+        };
+        let settings = vec![
+            ClientSetting::Name(Label::parse("AWS").unwrap()),
+            ClientSetting::Option(ClientOption::Access(Some(rule))),
+        ];
+        let new =
+            NewClient { id: aws.clone(), client_type: ClientType::Confidential, settings, secret: None };
+        self.run(Action::OpenId(OpenIdCommand::CreateClient(new)));
+        aws
+    }
+
     fn review(&self) -> AccessReview {
         find(&self.rows, ACCOUNT, REVIEW).unwrap().unwrap()
     }
@@ -185,7 +222,10 @@ impl World {
     }
 
     fn count_open(&self, who: u8) -> u32 {
-        Reviewer::of_principal(&self.rows, ACCOUNT, person(who)).unwrap().count_open(self.now, 1_000).unwrap()
+        Reviewer::of_principal(&self.rows, ACCOUNT, person(who), self.now)
+            .unwrap()
+            .count_open(self.now, 1_000)
+            .unwrap()
     }
 }
 
@@ -195,6 +235,10 @@ fn user(number: u8) -> UserId {
 
 fn person(number: u8) -> Principal {
     Principal::User(user(number))
+}
+
+fn signed_in(who: u8) -> Actor {
+    Actor::SignedIn { principal: person(who), session: SessionId::new(*user(who).uuid()) }
 }
 
 fn team(number: u8) -> GroupId {
@@ -220,19 +264,7 @@ fn of_teams(numbers: &[u8]) -> ReviewSettings {
 #[test]
 fn each_direct_grant_that_leads_to_an_application_is_an_item() {
     let mut world = World::new();
-    let aws = ClientId::parse("aws").unwrap();
-    let rule = AccessChanges {
-        groups: Some(vec![team(2)]),
-        roles: Some(vec![role("lead")]),
-        users: Some(vec![user(BEN), user(ANN)]),
-        ..AccessChanges::default()
-    };
-    let settings = vec![
-        ClientSetting::Name(Label::parse("AWS").unwrap()),
-        ClientSetting::Option(ClientOption::Access(Some(rule))),
-    ];
-    let new = NewClient { id: aws.clone(), client_type: ClientType::Confidential, settings, secret: None };
-    world.run(Action::OpenId(OpenIdCommand::CreateClient(new)));
+    let aws = world.add_aws();
     world.run(Action::Group(GroupCommand::AddGroup { group: team(2), member: team(1) }));
 
     let eligible = Eligible::Groups([team(3)].into());
@@ -346,23 +378,77 @@ fn a_grant_that_vanishes_is_removed_until_the_review_is_closed() {
 #[test]
 fn a_restore_cancels_the_review_and_brings_no_removed_member_back() {
     let mut world = World::new();
-    let prefix = prefix_of(ACCOUNT);
-    let own = world.rows.rows.iter().filter(|(key, _)| key.starts_with(&prefix));
-    let rows: Vec<_> = own
-        .map(|(key, row)| RestoredRow { key: key[prefix.len()..].to_vec(), value: row.value.clone() })
-        .collect();
+    let backup = world.back_up();
     world.start(of_teams(&[1]));
     world.decide(LEAD, (1, ANN), Remove).unwrap();
 
-    let id = RestoreId::new(Uuid::nil());
-    let whole = WholeRestore { id, parts: 1, rows: rows.len() as u64, backup: 1 };
-    world.run(Action::BeginRestore { id });
-    world.run(Action::RestoreRows(NewPart { id, number: 0, rows }));
-    world.run(Action::FinishRestore(whole));
+    world.restore(backup);
 
     world.wait(10);
     assert_eq!(world.members(), [person(LEAD), person(BEN)]);
     assert_eq!(world.review().state_name(), "canceled");
+}
+
+#[test]
+fn a_removed_role_or_application_stays_out_of_a_restore_until_it_is_granted_anew() {
+    for is_granted_anew in [false, true] {
+        let mut world = World::new();
+        let aws = world.add_aws();
+        let backup = world.back_up();
+        world.start(ReviewSettings { applications: [aws.clone()].into(), ..of_teams(&[]) });
+        world.decide(ADMIN, (1, LEAD), Remove).unwrap();
+        world.decide(ADMIN, (2, ANN), Remove).unwrap();
+        if is_granted_anew {
+            world.run(Action::AssignRole { principal: person(LEAD), role: role("lead") });
+            world.run(Action::UnassignRole { principal: person(LEAD), role: role("lead") });
+        }
+
+        world.restore(backup);
+        let holders = membership::members_of(&world.rows, ACCOUNT, &role("lead"), None, 9).unwrap();
+        assert_eq!(holders.contains(&person(LEAD)), is_granted_anew);
+        assert_eq!(
+            membership::is_member(&world.rows, ACCOUNT, &person(LEAD), &role("lead")),
+            is_granted_anew
+        );
+        assert_eq!(access::of(&world.rows, ACCOUNT, &aws).unwrap().unwrap().users, [user(BEN)]);
+    }
+}
+
+#[test]
+fn leaving_for_a_moment_does_not_escape_the_review() {
+    let mut world = World::new();
+    world.start(of_teams(&[1]));
+    world.decide(LEAD, (1, BEN), Remove).unwrap();
+    for who in [LEAD, ANN] {
+        world.run(Action::Group(GroupCommand::RemoveMember { group: team(1), member: person(who) }));
+    }
+    world.lead_cluster();
+
+    world.join(LEAD, 1);
+    world.join(BEN, 1);
+    world.lead_cluster();
+    assert_eq!(world.review().counts, ItemCounts { open: 1, removed: 2, ..ItemCounts::default() });
+
+    // No reviewer gets to see Ann's item again.
+    world.join(ANN, 1);
+    world.wait(10);
+    assert_eq!(world.members(), [person(ANN), person(BEN)]);
+    assert_eq!(world.review().counts, ItemCounts { removed: 2, not_reviewed: 1, ..ItemCounts::default() });
+}
+
+#[test]
+fn nobody_decides_about_the_author_of_their_credentials() {
+    const SECOND_USER: u8 = 5;
+    let mut world = World::new();
+    let permissions = [Permission::parse("iam:users:write").unwrap()].into();
+    world.run(Action::CreateRole(NewRole { name: role("hires"), description: None, permissions }));
+    world.run(Action::AssignRole { principal: person(LEAD), role: role("hires") });
+    world.add_user_by(signed_in(LEAD), SECOND_USER, &["lead"]);
+
+    assert!(world.start(of_teams(&[1])).contains(&user(ADMIN)));
+    assert_eq!(world.count_open(SECOND_USER), 2);
+    assert!(matches!(world.decide(SECOND_USER, (1, LEAD), Keep), Err(Rejection::Forbidden(_))));
+    world.decide(SECOND_USER, (1, ANN), Keep).unwrap();
 }
 
 #[test]

@@ -28,7 +28,8 @@ use crate::mail::{ItemId, author};
 use crate::openid::api_access::{self, Limit};
 use crate::rows::tables;
 use crate::{
-    AccountId, Context, IdentityId, Principal, Read, Rejection, Timestamp, UserId, directory, factor, level,
+    AccountId, Context, IdentityId, Principal, Read, Rejection, SessionId, Timestamp, UserId, directory,
+    factor, level, openid,
 };
 
 /// The administrators without `*` who have set a credential of a user.
@@ -265,6 +266,25 @@ pub(crate) fn list_able_to_sign_in(
 
     let authors = authors_of(rows, account, user)?.filter(Authors::may_know_credential);
     Ok(authors.as_ref().map(Authors::to_set).unwrap_or_default())
+}
+
+/// The principal, and whoever is known to have set one of its credentials, or one of the application that has the session.
+pub(crate) fn list_behind(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: Principal,
+    session: Option<SessionId>,
+    now: Timestamp,
+) -> Result<BTreeSet<Principal>, Rejection> {
+    let mut all = list_able_to_sign_in(rows, account, principal, now)?.principals;
+    all.insert(principal);
+
+    if let Some(id) = session
+        && let Some(own) = openid::session::find(rows, account, id)?
+    {
+        all.extend(machine::list_client_authors(rows, account, &own.client, now)?);
+    }
+    Ok(all)
 }
 
 /// Replaces the authors of the user's credentials by the caller, and whoever may have signed in as the caller.

@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::access_review::kept_out;
 use crate::authority::Caller;
 use crate::binding::BindingKey;
 use crate::end_date::Expiring;
@@ -102,7 +103,7 @@ impl Grantor {
 
 impl Edge<'_> {
     /// The tag of the table that has the grant, and its key there.
-    fn key(&self) -> Vec<u8> {
+    pub(crate) fn key(&self) -> Vec<u8> {
         match self {
             Self::Member(group, member) => {
                 tagged(tables::GROUP_MEMBER.tag(), &group::member_key(*group, member))
@@ -248,7 +249,7 @@ pub(crate) fn record(context: &mut Context<'_>, edges: &Edges, by: &Grantor) -> 
             tables::GRANTED.put(context.rows, context.account, key, &granted)?;
         }
     }
-    Ok(())
+    kept_out::forget(context, &edges.added)
 }
 
 /// Deletes the grantor of a grant that goes outside the guards.

@@ -17,6 +17,7 @@ use super::exemptions::Exemptions;
 use super::revoked::Revoked;
 use super::terms::{ApiKeys, CopiedRows, RestoreOptions, Terms, copy_provider};
 use super::{below, is_needed, is_of_api_keys, is_of_trail, reopening};
+use crate::access_review::kept_out;
 use crate::account::{self, Account, Owner};
 use crate::directory::restore::Sides;
 use crate::effective::grantor;
@@ -284,6 +285,7 @@ impl Merge<'_> {
         let end_dates = EndDates { now: self.now, backup: self.backup, account: self.account, is_known };
         let known_keys = versions.keys().filter(|_| is_known).filter_map(|key| key.get(prefix.len()..));
         let exemptions = Exemptions::of_page(self.now, self.account, table.tag, known_keys)?;
+        let has_removals = is_known && kept_out::has_any(self.now, self.account);
         let mut dropped_tokens = DroppedTokens::new(self.now, self.backup, self.account, self.at);
         for (key, mut row) in versions.into_iter().take(limit) {
             if let Some(mail) = decode(row.current.as_deref().filter(|_| table.tag == MAIL))? {
@@ -310,6 +312,9 @@ impl Merge<'_> {
                 writes.extend(revoked.index_logins(table.tag, value.as_deref())?);
                 writes.extend(end_dates.index((table.tag, rest), value.as_deref())?);
                 writes.extend(end_dates.find_successor((table.tag, rest), &row, value.as_deref())?);
+            }
+            if has_removals {
+                value = kept_out::correct(self.now, self.account, (table.tag, rest), value)?;
             }
             if mode.drops_api_keys() {
                 value = reopening::drop_credentials(table.tag, value)?;

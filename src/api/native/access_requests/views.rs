@@ -3,7 +3,8 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::app::access_requests::{Briefing, NamedRequest, Party};
+use crate::app::access_requests::{Briefing, NamedRequest};
+use crate::app::named_principal::NamedPrincipal;
 use crate::domain::Principal;
 use crate::domain::access_request::RequestableGroup;
 use crate::domain::effective::preview::Privilege;
@@ -246,14 +247,14 @@ impl GainView {
     }
 }
 
-impl From<Party> for PartyView {
-    fn from(party: Party) -> Self {
+impl From<NamedPrincipal> for PartyView {
+    fn from(party: NamedPrincipal) -> Self {
         let (kind, id) = match party.principal {
             Principal::User(id) => ("user", UuidText::new(id)),
             Principal::Service(id) => ("service_account", UuidText::new(id)),
             Principal::Subject(id) => ("subject", UuidText::new(id)),
         };
-        Self { kind, id, name: party.name, login: party.login }
+        Self { kind, id, name: party.name.or_else(|| party.login.clone()), login: party.login }
     }
 }
 

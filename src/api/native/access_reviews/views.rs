@@ -5,9 +5,8 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::app::access_reviews::{
-    DecisionPreview, NamedPrincipal, PreviewedLoss, ShownItem, ShownReview, name_source,
-};
+use crate::app::access_reviews::{DecisionPreview, PreviewedLoss, ShownItem, ShownReview, name_source};
+use crate::app::named_principal::NamedPrincipal;
 use crate::domain::Principal;
 use crate::domain::access_review::{ItemCounts, ItemState, ReviewItem, ReviewItemId, ReviewPath};
 use crate::domain::effective::Mfa;

@@ -46,6 +46,9 @@ impl RequestReader {
         reading: LongRead,
         origin: Origin,
     ) -> Result<Outgoing, Failure> {
+        // Otherwise an auditor whose rights are withheld would take a file of her own requests for all.
+        self.caller.must_pass_policies_if_administrator(&self.newest)?;
+
         let app = Arc::clone(&self.app);
         let caller = self.caller.clone();
         let account = caller.account();

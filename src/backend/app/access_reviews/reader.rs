@@ -12,16 +12,16 @@ use std::sync::Arc;
 
 use conclave_cluster::state::View;
 
+use crate::app::named_principal::NamedPrincipal;
 use crate::app::scans::Scans;
-use crate::app::user_list::full_name;
 use crate::app::{App, Caller, Failure};
 use crate::domain::access_review::{
     self, AccessReview, ItemCounts, ItemState, REMOVING_PERMISSIONS, ReviewId, ReviewItem, ReviewItemId,
     ReviewSection, Reviewer,
 };
 use crate::domain::authority::{self, permission};
-use crate::domain::user::{self, UserStatus, deleted_logins};
-use crate::domain::{Noun, Principal, Rejection, Timestamp, service};
+use crate::domain::user::deleted_logins;
+use crate::domain::{Noun, Principal, Rejection, Timestamp};
 
 /// It reads only the newest rows: the rights of a reviewer and the items must be those of one revision.
 #[derive(Clone, Debug)]
@@ -62,14 +62,6 @@ pub struct ShownItem {
     pub can_decide: bool,
 }
 
-/// A principal with its current names. A deleted one has none, unless the account keeps its login for auditors.
-#[derive(Clone, Debug)]
-pub struct NamedPrincipal {
-    pub principal: Principal,
-    pub login: Option<String>,
-    pub name: Option<String>,
-}
-
 impl ReviewReader {
     pub fn new(app: &App, caller: &Caller, rows: &View) -> Result<Self, Failure> {
         let now = app.now(rows);
@@ -107,7 +99,7 @@ impl ReviewReader {
     ) -> Result<Vec<ShownReview>, Failure> {
         self.read_in_background(move |reader, reviewer| {
             let account = reader.caller.account();
-            if !is_mine && reader.oversees(reviewer) {
+            if !is_mine && reader.oversees() {
                 let all = access_review::list(&reader.rows, account, before, limit)?;
                 return Ok(all.into_iter().map(ShownReview::whole).collect());
             }
@@ -128,7 +120,7 @@ impl ReviewReader {
     pub async fn read_review(&self, id: ReviewId, is_mine: bool) -> Result<ShownReview, Failure> {
         self.read_in_background(move |reader, reviewer| {
             let review = reader.find_visible(reviewer, id)?;
-            if !is_mine && reader.oversees(reviewer) {
+            if !is_mine && reader.oversees() {
                 return Ok(ShownReview::whole(review));
             }
             Ok(ShownReview { counts: reviewer.count_items(id)?, review, is_whole: false })
@@ -170,7 +162,8 @@ impl ReviewReader {
     ) -> Result<T, Failure> {
         let reader = self.clone();
         let scan = move || -> Result<T, Rejection> {
-            let reviewer = Reviewer::of_caller(&reader.rows, reader.caller.account(), reader.by.clone())?;
+            let reviewer =
+                Reviewer::of_caller(&reader.rows, reader.caller.account(), reader.by.clone(), reader.now)?;
             read(&reader, &reviewer)
         };
         Ok(self.scans.run(self.caller.account(), scan).await??)
@@ -183,7 +176,7 @@ impl ReviewReader {
     ) -> Result<AccessReview, Rejection> {
         self.check_policies()?;
 
-        let is_visible = self.oversees(reviewer) || !reviewer.list_items(id, None, None, 1)?.is_empty();
+        let is_visible = self.oversees() || !reviewer.list_items(id, None, None, 1)?.is_empty();
         let found = access_review::find(&self.rows, self.caller.account(), id)?;
         found.filter(|_| is_visible).ok_or(Rejection::NotFound(Noun::AccessReview))
     }
@@ -213,29 +206,21 @@ impl ReviewReader {
     /// Only for a principal of a review or an item that the caller may see.
     pub fn name_principal(&self, principal: Principal) -> Result<NamedPrincipal, Rejection> {
         let (rows, account) = (&self.rows, self.caller.account());
-        let mut named = NamedPrincipal { principal, login: None, name: None };
-        match principal {
-            Principal::User(id) => {
-                let found =
-                    user::find(rows, account, id)?.filter(|row| row.value.status != UserStatus::Deleted);
-                if let Some(row) = found {
-                    named.login = Some(row.value.login());
-                    named.name = Some(full_name(&row.value)).filter(|name| !name.trim().is_empty());
-                } else if self.is_auditor && self.caller.holds(rows, permission::READ_USERS)? {
-                    named.login =
-                        deleted_logins::find(rows, account, id)?.map(|kept| kept.login().to_owned());
-                }
-            }
-            Principal::Service(id) => {
-                named.login = service::find(rows, account, id)?.map(|row| row.value.name.to_string());
-            }
-            Principal::Subject(_) => {}
+        let mut named = NamedPrincipal::read(rows, account, principal)?;
+
+        // The account may keep the login of a deleted user for auditors.
+        if let Principal::User(id) = principal
+            && named.login.is_none()
+            && self.is_auditor
+            && self.caller.holds(rows, permission::READ_USERS)?
+        {
+            named.login = deleted_logins::find(rows, account, id)?.map(|kept| kept.login().to_owned());
         }
         Ok(named)
     }
 
-    fn oversees(&self, reviewer: &Reviewer<'_>) -> bool {
-        self.is_auditor || reviewer.may_run_reviews()
+    fn oversees(&self) -> bool {
+        self.is_auditor || access_review::may_run(&self.rows, self.caller.account(), &self.by).is_ok()
     }
 
     fn show_items(

@@ -1,0 +1,83 @@
+//! Keeps a restore from bringing back what a review has removed, until somebody grants it anew.
+//!
+//! A membership of a group counts as expired. Roles and entries of access rules cannot expire, so they get marks, which outlast
+//! the review.
+
+use super::Reviewed;
+use super::store::{KEPT_OUT, ReviewPart};
+use crate::binding::BindingKey;
+use crate::effective::grantor::Edge;
+use crate::openid::access::{Access, Match};
+use crate::openid::client::ClientId;
+use crate::rows::tables::{self, ACCESS_REVIEW_PART};
+use crate::rows::{encode, from_bytes};
+use crate::{AccountId, Context, Principal, Read, Rejection, end_date, level};
+
+const MEMBERSHIP: u8 = tables::MEMBERSHIP.tag();
+const ROLE_MEMBER: u8 = tables::ROLE_MEMBER.tag();
+const CLIENT_ACCESS: u8 = tables::CLIENT_ACCESS.tag();
+const GRANTED: u8 = tables::GRANTED.tag();
+
+pub(super) fn mark(
+    context: &mut Context<'_>,
+    reviewed: &Reviewed,
+    holder: Principal,
+) -> Result<(), Rejection> {
+    let edge = match (reviewed, holder) {
+        (Reviewed::Group(group), _) => return end_date::keep_out(context, *group, holder),
+        (Reviewed::Role(name), _) => Edge::Binding(&BindingKey::of_member(holder, name.clone())).key(),
+        (Reviewed::Application(id), Principal::User(user)) => Edge::Rule(id, &Match::User(user)).key(),
+        // Rules name only users, and the restore of an account adds no operator.
+        (Reviewed::Application(_) | Reviewed::Operator, _) => return Ok(()),
+    };
+    ACCESS_REVIEW_PART.put(context.rows, context.account, &mark_key(&edge), &ReviewPart::Mark)
+}
+
+/// Call this with the key of each [`Edge`] that a command has granted.
+pub(crate) fn forget(context: &mut Context<'_>, edges: &[Vec<u8>]) -> Result<(), Rejection> {
+    if context.level < level::ACCESS_REVIEWS || edges.is_empty() || !has_any(context.rows, context.account) {
+        return Ok(());
+    }
+    for edge in edges {
+        ACCESS_REVIEW_PART.set(context.rows, context.account, &mark_key(edge), None)?;
+    }
+    Ok(())
+}
+
+pub(crate) fn has_any(rows: &dyn Read, account: AccountId) -> bool {
+    ACCESS_REVIEW_PART.count(rows, account, KEPT_OUT, 1) > 0
+}
+
+/// Corrects the value that the other rules of a restore have `merged` for the row under `rest`.
+pub(crate) fn correct(
+    rows: &dyn Read,
+    account: AccountId,
+    (table, rest): (u8, &[u8]),
+    merged: Option<Vec<u8>>,
+) -> Result<Option<Vec<u8>>, Rejection> {
+    let Some(value) = merged else { return Ok(None) };
+    let is_marked = |edge: &[u8]| ACCESS_REVIEW_PART.has(rows, account, &mark_key(edge));
+
+    let edge: Vec<u8> = match table {
+        GRANTED => rest.to_vec(),
+        MEMBERSHIP => [[MEMBERSHIP].as_slice(), rest].concat(),
+        ROLE_MEMBER => {
+            let mut parts = rest.splitn(2, |byte| *byte == 0);
+            let role = parts.next().ok_or(Rejection::Damaged)?;
+            let member = parts.next().ok_or(Rejection::Damaged)?;
+            [[MEMBERSHIP].as_slice(), member, role].concat()
+        }
+        CLIENT_ACCESS => {
+            let client = ClientId::parse(std::str::from_utf8(rest).map_err(|_| Rejection::Damaged)?)?;
+            let mut rule: Access = from_bytes(&value)?;
+            rule.users.retain(|user| !is_marked(&Edge::Rule(&client, &Match::User(*user)).key()));
+            return encode(&rule).map(Some);
+        }
+        _ => return Ok(Some(value)),
+    };
+    Ok((!is_marked(&edge)).then_some(value))
+}
+
+fn mark_key(edge: &[u8]) -> Vec<u8> {
+    [KEPT_OUT, edge].concat()
+}
