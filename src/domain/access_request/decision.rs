@@ -1,21 +1,18 @@
 //! Approves, denies and cancels requests.
 
-use std::collections::BTreeSet;
-
 use super::store::{self, OpenIndex};
 use super::{
     AccessRequest, RequestGrant, RequestRef, RequestSettings, RequestState, is_eligible, parse_text, settings,
 };
 use crate::apply::perform_authorized;
 use crate::authority::Caller;
-use crate::credential::{machine, origin};
+use crate::credential::origin::list_behind;
 use crate::effective::grantor::{self, Edge};
 use crate::effective::{Grantor, Source};
 use crate::end_date::{self, EndDateCommand};
 use crate::mail::outbox::{self, Notice};
 use crate::{
-    AccountId, Action, Context, Lifetime, Noun, Principal, Read, Rejection, Reply, SessionId, Timestamp,
-    group, guard, openid,
+    AccountId, Action, Context, Lifetime, Noun, Principal, Read, Rejection, Reply, Timestamp, group, guard,
 };
 
 pub(super) fn approve(
@@ -120,23 +117,17 @@ pub(super) fn record(context: &mut Context<'_>, request: AccessRequest) -> Resul
     store::update(context, AccessRequest { decided_by, decided_at, ..request })
 }
 
-/// The principal, and whoever is known to have set one of its credentials, or one of the application that has the session.
-pub(super) fn list_behind(
+/// Whether the request is for administrative rights, and the approver may be able to sign in as the requester. For other groups,
+/// a manager must be able to decide for those whom she has invited.
+pub(super) fn may_promote_self(
     rows: &dyn Read,
     account: AccountId,
-    principal: Principal,
-    session: Option<SessionId>,
+    approver: Principal,
+    of: &RequestRef,
     now: Timestamp,
-) -> Result<BTreeSet<Principal>, Rejection> {
-    let mut behind = origin::list_able_to_sign_in(rows, account, principal, now)?.principals;
-    behind.insert(principal);
-
-    if let Some(id) = session
-        && let Some(own) = openid::session::find(rows, account, id)?
-    {
-        behind.extend(machine::list_client_authors(rows, account, &own.client, now)?);
-    }
-    Ok(behind)
+) -> Result<bool, Rejection> {
+    Ok(list_behind(rows, account, of.member(), None, now)?.contains(&approver)
+        && !group::select_administrative(rows, account, [of.group])?.is_empty())
 }
 
 pub(super) fn own_request() -> Rejection {
@@ -155,6 +146,12 @@ fn take_pending(
             .contains(&of.member())
     {
         return Err(own_request());
+    }
+    if let Caller::SignedIn { principal, .. } = *context.caller
+        && may_promote_self(context.rows, context.account, principal, of, context.at)?
+    {
+        let needed = "another approver, who has neither invited the requester nor set their credentials";
+        return Err(Rejection::Forbidden(needed.to_owned()));
     }
     if request.state_at(context.at) != RequestState::Pending {
         return Err(Rejection::AlreadyDecided);

@@ -1,5 +1,8 @@
 //! Tests requests and activations with commands in log order.
 
+mod boundaries;
+mod first_factors;
+
 use uuid::Uuid;
 
 use super::AccessRequestCommand::{Approve, Cancel, ClearUp, Configure, Create};
