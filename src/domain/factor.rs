@@ -50,6 +50,8 @@ pub(super) use devices::revoke_devices;
 pub use devices::{RememberedDevice, devices_of};
 pub(super) use first::enrol;
 pub use first::{check_address, check_policies, is_new_sign_in, takes_mail_code};
+pub use gate::needs_assigned_address;
+pub(crate) use gate::remember_address;
 pub use passkeys::{MAX_PASSKEYS, MAX_TRANSPORT_BYTES, MAX_TRANSPORTS, Passkey, check_room};
 pub use phones::{Phone, may_add_phone};
 pub use provider_mfa::required_provider;

@@ -481,6 +481,9 @@ fn merge_at_once(
     plan.prepare(context.rows, account)?;
 
     merge::all_pages(context.rows, at, account, backup, &plan.mode)?;
+    crate::access_review::kept_out::spare_last_administrator(context.rows, backup, account)?
+        .commit(context.rows);
+
     let mut after = None;
     while let Some(last) = review_page(context, &plan.mode, after.as_deref())? {
         after = Some(last);

@@ -366,6 +366,10 @@ pub(super) fn remove_login(context: &mut Context<'_>, id: UserId, login: Login) 
     if user.is_root && user.email.is_none() {
         return Err(Rejection::invalid(field, "a root user has an e-mail address"));
     }
+    if login == Login::Email {
+        crate::factor::remember_address(context, &before)?;
+    }
+
     user.updated_at = context.at;
     claim(context, &user, Some(&before))?;
     save(context.rows, context.account, &user)?;

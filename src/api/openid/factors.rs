@@ -327,7 +327,8 @@ pub(super) fn refuse(visit: &Visit<'_>, caller: &Caller, failure: Failure) -> An
     {
         return step_up::sign_in_again(visit, caller);
     }
-    let is_denied = matches!(failure, Failure::Rejected(Rejection::DeniedByPolicy(_)));
+    let is_denied = matches!(failure, Failure::Rejected(Rejection::DeniedByPolicy(_)))
+        || matches!(&failure, Failure::Rejected(rejection) if factor::needs_assigned_address(rejection));
     let Some(refusal) = code_refusal(visit, &failure).filter(|_| is_too_new || is_denied) else {
         return Err(failure.into());
     };

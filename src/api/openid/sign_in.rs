@@ -28,7 +28,7 @@ use crate::call::Call;
 use crate::domain::federation::Denial;
 use crate::domain::lockout::Lockout;
 use crate::domain::session::limits;
-use crate::domain::{Rejection, Timestamp, mail, settings};
+use crate::domain::{Rejection, Timestamp, factor, mail, settings};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
 use crate::{Answer, Api};
@@ -373,6 +373,9 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
         }
         Failure::Rejected(Rejection::DeniedByPolicy(_)) => {
             refuse(StatusCode::FORBIDDEN, t.not_from_here, None)
+        }
+        Failure::Rejected(rejection) if factor::needs_assigned_address(rejection) => {
+            refuse(StatusCode::FORBIDDEN, t.ask_for_address, None)
         }
         Failure::Rejected(Rejection::AddressChanged { until }) => {
             refuse(StatusCode::FORBIDDEN, &fill(t.address_too_new, &[("date", &day(*until))]), None)

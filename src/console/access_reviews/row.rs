@@ -153,7 +153,10 @@ fn list_facts(visit: &ReviewVisit<'_>, shown: &ShownItem) -> Vec<ItemFact> {
 
     let verdict = item.verdict.as_ref();
     let decider = shown.decider.as_ref().map(NamedPrincipal::display_name).unwrap_or_default();
-    add(label_state(t, item.state).0, &decider, verdict.map(|one| one.at).or(item.removed_at));
+    // Such an item has a decision only if its grant is back after a removal.
+    let is_undecided = matches!(item.state, ItemState::Open | ItemState::NotReviewed);
+    let outcome = if is_undecided { ItemState::Removed } else { item.state };
+    add(label_state(t, outcome).0, &decider, verdict.map(|one| one.at).or(item.removed_at));
     add(t.review_comment, verdict.and_then(|one| one.comment.as_deref()).unwrap_or_default(), None);
     facts
 }

@@ -145,7 +145,7 @@ fn decide_item(
 
     let found = store::find_item(context.rows, account, review.id, one.item)?;
     let mut item = found.ok_or(Rejection::NotFound(Noun::ReviewItem))?;
-    if item.verdict.is_some() {
+    if item.verdict.is_some() && item.state != ItemState::Open {
         return Err(Rejection::AlreadyDecided);
     }
     // A grant that has ended meanwhile must not fail the other decisions.

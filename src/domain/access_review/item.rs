@@ -30,7 +30,7 @@ pub struct ReviewItem {
     pub granted_by: Option<Grantor>,
     pub expires_at: Option<Timestamp>,
     pub state: ItemState,
-    /// `None` also if the grant has ended in another way.
+    /// `None` also if the grant has ended in another way. If a removed grant is back, this stays until the next decision.
     pub verdict: Option<ItemVerdict>,
     /// When the review removed the grant, or found it gone.
     pub removed_at: Option<Timestamp>,
@@ -119,11 +119,6 @@ impl FromStr for ReviewItemId {
 }
 
 impl ReviewItem {
-    /// Whether its grant has ended without a decision.
-    pub(super) fn has_vanished(&self) -> bool {
-        self.state == ItemState::Removed && self.verdict.is_none()
-    }
-
     pub fn find_last_use(&self, application: &ClientId) -> Option<Timestamp> {
         self.last_uses.iter().find(|(id, _)| id == application).map(|(_, at)| *at)
     }

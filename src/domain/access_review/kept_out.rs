@@ -5,13 +5,16 @@
 
 use super::Reviewed;
 use super::store::{KEPT_OUT, ReviewPart};
+use crate::authority::administrators::{self, Administrators};
+use crate::authority::permission::EVERYTHING;
 use crate::binding::BindingKey;
 use crate::effective::grantor::Edge;
 use crate::openid::access::{Access, Match};
 use crate::openid::client::ClientId;
+use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::tables::{self, ACCESS_REVIEW_PART};
 use crate::rows::{encode, from_bytes};
-use crate::{AccountId, Context, Principal, Read, Rejection, end_date, level};
+use crate::{AccountId, Context, Principal, Read, Rejection, Rows, end_date, level, membership, role};
 
 const MEMBERSHIP: u8 = tables::MEMBERSHIP.tag();
 const ROLE_MEMBER: u8 = tables::ROLE_MEMBER.tag();
@@ -76,6 +79,48 @@ pub(crate) fn correct(
         _ => return Ok(Some(value)),
     };
     Ok((!is_marked(&edge)).then_some(value))
+}
+
+/// The rows that give one user a removed role back, if the `merged` account `default` has no other user who administers it.
+pub(crate) fn spare_last_administrator(
+    merged: &dyn Read,
+    backup: &dyn Read,
+    account: AccountId,
+) -> Result<Changes, Rejection> {
+    if account != AccountId::DEFAULT
+        || !has_any(merged, account)
+        || administrators::find(merged)? == Administrators::People
+    {
+        return Ok(Changes::default());
+    }
+
+    for name in role::which_hold(merged, account, EVERYTHING)? {
+        for holder in membership::members_of(backup, account, &name, None, usize::MAX)? {
+            let edge = Edge::Binding(&BindingKey::of_member(holder, name.clone())).key();
+            if !ACCESS_REVIEW_PART.has(merged, account, &mark_key(&edge)) {
+                continue;
+            }
+
+            let by_role = [name.as_str().as_bytes(), &[0], holder.key().as_slice()].concat();
+            let keys = [
+                tables::MEMBERSHIP.key(account, &membership::key(&holder, &name)),
+                tables::ROLE_MEMBER.key(account, &by_role),
+                tables::GRANTED.key(account, &edge),
+            ];
+            let mut changes = Changes::default();
+            let mut after = Overlay { base: merged, changes: &mut changes, revision: u64::MAX };
+            for key in keys {
+                if let Some(row) = backup.get(&key) {
+                    after.put(&key, row.value);
+                }
+            }
+
+            if administrators::find(&after)? == Administrators::People {
+                return Ok(changes);
+            }
+        }
+    }
+    Ok(Changes::default())
 }
 
 fn mark_key(edge: &[u8]) -> Vec<u8> {

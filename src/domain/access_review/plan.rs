@@ -88,7 +88,7 @@ fn plan_settling(items: &[ReviewItemId]) -> Vec<ReviewStep> {
     items.chunks(ITEMS_PER_STEP).map(|page| ReviewStep::Settle(page.to_vec())).collect()
 }
 
-/// The items in this state whose grant is gone. For `Removed`: the undecided ones whose grant is back.
+/// The items in this state whose grant is gone. For `Removed`: those whose grant is back.
 fn list_outdated(
     rows: &dyn Read,
     account: AccountId,
@@ -102,12 +102,7 @@ fn list_outdated(
         let filter = (Some(state), Some(tally.section));
         for id in store::list_items(rows, account, review, filter, None, usize::MAX)? {
             let is_held = tally.reviewed.is_held(rows, account, id.holder)?;
-            let is_outdated = if state == ItemState::Removed {
-                is_held
-                    && store::find_item(rows, account, review, id)?.is_some_and(|item| item.has_vanished())
-            } else {
-                !is_held
-            };
+            let is_outdated = if state == ItemState::Removed { is_held } else { !is_held };
             outdated.extend(is_outdated.then_some(id));
         }
     }

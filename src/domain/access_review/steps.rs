@@ -138,19 +138,19 @@ fn settle(
 
     for id in ids {
         let found = store::find_item(context.rows, account, review.id, *id)?;
-        let Some(mut item) = found.filter(|item| {
-            item.has_vanished() || matches!(item.state, ItemState::Open | ItemState::RemovalPending)
-        }) else {
+        let Some(mut item) =
+            found.filter(|item| !matches!(item.state, ItemState::Kept | ItemState::NotReviewed))
+        else {
             continue;
         };
         let reviewed = store::read_section(context.rows, account, review.id, id.section)?.reviewed;
         let is_held = reviewed.is_held(context.rows, account, id.holder)?;
 
-        let state = if item.has_vanished() {
+        let state = if item.state == ItemState::Removed {
             if !is_held {
                 continue;
             }
-            // Otherwise, leaving for a moment would escape the review, and the evidence would say `removed`.
+            // The evidence must not say `removed` of somebody who has the grant again.
             if review.phase == ReviewPhase::Open { ItemState::Open } else { ItemState::NotReviewed }
         } else if !is_held {
             ItemState::Removed

@@ -16,7 +16,7 @@ use crate::openid::OpenIdCommand;
 use crate::openid::access::{self, AccessChanges};
 use crate::openid::client::{ClientSetting, ClientType, NewClient};
 use crate::openid::options::ClientOption;
-use crate::restore::{NewPart, RestoredRow, WholeRestore};
+use crate::restore::{NewPart, RestoreCommand, RestoredRow, WholeRestore};
 use crate::role::NewRole;
 use crate::rows::prefix_of;
 use crate::session::{Grant, NewRefresh, NewSession, Proof};
@@ -193,6 +193,15 @@ impl World {
         self.run(Action::BeginRestore { id });
         self.run(Action::RestoreRows(NewPart { id, number: 0, rows }));
         self.run(Action::FinishRestore(whole));
+    }
+
+    fn restore_in_steps(&mut self, rows: Vec<RestoredRow>) {
+        let id = RestoreId::new(Uuid::nil());
+        let whole = WholeRestore { id, parts: 1, rows: rows.len() as u64, backup: 1 };
+        self.run(Action::BeginRestore { id });
+        self.run(Action::Restore(RestoreCommand::Stage(NewPart { id, number: 0, rows })));
+        self.run(Action::Restore(RestoreCommand::Commit { whole, rows_per_step: 7 }));
+        while self.run(Action::Restore(RestoreCommand::Continue)) == Reply::Changed(true) {}
     }
 
     fn add_aws(&mut self) -> ClientId {
@@ -425,15 +434,57 @@ fn leaving_for_a_moment_does_not_escape_the_review() {
     world.lead_cluster();
 
     world.join(LEAD, 1);
-    world.join(BEN, 1);
     world.lead_cluster();
     assert_eq!(world.review().counts, ItemCounts { open: 1, removed: 2, ..ItemCounts::default() });
 
     // No reviewer gets to see Ann's item again.
     world.join(ANN, 1);
     world.wait(10);
-    assert_eq!(world.members(), [person(ANN), person(BEN)]);
+    assert_eq!(world.members(), [person(ANN)]);
     assert_eq!(world.review().counts, ItemCounts { removed: 2, not_reviewed: 1, ..ItemCounts::default() });
+}
+
+#[test]
+fn a_member_who_is_added_again_does_not_count_as_removed() {
+    let mut world = World::new();
+    world.start(of_teams(&[1]));
+    world.decide(LEAD, (1, ANN), Remove).unwrap();
+    world.decide(LEAD, (1, BEN), Remove).unwrap();
+
+    world.join(ANN, 1);
+    world.lead_cluster();
+    world.decide(LEAD, (1, ANN), Keep).unwrap();
+
+    world.join(BEN, 1);
+    world.send(ADMIN, AccessReviewCommand::Close { review: REVIEW }).unwrap();
+    world.lead_cluster();
+    assert_eq!(world.review().counts, ItemCounts { kept: 1, not_reviewed: 2, ..ItemCounts::default() });
+
+    let id = ReviewItemId { section: 1, holder: person(BEN) };
+    let item = find_item(&world.rows, ACCOUNT, REVIEW, id).unwrap().unwrap();
+    assert_eq!((item.verdict.unwrap().decision, item.removed_at), (Remove, None));
+}
+
+#[test]
+fn a_removed_administrator_comes_back_only_if_a_restore_leaves_no_other() {
+    const SUCCESSOR: u8 = 5;
+    for (has_successor, is_in_steps) in [(false, false), (false, true), (true, false), (true, true)] {
+        let mut world = World::new();
+        let early = world.back_up();
+        world.add_user(SUCCESSOR, &["admin"]);
+        let backup = if has_successor { world.back_up() } else { early };
+        world.start(ReviewSettings { administrators: true, ..of_teams(&[]) });
+        world.decide(SUCCESSOR, (1, ADMIN), Remove).unwrap();
+
+        if is_in_steps {
+            world.restore_in_steps(backup);
+        } else {
+            world.restore(backup);
+        }
+        let expected = person(if has_successor { SUCCESSOR } else { ADMIN });
+        assert_eq!(membership::members_of(&world.rows, ACCOUNT, &role("admin"), None, 9), Ok(vec![expected]));
+        assert!(membership::is_member(&world.rows, ACCOUNT, &expected, &role("admin")));
+    }
 }
 
 #[test]

@@ -4,10 +4,12 @@
 
 use core::net::IpAddr;
 
+use super::TrustedEmail;
 use crate::access_policy::{PolicyName, find_mfa_policy};
-use crate::access_request::eligibility::Activatable;
+use crate::access_request::eligibility::GuardWalk;
 use crate::openid::assurance::Assurance;
-use crate::{AccountId, Principal, Read, Rejection, UserId, mail, user};
+use crate::rows::tables::TRUSTED_EMAIL;
+use crate::{AccountId, Context, Principal, Read, Rejection, UserId, mail, user};
 
 pub(super) enum MfaGate {
     Policy(PolicyName, Assurance),
@@ -26,11 +28,7 @@ impl MfaGate {
             return Ok(Some(Self::Policy(policy, required)));
         }
 
-        // Unlike under a policy, a user without a mailbox would have no network in which to add a factor.
-        let is_gated = Activatable::read(rows, account, id)?.ids().next().is_some()
-            && mail::is_configured(rows)?
-            && user::find(rows, account, id)?.is_some_and(|row| row.value.email.is_some());
-        Ok(is_gated.then_some(Self::Activation))
+        Ok(guards_activation(rows, account, id)?.then_some(Self::Activation))
     }
 
     pub(super) const fn required(&self) -> Assurance {
@@ -44,9 +42,41 @@ impl MfaGate {
     pub(super) fn into_rejection(self) -> Rejection {
         match self {
             Self::Policy(policy, _) => Rejection::DeniedByPolicy(policy),
-            Self::Activation => {
-                Rejection::Forbidden("an email address that an administrator has set".to_owned())
-            }
+            Self::Activation => Rejection::Forbidden(ASSIGNED_ADDRESS.to_owned()),
         }
     }
 }
+
+/// Whether a new factor was rejected because an administrator must first set the user's email address.
+pub fn needs_assigned_address(rejection: &Rejection) -> bool {
+    matches!(rejection, Rejection::Forbidden(needed) if needed == ASSIGNED_ADDRESS)
+}
+
+/// Call this before a user's address is removed. The password is enough for that, and must not lift the gate.
+pub(crate) fn remember_address(context: &mut Context<'_>, user: &user::User) -> Result<(), Rejection> {
+    let account = context.account;
+    let key = user.id.uuid().as_bytes();
+    if !guards_activation(context.rows, account, user.id)? || TRUSTED_EMAIL.has(context.rows, account, key) {
+        return Ok(());
+    }
+    TRUSTED_EMAIL.put(context.rows, account, key, &TrustedEmail::only(user.email.clone()))
+}
+
+fn guards_activation(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
+    // A group that the user is in counts too: the factor outlasts the membership.
+    let walk = GuardWalk::new(rows, account);
+    if !walk.has_eligible()
+        || !mail::is_configured(rows)?
+        || walk.list_activatable(&walk.all_groups_of(&Principal::User(id))?)?.is_empty()
+    {
+        return Ok(false);
+    }
+
+    // Unlike under a policy, a user who never had a mailbox would have no network in which to add a factor.
+    Ok(user::find(rows, account, id)?.is_some_and(|row| row.value.email.is_some())
+        || TRUSTED_EMAIL
+            .get(rows, account, id.uuid().as_bytes())?
+            .is_some_and(|row| row.value.email.is_some()))
+}
+
+const ASSIGNED_ADDRESS: &str = "an email address that an administrator has set";

@@ -18,6 +18,7 @@ use super::merge::{Cursor, Merge, Mode};
 use super::staged::{Staged, part_key};
 use super::terms::{RestoreOptions, Terms};
 use super::{NewPart, WholeRestore, begin, begun, complete, conclude, finish_with, review_page, stage};
+use crate::access_review::kept_out;
 use crate::authority::{Me, system_only};
 use crate::leader_work::{self, Work};
 use crate::rows::{Ungated, check_available, tables};
@@ -268,6 +269,13 @@ fn finish(
 
     // The rules read only an available account. Nobody else sees it before the command ends.
     tables::RESTORE_PROGRESS.delete(context.rows, account.as_bytes());
+    if after.is_none() {
+        let spared = Staged::read(context.rows, account, progress.whole.parts, |backup| {
+            kept_out::spare_last_administrator(context.rows, backup, account)
+        })?;
+        spared.commit(context.rows);
+    }
+
     if let Some(last) = review_page(context, mode, after)? {
         let next = Cursor { table: REVIEW, after: Some(last) };
         return tables::RESTORE_PROGRESS.put(

@@ -17,7 +17,7 @@ use crate::Answer;
 use crate::app::Failure;
 use crate::app::federation::{Attempt, PendingLink};
 use crate::domain::federation::{Assertion, Denial, provider};
-use crate::domain::{Label, Rejection, readable};
+use crate::domain::{Label, Rejection, factor, readable};
 use crate::http::problem::Problem;
 use crate::http::query;
 use crate::openid::pending::PendingRequest;
@@ -114,7 +114,7 @@ pub(in crate::openid) async fn confirm(visit: &Visit<'_>) -> Result<Option<Faile
                 | Rejection::AddressChanged { .. }
                 | Rejection::DeniedByPolicy(_)
         )
-    );
+    ) || matches!(&failure, Failure::Rejected(rejection) if factor::needs_assigned_address(rejection));
     let is_not_allowed = failure == Failure::Rejected(Denial::DomainNotAllowed.into());
     let hint = if lacks_proof { visit.texts.not_connected_hint } else { visit.texts.provider_refused };
     let provider = provider.filter(|_| lacks_proof || is_not_allowed);

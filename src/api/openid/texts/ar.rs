@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "عنوان IP: {address}",
     your_address_unknown: "عنوان IP الخاص بك غير معروف.",
     not_from_here: "لا يمكن إعداد ذلك من هنا. يرجى استخدام شبكة مؤسستك، أو التواصل مع أحد المسؤولين.",
+    ask_for_address: "اطلب أولًا من المسؤول تعيين عنوان بريد إلكتروني جديد لك.",
     needs_factor: "يتطلب {app} التحقق بخطوتين",
     needs_passkey: "يتطلب {app} مفتاح مرور",
 

@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Vaše IP adresa: {address}",
     your_address_unknown: "Vaše IP adresa není známa.",
     not_from_here: "Odsud to nelze nastavit. Použijte síť své organizace, nebo se obraťte na správce.",
+    ask_for_address: "Nejprve požádejte správce, aby vám nastavil novou e-mailovou adresu.",
     needs_factor: "{app} vyžaduje dvoufázové ověření",
     needs_passkey: "{app} vyžaduje přístupový klíč",
 

@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Din IP-adresse: {address}",
     your_address_unknown: "Din IP-adresse er ukendt.",
     not_from_here: "Du kan ikke konfigurere dette herfra. Brug din organisations netværk, eller kontakt en administrator.",
+    ask_for_address: "Bed først en administrator om at angive en ny mailadresse for dig.",
     needs_factor: "{app} kræver totrinsbekræftelse",
     needs_passkey: "{app} kræver en adgangsnøgle",
 

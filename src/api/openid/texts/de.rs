@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Ihre IP-Adresse: {address}",
     your_address_unknown: "Ihre IP-Adresse ist unbekannt.",
     not_from_here: "Von hier aus können Sie dies nicht einrichten. Verwenden Sie das Netzwerk Ihrer Organisation, oder wenden Sie sich an einen Administrator.",
+    ask_for_address: "Bitten Sie zuerst einen Administrator, eine neue E-Mail-Adresse für Sie einzutragen.",
     needs_factor: "{app} erfordert die Bestätigung in zwei Schritten",
     needs_passkey: "{app} erfordert einen Passkey",
 

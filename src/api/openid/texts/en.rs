@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Your IP address: {address}",
     your_address_unknown: "Your IP address is unknown.",
     not_from_here: "You cannot set this up from here. Use your organization’s network, or ask an administrator.",
+    ask_for_address: "First ask an administrator to set a new email address for you.",
     needs_factor: "{app} requires two-step verification",
     needs_passkey: "{app} requires a passkey",
 

@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Tu dirección IP: {address}",
     your_address_unknown: "Se desconoce tu dirección IP.",
     not_from_here: "No puedes configurar esto desde aquí. Usa la red de tu organización o contacta con un administrador.",
+    ask_for_address: "Pide primero a un administrador que te asigne una nueva dirección de correo.",
     needs_factor: "{app} requiere la verificación en dos pasos",
     needs_passkey: "{app} requiere una llave de acceso",
 

@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "IP-osoitteesi: {address}",
     your_address_unknown: "IP-osoitteesi ei ole tiedossa.",
     not_from_here: "Et voi ottaa tätä käyttöön täältä. Käytä organisaatiosi verkkoa tai ota yhteyttä ylläpitäjään.",
+    ask_for_address: "Pyydä ensin ylläpitäjää asettamaan sinulle uusi sähköpostiosoite.",
     needs_factor: "{app} edellyttää kaksivaiheista vahvistusta",
     needs_passkey: "{app} edellyttää pääsyavainta",
 

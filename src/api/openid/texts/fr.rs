@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Votre adresse IP est {address}.",
     your_address_unknown: "Votre adresse IP est inconnue.",
     not_from_here: "Vous ne pouvez pas effectuer cette configuration d’ici. Utilisez le réseau de votre organisation ou contactez un administrateur.",
+    ask_for_address: "Demandez d’abord à un administrateur de vous attribuer une nouvelle adresse e-mail.",
     needs_factor: "{app} exige la validation en deux étapes",
     needs_passkey: "{app} exige une clé d’accès",
 

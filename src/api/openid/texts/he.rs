@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "כתובת IP: {address}",
     your_address_unknown: "כתובת ה-IP שלך אינה ידועה.",
     not_from_here: "אי אפשר להגדיר זאת מכאן. יש להשתמש ברשת של הארגון, או לפנות למנהל המערכת.",
+    ask_for_address: "תחילה יש לבקש ממנהל להגדיר לך כתובת אימייל חדשה.",
     needs_factor: "לכניסה אל {app} נדרש אימות דו-שלבי",
     needs_passkey: "לכניסה אל {app} נדרש מפתח גישה",
 

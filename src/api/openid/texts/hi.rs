@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "आपका IP पता: {address}",
     your_address_unknown: "आपका IP पता अज्ञात है।",
     not_from_here: "इसे यहां से सेट अप नहीं किया जा सकता। अपने संगठन का नेटवर्क इस्तेमाल करें या एडमिन से संपर्क करें।",
+    ask_for_address: "पहले एडमिन से अपने लिए नया ईमेल पता सेट करने को कहें।",
     needs_factor: "{app} के लिए दो चरणों में पुष्टि ज़रूरी है",
     needs_passkey: "{app} के लिए पासकी ज़रूरी है",
 

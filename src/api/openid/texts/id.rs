@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Alamat IP Anda: {address}",
     your_address_unknown: "Alamat IP Anda tidak diketahui.",
     not_from_here: "Anda tidak dapat menyiapkannya dari sini. Gunakan jaringan organisasi Anda, atau hubungi administrator.",
+    ask_for_address: "Minta administrator menetapkan alamat email baru untuk Anda terlebih dahulu.",
     needs_factor: "{app} memerlukan verifikasi dua langkah",
     needs_passkey: "{app} memerlukan kunci sandi",
 

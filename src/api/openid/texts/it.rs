@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Il tuo indirizzo IP: {address}",
     your_address_unknown: "Il tuo indirizzo IP è sconosciuto.",
     not_from_here: "Non puoi eseguire questa configurazione da qui. Usa la rete della tua organizzazione o contatta un amministratore.",
+    ask_for_address: "Chiedi prima a un amministratore di impostare un nuovo indirizzo email per te.",
     needs_factor: "{app} richiede la verifica in due passaggi",
     needs_passkey: "{app} richiede una passkey",
 

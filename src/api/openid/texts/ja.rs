@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "お使いの IP アドレス: {address}",
     your_address_unknown: "お使いの IP アドレスは不明です。",
     not_from_here: "この場所からは設定できません。組織のネットワークを使用するか、管理者にお問い合わせください。",
+    ask_for_address: "先に、新しいメールアドレスの設定を管理者に依頼してください。",
     needs_factor: "{app} には 2 段階認証が必要です",
     needs_passkey: "{app} にはパスキーが必要です",
 

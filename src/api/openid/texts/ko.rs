@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "내 IP 주소: {address}",
     your_address_unknown: "IP 주소를 확인할 수 없습니다.",
     not_from_here: "이 위치에서는 설정할 수 없습니다. 조직의 네트워크를 사용하거나 관리자에게 문의하세요.",
+    ask_for_address: "먼저 관리자에게 새 이메일 주소 설정을 요청하세요.",
     needs_factor: "{app}에는 2단계 인증이 필요합니다",
     needs_passkey: "{app}에는 패스키가 필요합니다",
 

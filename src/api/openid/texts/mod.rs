@@ -264,6 +264,7 @@ pub struct Texts {
     pub your_address: &'static str,
     pub(crate) your_address_unknown: &'static str,
     pub not_from_here: &'static str,
+    pub(crate) ask_for_address: &'static str,
     pub needs_factor: &'static str,
     pub needs_passkey: &'static str,
 

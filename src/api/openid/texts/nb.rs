@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "IP-adressen din: {address}",
     your_address_unknown: "IP-adressen din er ukjent.",
     not_from_here: "Du kan ikke konfigurere dette herfra. Bruk organisasjonens nettverk, eller kontakt en administrator.",
+    ask_for_address: "Be først en administrator om å angi en ny e-postadresse for deg.",
     needs_factor: "{app} krever totrinnsbekreftelse",
     needs_passkey: "{app} krever en passnøkkel",
 

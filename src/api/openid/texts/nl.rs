@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Je IP-adres: {address}",
     your_address_unknown: "Je IP-adres is onbekend.",
     not_from_here: "Je kunt dit hiervandaan niet instellen. Gebruik het netwerk van je organisatie of vraag een beheerder om hulp.",
+    ask_for_address: "Vraag eerst een beheerder om een nieuw e-mailadres voor je in te stellen.",
     needs_factor: "{app} vereist verificatie in twee stappen",
     needs_passkey: "{app} vereist een passkey",
 

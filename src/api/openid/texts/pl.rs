@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Twój adres IP: {address}",
     your_address_unknown: "Twój adres IP jest nieznany.",
     not_from_here: "Nie można tego skonfigurować z tego miejsca. Użyj sieci organizacji lub skontaktuj się z administratorem.",
+    ask_for_address: "Najpierw poproś administratora o ustawienie nowego adresu e-mail.",
     needs_factor: "{app} wymaga weryfikacji dwuetapowej",
     needs_passkey: "{app} wymaga klucza dostępu",
 

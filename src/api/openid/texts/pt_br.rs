@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Seu endereço IP: {address}",
     your_address_unknown: "Seu endereço IP é desconhecido.",
     not_from_here: "Não é possível configurar isto daqui. Use a rede da sua organização ou fale com um administrador.",
+    ask_for_address: "Primeiro, peça a um administrador que defina um novo endereço de e-mail para você.",
     needs_factor: "{app} exige a verificação em duas etapas",
     needs_passkey: "{app} exige uma chave de acesso",
 

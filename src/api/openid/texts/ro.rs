@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Adresa dvs. IP: {address}",
     your_address_unknown: "Adresa dvs. IP este necunoscută.",
     not_from_here: "Nu puteți face această configurare de aici. Folosiți rețeaua organizației sau contactați un administrator.",
+    ask_for_address: "Cereți mai întâi unui administrator să vă seteze o nouă adresă de e-mail.",
     needs_factor: "{app} necesită verificarea în doi pași",
     needs_passkey: "{app} necesită o cheie de acces",
 

@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Din IP-adress: {address}",
     your_address_unknown: "Din IP-adress är okänd.",
     not_from_here: "Du kan inte konfigurera detta härifrån. Använd organisationens nätverk eller kontakta en administratör.",
+    ask_for_address: "Be först en administratör att ange en ny e-postadress åt dig.",
     needs_factor: "{app} kräver tvåstegsverifiering",
     needs_passkey: "{app} kräver en lösennyckel",
 

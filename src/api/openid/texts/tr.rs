@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "IP adresiniz: {address}",
     your_address_unknown: "IP adresiniz bilinmiyor.",
     not_from_here: "Bunu buradan ayarlayamazsınız. Kuruluşunuzun ağını kullanın veya bir yöneticiye başvurun.",
+    ask_for_address: "Önce bir yöneticiden sizin için yeni bir e-posta adresi belirlemesini isteyin.",
     needs_factor: "{app} iki adımlı doğrulama gerektiriyor",
     needs_passkey: "{app} geçiş anahtarı gerektiriyor",
 

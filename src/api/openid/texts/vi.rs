@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "Địa chỉ IP của bạn: {address}",
     your_address_unknown: "Không xác định được địa chỉ IP của bạn.",
     not_from_here: "Bạn không thể thiết lập mục này từ đây. Hãy dùng mạng của tổ chức hoặc liên hệ quản trị viên.",
+    ask_for_address: "Trước tiên, hãy nhờ quản trị viên đặt địa chỉ email mới cho bạn.",
     needs_factor: "{app} yêu cầu xác minh hai bước",
     needs_passkey: "{app} yêu cầu khóa truy cập",
 

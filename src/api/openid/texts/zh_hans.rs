@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "当前 IP 地址：{address}",
     your_address_unknown: "无法确定当前的 IP 地址。",
     not_from_here: "无法从当前位置进行此设置。请使用组织的网络，或联系管理员。",
+    ask_for_address: "请先让管理员为您设置新的电子邮件地址。",
     needs_factor: "{app} 要求两步验证",
     needs_passkey: "{app} 要求使用通行密钥",
 

@@ -222,6 +222,7 @@ pub(super) const TEXTS: Texts = Texts {
     your_address: "目前的 IP 位址：{address}",
     your_address_unknown: "無法確定目前的 IP 位址。",
     not_from_here: "無法從目前的位置進行這項設定。請使用組織的網路，或聯絡管理員。",
+    ask_for_address: "請先請管理員為您設定新的電子郵件地址。",
     needs_factor: "{app} 需要兩步驟驗證",
     needs_passkey: "{app} 需要密碼金鑰",
 

@@ -53,3 +53,26 @@ fn an_address_that_the_password_has_chosen_proves_nothing() {
     tables::TRUSTED_EMAIL.put(&mut world.rows, acme(), ANN.uuid().as_bytes(), &former).unwrap();
     assert!(matches!(takes_code_at_sign_in(&world, ANN), Err(Rejection::Forbidden(_))));
 }
+
+#[test]
+fn removing_the_address_does_not_spare_the_code() {
+    const BEN: UserId = UserId::new(Uuid::from_u128(4));
+    let mut world = World::new();
+    let name = Some(crate::UserName::parse("ben").unwrap());
+    world.run(Action::CreateUser(NewUser { name, ..new_user(BEN) }));
+    world.run(Action::Group(GroupCommand::AddMember { group: TEAM, member: Principal::User(BEN) }));
+    world.run(just_in_time(ADMINS, STAFF));
+    configure_mail(&mut world);
+
+    world.send(BEN, Action::RemoveLogin { user: BEN, login: user::Login::Email }).unwrap();
+    assert!(factor::needs_assigned_address(&takes_code_at_sign_in(&world, BEN).unwrap_err()));
+}
+
+#[test]
+fn a_temporary_member_needs_the_code_too() {
+    let mut world = World::new();
+    world.run(just_in_time(ADMINS, STAFF));
+    world.run(join(ADMINS, Some(world.now.plus(HOUR))));
+    configure_mail(&mut world);
+    assert_eq!(takes_code_at_sign_in(&world, ANN), Ok(true));
+}
