@@ -198,6 +198,7 @@ const WITHOUT_KEYS: &str = "  - Create new API keys, client secrets and federate
 ";
 const LEFT_TO_DO: &str = "  - Resume the webhooks.
   - Send open invitations again.
+  - Repeat open access reviews. A restore cancels them, and pending access requests and activations.
   - Disable and delete again whoever has left since the backup, and recover users who were taken over.
   - Then preview and start the provisioning of applications. Review its held users and orphaned accounts.
   - Repeat later changes of identity providers, their certificates, identities and SAML keys.

@@ -25,7 +25,7 @@ use crate::effective::Grantor;
 use crate::rows::tables;
 use crate::{
     AccessRequestId, AccountId, GroupId, Label, Lifetime, Principal, Read, Rejection, Resource, Timestamp,
-    UserId, end_date, group,
+    UserId, end_date, group, is_invisible,
 };
 pub use command::AccessRequestCommand;
 pub use eligibility::is_eligible;
@@ -85,9 +85,11 @@ pub struct RequestGrant {
     pub expires_at: Timestamp,
     /// Tells the membership from a later one.
     pub(crate) member_since: Timestamp,
-    /// The end date that it has extended.
+    /// The end date that it has extended, apart from those of earlier requests.
     pub(crate) earlier_end: Option<Timestamp>,
     pub(crate) earlier_grantor: Option<Grantor>,
+    /// When a command took it away before `expires_at`. Readers ask [`AccessRequest::is_removed`] first.
+    pub removed_at: Option<Timestamp>,
 }
 
 /// The most characters of a reason or a comment.
@@ -102,6 +104,8 @@ pub const MAX_PENDING: usize = 2_000;
 pub const MAX_ACTIVATIONS: usize = 1_000;
 
 const DAY: Lifetime = Lifetime::from_secs(86_400);
+/// They make a text read differently from what is stored.
+const DIRECTION_OVERRIDES: [char; 2] = ['\u{202d}', '\u{202e}'];
 
 impl RequestRef {
     pub const fn member(&self) -> Principal {
@@ -141,6 +145,24 @@ impl AccessRequest {
             && self.reference.find_member_since(rows, account)? == Some(grant.member_since))
     }
 
+    /// Whether the user has lost what it gave before the time was over.
+    pub fn is_removed(&self, rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<bool, Rejection> {
+        let (RequestState::Approved, Some(grant)) = (self.state, &self.grant) else { return Ok(false) };
+        if grant.expires_at <= now {
+            return Ok(grant.removed_at.is_some());
+        }
+
+        // The rows decide, because restores and deletions of groups record no removal.
+        let end = self.reference.find_end_date(rows, account)?;
+        Ok((end.is_some() && end <= grant.earlier_end)
+            || self.reference.find_member_since(rows, account)? != Some(grant.member_since))
+    }
+
+    /// Whether canceling it would leave a membership that somebody has granted without a request.
+    pub fn extends_other_grant(&self, now: Timestamp) -> bool {
+        self.grant.as_ref().is_some_and(|grant| Some(now) < grant.earlier_end)
+    }
+
     fn is_overdue(&self, now: Timestamp) -> bool {
         self.state == RequestState::Pending && self.created_at.plus(PENDING_FOR) <= now
     }
@@ -171,13 +193,16 @@ impl RequestState {
     }
 }
 
-/// Trims and checks a reason or a comment.
+/// Trims and checks a reason or a comment. One that shows nothing is empty.
 pub fn parse_text(field: &str, text: &str) -> Result<String, Rejection> {
     let text = text.trim().replace("\r\n", "\n");
     if text.chars().count() > MAX_TEXT
         || text.chars().any(|one| one.is_control() && !matches!(one, '\n' | '\t'))
+        || text.contains(DIRECTION_OVERRIDES)
     {
         return Err(Rejection::invalid(field, "must have at most 500 characters, and no control characters"));
     }
-    Ok(text)
+
+    let is_blank = text.chars().all(|one| one.is_whitespace() || is_invisible(one));
+    Ok(if is_blank { String::new() } else { text })
 }

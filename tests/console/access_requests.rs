@@ -108,6 +108,7 @@ async fn many_are_approved_at_once_except_those_with_a_warning() {
     }
 
     let mut lena = Visitor::sign_in(&world, &account, "lena").await;
+    lena.get("").await.says("3 access requests");
     let page = lena.get("/me/approvals?select=all").await.says("may be able to sign in");
     let mut form = page.form("/approvals").with(&[("verdict", "approve")]);
     form.values.push(("request".to_owned(), risky.clone()));
@@ -121,6 +122,9 @@ async fn many_are_approved_at_once_except_those_with_a_warning() {
 
     form.submit(&mut lena).await.says("Approved: 2 · Skipped: 1");
     lena.get(&path).await.says("<bdi>desk</bdi>");
+
+    account.ask(&world, 0, "DELETE", "/groups/AWS/members/users/ann").await.is(200);
+    ann.get("/me/requests").await.says(">Removed<");
 
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     ada.get("/search?q=governance").await.says("Access requests").says("Access reviews");

@@ -59,6 +59,7 @@ mod nodes;
 pub mod offboarding;
 mod openid;
 mod operators;
+mod party;
 mod passkeys;
 mod password_source;
 mod passwords;

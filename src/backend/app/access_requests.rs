@@ -44,6 +44,9 @@ pub struct NamedRequest {
     pub expires_at: Option<Timestamp>,
     /// The user has the membership from this request now.
     pub is_active: bool,
+    /// The user has lost it before `expires_at`.
+    pub is_removed: bool,
+    pub removed_at: Option<Timestamp>,
     pub may_decide: bool,
 }
 
@@ -148,6 +151,7 @@ impl RequestReader {
         let state = request.state_at(self.now);
         let deadline = (state == RequestState::Pending).then_some(request.created_at.plus(PENDING_FOR));
         let end = request.grant.as_ref().map(|grant| grant.expires_at).or(deadline);
+        let is_removed = request.is_removed(&self.rows, account, self.now)?;
         let current_name =
             group::find(&self.rows, account, request.reference.group)?.map(|row| row.value.name);
 
@@ -158,6 +162,8 @@ impl RequestReader {
             decided_by: request.decided_by.map(|by| self.name_principal(by)).transpose()?,
             expires_at: end.map(|end| self.app.date_of(&self.rows, end)),
             is_active: request.is_active(&self.rows, account)?,
+            is_removed,
+            removed_at: request.grant.as_ref().and_then(|grant| grant.removed_at).filter(|_| is_removed),
             may_decide: false,
             request,
         })

@@ -186,6 +186,9 @@ impl Changes {
                 text,
                 "{passwords} are those of the backup. Tell users who have changed theirs since."
             );
+            text.push_str(
+                "A restore cancels open access reviews, pending access requests and activations.\n",
+            );
         }
     }
 
@@ -241,6 +244,25 @@ impl List {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_restore_says_that_it_cancels_reviews() {
+        let empty = || List { total: 0, items: Vec::new() };
+        for new_account in [false, true] {
+            let changes = Changes {
+                new_account,
+                enabled: empty(),
+                regained: empty(),
+                disabled: empty(),
+                protected: empty(),
+                left_out: empty(),
+            };
+
+            let mut text = String::new();
+            changes.describe(&describe_left_to_do(false), &mut text);
+            assert!(text.contains("open access reviews"), "{text}");
+        }
+    }
 
     #[test]
     fn a_long_list_is_cut_and_names_cannot_control_the_terminal() {

@@ -120,7 +120,7 @@ const COLUMNS: Columns = &[
     ("USER", |request| name_party(member(request, "user"))),
     ("GROUP", name_group),
     ("DURATION", |request| format_seconds(request, "duration_s")),
-    ("EXPIRES", |request| local_time(request, "expires_at")),
+    ("EXPIRES", describe_end),
     ("REASON", |request| text(request, "reason")),
 ];
 
@@ -229,6 +229,7 @@ async fn show(api: &mut Connection, id: &str) -> Result<(), Failure> {
         ("id", text(&request, "id")),
         ("state", text(&request, "state")),
         ("active", text(&request, "active")),
+        ("removed", text(&request, "removed")),
         ("user", name_party(member(&request, "user"))),
         ("eligible", text(briefing, "eligible")),
         ("group", name_group(&request)),
@@ -238,7 +239,7 @@ async fn show(api: &mut Connection, id: &str) -> Result<(), Failure> {
         ("comment", text(&request, "comment")),
     ];
     pairs.extend(
-        ["created_at", "decided_at", "canceled_at", "expires_at"]
+        ["created_at", "decided_at", "canceled_at", "removed_at", "expires_at"]
             .map(|field| (field, local_time(&request, field))),
     );
 
@@ -253,7 +254,8 @@ async fn show(api: &mut Connection, id: &str) -> Result<(), Failure> {
     }
     for earlier in list(briefing, "earlier_requests") {
         let parts = [local_time(earlier, "created_at"), name_group(earlier), text(earlier, "state")];
-        pairs.push(("earlier", parts.join(", ")));
+        let removal = if earlier.get("removed").is_some() { ", removed" } else { "" };
+        pairs.push(("earlier", parts.join(", ") + removal));
     }
     pairs.extend(describe_warning(briefing).map(|warning| ("warning", warning)));
 
@@ -282,6 +284,14 @@ fn describe_warning(briefing: &Value) -> Option<String> {
         "The user's credentials were set by {}, who could have sent this request.{revocation}",
         authors.join(", ")
     ))
+}
+
+/// An end date that no longer applies would read as access.
+fn describe_end(request: &Value) -> String {
+    if request.get("removed").is_some() {
+        return format!("removed {}", local_time(request, "removed_at")).trim_end().to_owned();
+    }
+    local_time(request, if request.get("canceled_at").is_some() { "canceled_at" } else { "expires_at" })
 }
 
 fn describe_standing(group: &Value) -> String {

@@ -12,8 +12,8 @@ use super::end_dates::{ExpiresArg, with_expiry};
 use super::fields::{Body, SetArgs};
 use super::group_requests::{self, GroupRequestsCommand};
 use super::preview::{self, DryRun};
-use super::print::{self, Columns, text};
-use super::users;
+use super::print::{self, Columns, plain, text};
+use super::{direct_grants, users};
 use crate::terminal::note;
 use crate::{BadInput, Failure};
 
@@ -180,16 +180,19 @@ async fn change_member(api: &mut Connection, args: MembershipArgs, is_added: boo
         ("remove_group_member", Method::DELETE, format!("Removed {} from {parent}", member.name))
     };
     let action = json!({"action": action, "group": group, "member": member.reference()});
+    let request = member.request(method, &group);
     if preview.dry_run {
-        return preview::show(api, action).await;
+        preview::show(api, action).await?;
+    } else if is_added {
+        preview::grant(api, action, request, &message).await?;
+    } else {
+        api.change(request, &message).await?;
     }
 
-    let request = member.request(method, &group);
-    if is_added {
-        preview::grant(api, action, request, &message).await
-    } else {
-        api.change(request, &message).await
+    if !is_added {
+        direct_grants::mention(api, &member).await;
     }
+    Ok(())
 }
 
 /// Not by `PUT`, whose body an older cluster ignores: it would add the member for ever.
@@ -255,9 +258,24 @@ pub(super) async fn id(api: &mut Connection, group: &str) -> Result<String, Fail
     found.first().map(|found| text(found, "id")).ok_or_else(|| api.unknown("group", group))
 }
 
+/// Replaces the group IDs in the list at `pointer` with names, as far as the caller may read them. JSON output keeps the IDs.
+pub(super) async fn replace_ids(api: &mut Connection, resource: &mut Value, pointer: &str) {
+    if api.prints_json {
+        return;
+    }
+    let Some(Value::Array(entries)) = resource.pointer_mut(pointer) else { return };
+
+    for entry in entries {
+        if let Ok(group) = api.send(get(&["groups", &plain(entry)])).await {
+            *entry = Value::from(text(&group, "name"));
+        }
+    }
+}
+
 async fn show(api: &mut Connection, group: &str) -> Result<(), Failure> {
     let id = id(api, group).await?;
-    let group = api.send(get(&["groups", &id])).await?;
+    let mut group = api.send(get(&["groups", &id])).await?;
+    replace_ids(api, &mut group, "/requests/eligible").await;
     if api.prints_json {
         return print::json(&group);
     }

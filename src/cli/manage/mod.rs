@@ -16,6 +16,7 @@ mod connection;
 mod contexts;
 mod credentials;
 mod decisions;
+mod direct_grants;
 mod durations;
 mod end_dates;
 mod federated_credentials;

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::access::{self, UsersArgs};
 use super::connection::{Confirmation, Connection, Limit, get};
 use super::fields::{Body, SetArgs};
-use super::groups::{Member, MemberArgs};
+use super::groups::{self, Member, MemberArgs};
 use super::preview::{self, DryRun};
 use super::print::{Columns, text};
 use crate::Failure;
@@ -119,7 +119,9 @@ pub(super) async fn run(api: &mut Connection, command: RoleCommand) -> Result<()
         RoleCommand::List(limit) => return api.list(get(&["roles"]), limit, COLUMNS).await,
         RoleCommand::Show { role } => {
             let found = api.find(get(&["roles", &role])).await?;
-            return api.show(&found.ok_or_else(|| api.unknown("role", &role))?);
+            let mut found = found.ok_or_else(|| api.unknown("role", &role))?;
+            groups::replace_ids(api, &mut found, "/manages/groups").await;
+            return api.show(&found);
         }
         RoleCommand::Users { role, args } => {
             api.peek("role", &role).await?;

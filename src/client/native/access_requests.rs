@@ -112,6 +112,11 @@ pub struct AccessRequest {
     /// When it was canceled.
     #[serde(default, deserialize_with = "wire::maybe_time")]
     pub canceled_at: Option<SystemTime>,
+    /// `Some(true)` if the user has lost the approved membership before its end.
+    pub removed: Option<bool>,
+    /// When that was, if it is known.
+    #[serde(default, deserialize_with = "wire::maybe_time")]
+    pub removed_at: Option<SystemTime>,
     /// Only from [`AccessRequests::get`], for a caller who may decide it.
     pub briefing: Option<AccessRequestBriefing>,
 }
@@ -121,11 +126,11 @@ pub struct AccessRequest {
 #[non_exhaustive]
 pub struct AccessParty {
     /// `user` or `service_account`.
-    #[serde(alias = "type")]
+    #[serde(rename = "type")]
     pub kind: String,
     /// Its ID.
     pub id: Uuid,
-    /// Its name for people.
+    /// The user's first and last name.
     pub name: Option<String>,
     /// The username, else the email address, or the name of the service account. `None` once it is deleted.
     pub login: Option<String>,
@@ -167,6 +172,8 @@ pub struct EarlierAccessRequest {
     pub state: String,
     /// The requested group.
     pub group: AccessRequestObject,
+    /// `Some(true)` if the user has lost the approved membership before its end.
+    pub removed: Option<bool>,
     /// Why the user needed it.
     pub reason: String,
     /// When it was sent.

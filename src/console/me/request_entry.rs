@@ -35,14 +35,18 @@ impl RequestEntry {
         let (tone, state, cancel) = match named.state {
             RequestState::Pending => ("info", t.requests.pending, Some(t.cancel)),
             RequestState::Approved if named.is_active => {
-                ("good", t.requests.active, Some(t.requests.end_access))
+                let label =
+                    if named.request.extends_other_grant(now) { t.cancel } else { t.requests.end_access };
+                ("good", t.requests.active, Some(label))
             }
+            RequestState::Approved if named.is_removed => ("warn", t.review_removed, None),
             RequestState::Approved => ("off", t.requests.approved, None),
             RequestState::Denied => ("bad", t.requests.denied, None),
             RequestState::Canceled => ("off", t.requests.canceled, None),
             RequestState::Expired => ("warn", t.requests.expired, None),
         };
         let is_approved = named.state == RequestState::Approved;
+        let end = if named.is_removed { named.removed_at } else { named.expires_at };
         let has_approver = !named.request.is_activation;
         let request = named.request;
 
@@ -58,7 +62,7 @@ impl RequestEntry {
             tone,
             state,
             created: When::new(t, request.created_at, now),
-            until: named.expires_at.filter(|_| is_approved).map(Moment::with_zone),
+            until: end.filter(|_| is_approved).map(Moment::with_zone),
             decided_by: named.decided_by.as_ref().filter(|_| has_approver).map(NamedPrincipal::display_name),
             may_decide: named.may_decide,
             cancel,

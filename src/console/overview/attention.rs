@@ -10,7 +10,7 @@ use crate::applications::needs_secret;
 use crate::calendar::Date;
 use crate::cluster::degradation;
 use crate::directories::Expiry;
-use crate::domain::access_review::{AccessReview, list_unreviewable};
+use crate::domain::access_review::{AccessReview, Reviewer, list_unreviewable};
 use crate::domain::authority::permission;
 use crate::domain::directory::ldap::sync;
 use crate::domain::federation::provider;
@@ -22,6 +22,7 @@ use crate::domain::openid::{client, secret};
 use crate::domain::webhook::{self, WebhookStatus};
 use crate::domain::{AccountId, Lifetime, Rejection, Timestamp, directory, factor, sign_in, user};
 use crate::http::problem::Problem;
+use crate::me::request_entry::open_reader;
 use crate::navigation::CLUSTER;
 use crate::page::Page;
 
@@ -50,7 +51,7 @@ struct People {
 
 /// The maximum number of users that are checked, so that the page is fast in large accounts too.
 const USERS: usize = 5_000;
-/// The same for invitations and emails.
+/// The same for invitations, emails and review items.
 const OTHERS: usize = 200;
 /// The most applications that get a line of their own.
 const SECRETS: usize = 3;
@@ -91,6 +92,7 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
     if page.holds(permission::READ_WEBHOOKS)? {
         issues.extend(webhooks(view, account)?);
     }
+    issues.extend(list_own_decisions(page)?);
     if may_oversee(page)? {
         issues.extend(list_unreviewable(view, account)?.iter().map(describe_unreviewable));
     }
@@ -163,6 +165,25 @@ fn alerts(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
 
     let issue = |entry: AlertEntry| Issue::new("bad", "alert", entry.title, &entry.hint, "alerts");
     Ok(open.into_iter().take(ALERTS).map(issue).chain(rest).collect())
+}
+
+/// They lead to My account, where a team lead needs no permission.
+fn list_own_decisions(page: &Page<'_>) -> Result<Vec<Issue>, Rejection> {
+    let requests = open_reader(page).count_decidable()?;
+    let reviewer = Reviewer::of_principal(page.view, page.account, page.caller.principal(), page.now())?;
+    let items = reviewer.count_open(page.now(), u32::try_from(OTHERS).unwrap_or(u32::MAX))? as usize;
+
+    let mut issues = Vec::new();
+    for (count, title, tab) in [
+        (requests, counted(requests, "access request", "access requests"), "approvals"),
+        (items, at_least(items, items, "review item", "review items"), "reviews"),
+    ] {
+        if count > 0 {
+            let path = format!("/me/{}/{tab}", page.account);
+            issues.push(Issue::new("info", "user", title, "Waiting for your decision", &path));
+        }
+    }
+    Ok(issues)
 }
 
 fn describe_unreviewable(review: &AccessReview) -> Issue {

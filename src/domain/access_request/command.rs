@@ -66,6 +66,10 @@ impl Rule for AccessRequestCommand {
                 me.add_to_group(*group)?;
                 me.manage_all()
             }
+            Self::Cancel { request } if !me.is(request.user) => {
+                let needed = "the requester. A manager can deny the request, or remove the member";
+                Err(Rejection::Forbidden(needed.to_owned()))
+            }
             Self::Create { request, .. } | Self::Cancel { request } => me.act_fully_as(request.user),
             Self::Approve { request, .. } | Self::Deny { request, .. } => {
                 if me.is(request.user) {

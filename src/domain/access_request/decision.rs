@@ -98,8 +98,13 @@ pub(super) fn grant(
         return Ok(None);
     }
 
-    let (_, earlier_grantor) =
-        Edge::Member(of.group, of.member()).find_origin(context.rows, context.account)?;
+    // An extension takes over the grant of an earlier request, so that canceling it ends both.
+    let (earlier_end, earlier_grantor) = match find_active_grant(context, of)? {
+        Some(extended) => (extended.earlier_end, extended.earlier_grantor),
+        None => {
+            (earlier_end, Edge::Member(of.group, of.member()).find_origin(context.rows, context.account)?.1)
+        }
+    };
     let by = Grantor { source: Source::Request, ..Grantor::of_caller(context) };
     set_member(context, of, expires_at, &by)?;
     Ok(Some(RequestGrant {
@@ -107,6 +112,7 @@ pub(super) fn grant(
         member_since: since.unwrap_or(context.at),
         earlier_end,
         earlier_grantor,
+        removed_at: None,
     }))
 }
 
@@ -131,7 +137,21 @@ pub(super) fn may_promote_self(
 }
 
 pub(super) fn own_request() -> Rejection {
+    Rejection::Forbidden("another approver, because the request is your own".to_owned())
+}
+
+pub(super) fn dependent_approver() -> Rejection {
     Rejection::Forbidden("another approver, whose credentials the requester has not set".to_owned())
+}
+
+fn find_active_grant(context: &Context<'_>, of: &RequestRef) -> Result<Option<RequestGrant>, Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    for request in store::list_for_membership(rows, account, of.user, of.group)? {
+        if request.is_active(rows, account)? {
+            return Ok(request.grant);
+        }
+    }
+    Ok(None)
 }
 
 fn take_pending(
@@ -145,7 +165,7 @@ fn take_pending(
         && list_behind(context.rows, context.account, principal, Some(session), context.at)?
             .contains(&of.member())
     {
-        return Err(own_request());
+        return Err(dependent_approver());
     }
     if let Caller::SignedIn { principal, .. } = *context.caller
         && may_promote_self(context.rows, context.account, principal, of, context.at)?

@@ -1,4 +1,5 @@
-//! Ends the activations and pending requests whose basis a command has removed, whichever command it is.
+//! Ends the activations and pending requests whose basis a command has removed, whichever command it is. It also records when
+//! a command takes away what a request has given.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,6 +23,8 @@ pub(crate) struct Lapses {
     leavers: BTreeMap<UserId, bool>,
     /// The groups for which nobody approves any more.
     closed_groups: BTreeSet<GroupId>,
+    /// The memberships whose end date has changed or is gone.
+    memberships: Vec<(UserId, GroupId)>,
 }
 
 impl Lapses {
@@ -42,6 +45,11 @@ impl Lapses {
         for change in diff.of(&tables::GROUP_REQUESTS)? {
             if !change.is_added() && change.after.is_none_or(|after| !after.needs_approval) {
                 lapses.closed_groups.insert(settings::parse_group(change.key.first_chunk())?);
+            }
+        }
+        for change in diff.of(&tables::END_DATE)?.iter().filter(|one| !one.is_added()) {
+            if let Expiring::Member(group, Principal::User(user)) = Expiring::from_key(&change.key)? {
+                lapses.memberships.push((user, group));
             }
         }
 
@@ -69,6 +77,10 @@ impl Lapses {
                     cancel(context, request, "the group takes no requests")?;
                 }
             }
+        }
+
+        for (user, group) in &self.memberships {
+            record_removal(context, *user, *group)?;
         }
 
         // Readers hide the other texts, until the leader erases them.
@@ -157,6 +169,18 @@ fn close_ended(
         }
     }
     Ok(open)
+}
+
+fn record_removal(context: &mut Context<'_>, user: UserId, group: GroupId) -> Result<(), Rejection> {
+    for mut request in store::list_for_membership(context.rows, context.account, user, group)? {
+        if request.is_removed(context.rows, context.account, context.at)?
+            && let Some(grant) = request.grant.as_mut().filter(|grant| grant.removed_at.is_none())
+        {
+            grant.removed_at = Some(context.at);
+            store::update(context, request)?;
+        }
+    }
+    Ok(())
 }
 
 fn cancel(context: &mut Context<'_>, request: AccessRequest, cause: &str) -> Result<(), Rejection> {

@@ -5,11 +5,12 @@
 //! | `r`, number | the request |
 //! | `i`, ID | its number |
 //! | `u`, user, number | its number |
+//! | `g`, user, group, number | its number |
 //! | `p` or `a`, user, group | the number of a pending request, or of an open activation |
 
 use serde::{Deserialize, Serialize};
 
-use super::{AccessRequest, RequestRef};
+use super::{AccessRequest, MAX_REQUESTS_A_DAY, RequestRef};
 use crate::rows::tables;
 use crate::{AccessRequestId, AccountId, Context, GroupId, Read, Rejection, UserId};
 
@@ -98,6 +99,16 @@ pub(super) fn list_newest(
     scan(rows, account, &numbers_prefix(user), after.as_deref(), limit)
 }
 
+/// The newest requests of a user for one group.
+pub(super) fn list_for_membership(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    group: GroupId,
+) -> Result<Vec<AccessRequest>, Rejection> {
+    scan(rows, account, &membership_prefix(user, group), None, MAX_REQUESTS_A_DAY)
+}
+
 /// 0 if there is no request.
 pub(super) fn newest_number(rows: &dyn Read, account: AccountId) -> Result<u64, Rejection> {
     Ok(list_newest(rows, account, None, None, 1)?.first().map_or(0, |request| request.number))
@@ -153,8 +164,15 @@ fn resolve(rows: &dyn Read, account: AccountId, row: RequestRow) -> Result<Acces
     Ok(*request)
 }
 
-fn index_keys(request: &AccessRequest) -> [Vec<u8>; 2] {
-    [id_key(request.reference.id), number_key(Some(request.reference.user), request.number)]
+fn index_keys(request: &AccessRequest) -> [Vec<u8>; 3] {
+    let RequestRef { id, user, group } = request.reference;
+    let by_membership =
+        [membership_prefix(user, group).as_slice(), &(!request.number).to_be_bytes()].concat();
+    [id_key(id), number_key(Some(user), request.number), by_membership]
+}
+
+fn membership_prefix(user: UserId, group: GroupId) -> Vec<u8> {
+    [prefix(b'g', Some(user)).as_slice(), group.uuid().as_bytes()].concat()
 }
 
 fn id_key(id: AccessRequestId) -> Vec<u8> {

@@ -232,7 +232,7 @@ fn nobody_approves_their_own_request_even_as_somebody_else() {
     let request = world.request(HANK, WIKI).unwrap();
 
     assert_eq!(world.approve(HANK, request), Err(decision::own_request()));
-    assert_eq!(world.approve(ANN, request), Err(decision::own_request()));
+    assert_eq!(world.approve(ANN, request), Err(decision::dependent_approver()));
     assert_eq!(
         world.approve(HANK, RequestRef { user: ANN, ..request }),
         Err(Rejection::NotFound(Noun::AccessRequest))
@@ -314,6 +314,57 @@ fn canceling_removes_only_what_the_request_gave() {
         assert_eq!(request.find_end_date(&world.rows, acme()), Ok(expected));
         assert_eq!(world.is_in(WIKI), expected.is_some());
     }
+}
+
+#[test]
+fn canceling_an_extension_ends_what_earlier_requests_gave() {
+    for has_other_grant in [false, true] {
+        let mut world = World::new();
+        let other_end = has_other_grant.then_some(world.now.plus(settings::MIN_DURATION));
+        world.run(with_approval(WIKI));
+        if has_other_grant {
+            world.run(join(WIKI, other_end));
+        }
+        let first = world.request(ANN, WIKI).unwrap();
+        world.approve(ROOT, first).unwrap();
+        let second = world.request(ANN, WIKI).unwrap();
+        world.approve(ROOT, second).unwrap();
+        assert_eq!(world.stored(first).is_removed(&world.rows, acme(), world.now), Ok(false));
+        assert_eq!(world.stored(second).extends_other_grant(world.now), has_other_grant);
+
+        world.cancel(second).unwrap();
+        assert_eq!(world.is_in(WIKI), has_other_grant);
+        assert_eq!(second.find_end_date(&world.rows, acme()), Ok(other_end));
+        assert_eq!(world.stored(first).grant.unwrap().removed_at, Some(world.now));
+    }
+}
+
+#[test]
+fn only_an_early_end_stays_on_record_as_a_removal() {
+    let expire = Action::EndDate(EndDateCommand::Expire { principals: vec![MEMBER] });
+    for (wait, action, is_removed) in [
+        (settings::MIN_DURATION, leave(WIKI), true),
+        (settings::MIN_DURATION, join(WIKI, None), false),
+        (HOUR, expire, false),
+    ] {
+        let mut world = World::new();
+        world.run(with_approval(WIKI));
+        let request = world.request(ANN, WIKI).unwrap();
+        world.approve(ROOT, request).unwrap();
+
+        world.now = world.now.plus(wait);
+        world.run(action);
+        for at in [world.now, world.now.plus(DAY)] {
+            assert_eq!(world.stored(request).is_removed(&world.rows, acme(), at), Ok(is_removed));
+        }
+    }
+}
+
+#[test]
+fn a_reason_is_visible_and_reads_as_it_is_stored() {
+    assert_eq!(parse_text("reason", "\u{200b} \u{feff}"), Ok(String::new()));
+    assert_eq!(parse_text("reason", "a\u{200d}b"), Ok("a\u{200d}b".to_owned()));
+    assert!(matches!(parse_text("reason", "a\u{202e}b"), Err(Rejection::Invalid { .. })));
 }
 
 #[test]

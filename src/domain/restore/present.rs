@@ -253,7 +253,7 @@ has_times! {
     AccessRequest { created_at, decided_at, canceled_at, grant } but {
         reference, number, group_name, reason, comment, duration, is_activation, state, decided_by
     };
-    RequestGrant { expires_at, member_since, earlier_end } but { earlier_grantor };
+    RequestGrant { expires_at, member_since, earlier_end, removed_at } but { earlier_grantor };
     Group { created_at, updated_at } but { id, name, description };
     Key { created_at, signs_from } but { id, algorithm, public, private };
     SamlKey { created_at } but { id, owner, certificate, private, is_active, expires_at, warned_days };

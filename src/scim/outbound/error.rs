@@ -37,6 +37,14 @@ impl Error {
         if self.is_definite() { Self::Uncertain { detail: self.to_string() } } else { self }
     }
 
+    /// For the error of a read that was to explain a failed write. The write's error comes first: it is the cause.
+    pub(super) fn after(mut self, cause: Option<Self>) -> Self {
+        if let (Self::Rejected { detail } | Self::Uncertain { detail }, Some(cause)) = (&mut self, cause) {
+            *detail = to_line(&format!("{cause} (then: {detail})"));
+        }
+        self
+    }
+
     pub fn unavailable(detail: &str) -> Self {
         Self::Unavailable { detail: to_line(detail), retry_after: None, is_rate_limit: false }
     }

@@ -86,7 +86,10 @@ impl<T: Transport> Client<T> {
         }
 
         // Some applications reject a user who is a member already.
-        let members = self.list_members(group).await?;
+        let members = match self.list_members(group).await {
+            Ok(members) => members,
+            Err(error) => return Err(error.after(Some(rejection.into_error()))),
+        };
         let missing: Vec<String> = users.iter().filter(|user| !members.contains(user)).cloned().collect();
         drop(members);
         if missing.is_empty() {
@@ -112,7 +115,10 @@ impl<T: Transport> Client<T> {
             return effect.into_result();
         }
 
-        let members = self.list_members(group).await?;
+        let members = match self.list_members(group).await {
+            Ok(members) => members,
+            Err(error) => return Err(error.after(effect.into_result().err())),
+        };
         if members.is_empty() {
             return self.remove_hidden(group, users, form, &effect).await;
         }

@@ -40,11 +40,11 @@ fn spoiled(sample: &Sample, body: &Value) -> Vec<(String, Vec<u8>)> {
     let text = body.to_string();
     let members = body.as_object().unwrap();
     let (first, value) = members.iter().next().unwrap();
-    let takes_files = matches!(
+    let is_large = matches!(
         sample.name.split('/').nth(4),
         Some("clients" | "identity-providers" | "networks" | "openid")
-    );
-    let limit_kib = match (members.contains_key("config"), takes_files) {
+    ) || sample.name.ends_with("/{review}/decisions");
+    let limit_kib = match (members.contains_key("config"), is_large) {
         (true, _) => 2_048,
         (_, true) => 1_024,
         _ => 64,

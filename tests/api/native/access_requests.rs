@@ -34,6 +34,7 @@ async fn an_employee_asks_and_a_team_lead_without_permissions_approves() {
     assert!(ask(&ann, "GET", &path).await.is(200).json["briefing"].is_null());
     assert_eq!(ask(&lena, "GET", "/access-requests?decidable=true").await.is(200).items().len(), 1);
     let shown = ask(&lena, "GET", &path).await.is(200);
+    assert_eq!(shown.json["user"]["type"], "user");
     assert_eq!(shown.json["briefing"]["gains"][0], json!({"kind": "role", "name": "deployer", "on": "*"}));
 
     let approve = format!("{path}/approve");

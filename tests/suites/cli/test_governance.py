@@ -76,6 +76,29 @@ class GovernanceCommands(unittest.TestCase):
         shell.run("group requests remove Cloud --context work")
         self.assertEqual(shell.json("request groups"), [])
 
+    def test_groups_are_shown_by_name(self):
+        self.shell.run("group requests set Cloud --eligible Staff --max-duration 1h")
+        self.says("group show Cloud", "requests.eligible\tStaff\n")
+        self.says("role show lead", "Cloud")
+
+    def test_a_removal_names_the_direct_roles(self):
+        for flag in ("--dry-run", ""):
+            process = self.shell.start(f"group remove Staff marta {flag}")
+            self.assertIn("roles, which stay: lead.", process.communicate("", 30)[1])
+
+    def test_a_request_shows_that_its_membership_was_removed(self):
+        shell = self.shell
+        shell.run("group requests set Cloud --eligible Staff --max-duration 1h")
+        self.become("ines")
+        request = shell.json("request create Cloud --duration 1h --reason Why")["id"]
+
+        shell.run("context use work")
+        shell.run(f"request approve {request}")
+        self.says(f"request cancel {request}", "remove the member", code=1)
+        shell.run("group remove Cloud ines")
+        self.says("request list", "\tremoved 2")
+        self.says("request list --csv", '"true"')
+
     def test_an_activation_asks_for_mfa(self):
         self.says(
             "group requests set Cloud --eligible Staff --max-duration 1h --approval false",

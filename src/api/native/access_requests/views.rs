@@ -4,11 +4,10 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::app::access_requests::{Briefing, NamedRequest};
-use crate::app::named_principal::NamedPrincipal;
-use crate::domain::Principal;
 use crate::domain::access_request::RequestableGroup;
 use crate::domain::effective::preview::Privilege;
 use crate::fields::{LabelText, Rfc3339, UuidText};
+use crate::native::party::PartyView;
 
 /// A request for a group, or an activation.
 #[derive(Serialize, ToSchema)]
@@ -56,6 +55,14 @@ pub(super) struct RequestView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     canceled_at: Option<Rfc3339>,
+    /// Only if the user has lost the approved membership before its end.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    removed: Option<bool>,
+    /// When that was (RFC 3339), if it is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    removed_at: Option<Rfc3339>,
     /// Only when you get one request that you may decide.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -102,6 +109,10 @@ struct EarlierView {
     state: &'static str,
     /// The requested group.
     group: ObjectView,
+    /// Only if the user has lost the approved membership before its end.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    removed: Option<bool>,
     /// Why the user needed it.
     reason: String,
     /// When it was sent (RFC 3339).
@@ -122,24 +133,6 @@ struct GainView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     on: Option<String>,
-}
-
-/// A user or service account in an access request.
-#[derive(Serialize, ToSchema)]
-#[schema(as = AccessRequestParty)]
-struct PartyView {
-    /// `user` or `service_account`.
-    kind: &'static str,
-    /// Its ID.
-    id: UuidText,
-    /// Its name for people. Missing once it is deleted.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    name: Option<String>,
-    /// The username, else the email address, or the name of the service account. Missing once it is deleted.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    login: Option<String>,
 }
 
 /// A group or an application.
@@ -182,8 +175,18 @@ pub(super) struct RequestableView {
 
 impl RequestView {
     pub(super) fn new(named: NamedRequest, briefing: Option<Briefing>) -> Self {
-        let NamedRequest { request, state, user, group_name, decided_by, expires_at, is_active, may_decide } =
-            named;
+        let NamedRequest {
+            request,
+            state,
+            user,
+            group_name,
+            decided_by,
+            expires_at,
+            is_active,
+            is_removed,
+            removed_at,
+            may_decide,
+        } = named;
         Self {
             id: UuidText::new(request.reference.id),
             state: state.name(),
@@ -200,6 +203,8 @@ impl RequestView {
             decided_at: request.decided_at.map(Rfc3339::from),
             comment: Some(request.comment).filter(|text| !text.is_empty()),
             canceled_at: request.canceled_at.map(Rfc3339::from),
+            removed: is_removed.then_some(true),
+            removed_at: removed_at.map(Rfc3339::from),
             briefing: briefing.map(BriefingView::from),
         }
     }
@@ -227,8 +232,8 @@ impl From<Briefing> for BriefingView {
 
 impl From<NamedRequest> for EarlierView {
     fn from(named: NamedRequest) -> Self {
-        let RequestView { id, state, group, reason, created_at, .. } = RequestView::new(named, None);
-        Self { id, state, group, reason: reason.unwrap_or_default(), created_at }
+        let RequestView { id, state, group, removed, reason, created_at, .. } = RequestView::new(named, None);
+        Self { id, state, group, removed, reason: reason.unwrap_or_default(), created_at }
     }
 }
 
@@ -244,17 +249,6 @@ impl GainView {
             Privilege::ResourcePermission(name) => ("resource_permission", Some(name.as_str()), None),
         };
         Self { kind, name: name.map(str::to_owned), on: on.map(str::to_owned) }
-    }
-}
-
-impl From<NamedPrincipal> for PartyView {
-    fn from(party: NamedPrincipal) -> Self {
-        let (kind, id) = match party.principal {
-            Principal::User(id) => ("user", UuidText::new(id)),
-            Principal::Service(id) => ("service_account", UuidText::new(id)),
-            Principal::Subject(id) => ("subject", UuidText::new(id)),
-        };
-        Self { kind, id, name: party.name.or_else(|| party.login.clone()), login: party.login }
     }
 }
 

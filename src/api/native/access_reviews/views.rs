@@ -6,11 +6,10 @@ use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::app::access_reviews::{DecisionPreview, PreviewedLoss, ShownItem, ShownReview, name_source};
-use crate::app::named_principal::NamedPrincipal;
-use crate::domain::Principal;
 use crate::domain::access_review::{ItemCounts, ItemState, ReviewItem, ReviewItemId, ReviewPath};
 use crate::domain::effective::Mfa;
-use crate::fields::{Rfc3339, UuidText};
+use crate::fields::Rfc3339;
+use crate::native::party::PartyView;
 
 /// An access review. A mere reviewer gets no optional field but `closed_at`.
 #[derive(Serialize, ToSchema)]
@@ -93,7 +92,7 @@ pub(super) struct ReviewItemView {
     /// Whether the caller can decide it now.
     can_decide: bool,
     /// Who has the grant.
-    holder: ReviewPrincipalView,
+    holder: PartyView,
     /// The holder's status: `active` or `disabled`.
     status: &'static str,
     /// For a user: `on`, `optional` (the password alone also signs in) or `none`.
@@ -111,7 +110,7 @@ pub(super) struct ReviewItemView {
     /// Who granted it, if that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    granted_by: Option<ReviewPrincipalView>,
+    granted_by: Option<PartyView>,
     /// `direct`, `request`, `invitation`, `import`, `directory`, `identity_provider`, `registration`, `account_key` or `system`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -131,7 +130,7 @@ pub(super) struct ReviewItemView {
     /// The reviewer. Missing for a removal at the due date.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    decided_by: Option<ReviewPrincipalView>,
+    decided_by: Option<PartyView>,
     /// When it was decided (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -144,25 +143,6 @@ pub(super) struct ReviewItemView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     removed_at: Option<Rfc3339>,
-}
-
-/// A user or service account in a review.
-#[derive(Serialize, ToSchema)]
-#[schema(as = AccessReviewPrincipal)]
-struct ReviewPrincipalView {
-    /// `user` or `service_account`.
-    #[serde(rename = "type")]
-    kind: &'static str,
-    /// Its ID.
-    id: UuidText,
-    /// The username, else the email address, or the name of the service account. Missing after its deletion.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    login: Option<String>,
-    /// The user's first and last name.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    name: Option<String>,
 }
 
 /// What an item grants.
@@ -281,7 +261,7 @@ impl ReviewItemView {
             id: id.to_string(),
             state: item.state.name(),
             can_decide,
-            holder: ReviewPrincipalView::new(holder),
+            holder: PartyView::from(holder),
             status: if item.is_active { "active" } else { "disabled" },
             mfa: item.mfa.map(Mfa::name),
             last_sign_in_at: item.last_sign_in.map(Rfc3339::from),
@@ -291,23 +271,16 @@ impl ReviewItemView {
                 name: section.name.clone(),
             },
             paths: section.paths.iter().map(|path| ReviewPathView::new(path, &item)).collect(),
-            granted_by: grantor.map(ReviewPrincipalView::new),
+            granted_by: grantor.map(PartyView::from),
             granted_via: item.granted_by.as_ref().map(|by| name_source(&by.source)),
             granted_at: item.granted_at.map(Rfc3339::from),
             expires_at: item.expires_at.map(Rfc3339::from),
             decision: verdict.map(|one| one.decision.name()),
-            decided_by: decider.map(ReviewPrincipalView::new),
+            decided_by: decider.map(PartyView::from),
             decided_at: verdict.map(|one| Rfc3339::from(one.at)),
             comment: verdict.and_then(|one| one.comment.clone()),
             removed_at: item.removed_at.map(Rfc3339::from),
         }
-    }
-}
-
-impl ReviewPrincipalView {
-    fn new(NamedPrincipal { principal, login, name }: NamedPrincipal) -> Self {
-        let kind = if matches!(principal, Principal::Service(_)) { "service_account" } else { "user" };
-        Self { kind, id: UuidText::new(principal.id()), login, name }
     }
 }
 

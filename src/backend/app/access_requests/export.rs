@@ -18,7 +18,7 @@ use crate::domain::audit::{Observation, Trail};
 use crate::domain::authority::permission;
 use crate::domain::{Origin, Rejection, Timestamp};
 
-const COLUMNS: [&str; 16] = [
+const COLUMNS: [&str; 18] = [
     "id",
     "state",
     "type",
@@ -35,6 +35,8 @@ const COLUMNS: [&str; 16] = [
     "comment",
     "expires_at",
     "canceled_at",
+    "removed",
+    "removed_at",
 ];
 const AT_ONCE: usize = 500;
 
@@ -102,7 +104,9 @@ impl RequestReader {
 }
 
 fn format_row(named: NamedRequest) -> String {
-    let NamedRequest { request, state, user, group_name, decided_by, expires_at, .. } = named;
+    let NamedRequest {
+        request, state, user, group_name, decided_by, expires_at, is_removed, removed_at, ..
+    } = named;
     let time = |at: Option<Timestamp>| at.map(|at| rfc3339(LogTime(at.0))).unwrap_or_default();
 
     let cells: [String; COLUMNS.len()] = [
@@ -122,6 +126,8 @@ fn format_row(named: NamedRequest) -> String {
         request.comment,
         time(expires_at),
         time(request.canceled_at),
+        is_removed.to_string(),
+        time(removed_at),
     ];
     spreadsheet::line(cells.iter().map(String::as_str))
 }

@@ -83,6 +83,7 @@ impl Summary {
             "Left to do:
   - Repeat any change made after {until}, above all disabled users and revoked secrets.
 {going_back}{keys}  - Resume the webhooks, and send open invitations again.
+  - Repeat open access reviews. A restore cancels them, and pending access requests and activations.
   - Preview and start the provisioning of applications.
 "
         )

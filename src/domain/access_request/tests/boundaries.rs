@@ -101,7 +101,7 @@ fn a_service_account_approves_for_all_but_the_author_of_its_key() {
     };
     world.execute(Actor::Anonymous, Action::OpenSession(new)).unwrap();
 
-    for (requester, expected) in [(HANK, Err(decision::own_request())), (ANN, Ok(Reply::Done))] {
+    for (requester, expected) in [(HANK, Err(decision::dependent_approver())), (ANN, Ok(Reply::Done))] {
         let request = world.request(requester, WIKI).unwrap();
         let by = Actor::SignedIn { principal: Principal::Service(id), session };
         assert_eq!(world.execute(by, approval(request)), expected);
@@ -128,9 +128,9 @@ fn a_delegated_token_approves_neither_for_its_user_nor_for_the_author_of_its_cli
     world.run(Action::AssignRole { principal: MEMBER, role: role("desk") });
 
     let by = world.delegate(ANN);
-    for requester in [ANN, HANK] {
+    for (requester, expected) in [(ANN, decision::own_request()), (HANK, decision::dependent_approver())] {
         let request = world.request(requester, WIKI).unwrap();
-        assert_eq!(world.execute(by.clone(), approval(request)), Err(decision::own_request()));
+        assert_eq!(world.execute(by.clone(), approval(request)), Err(expected));
     }
     let request = world.request(ROOT, WIKI).unwrap();
     assert_eq!(world.execute(by, approval(request)), Ok(Reply::Done));

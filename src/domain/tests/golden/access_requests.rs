@@ -43,6 +43,7 @@ pub(super) fn row() -> RequestRow {
         member_since: Timestamp(6),
         earlier_end: Some(Timestamp(7)),
         earlier_grantor: Some(Grantor::of(Source::Request)),
+        removed_at: Some(Timestamp(10)),
     };
     RequestRow::Request(Box::new(AccessRequest {
         reference: reference(),

@@ -202,3 +202,21 @@ fn hidden_members_do_not_hide_a_failed_removal() {
     run(client.remove_members(&group, &users[..1])).unwrap();
     assert_eq!(application.members("Ops"), names(&["own"]));
 }
+
+#[test]
+fn a_failed_listing_does_not_hide_why_a_change_was_rejected() {
+    let (application, mut client) = connect(Dialect::Aws, &[]);
+    let (group, users) = insert_ops(&application);
+
+    for is_added in [true, false] {
+        application.queue_faults([Some(Fault::status(400)), None, Some(Fault::status(501))]);
+        let result = if is_added {
+            run(client.add_members(&group, &users))
+        } else {
+            run(client.remove_members(&group, &users))
+        };
+
+        let detail = result.unwrap_err().to_string();
+        assert!(detail.starts_with("HTTP 400") && detail.contains("HTTP 501"), "{detail}");
+    }
+}
