@@ -12,7 +12,8 @@ from wire import Request
 FORM = {"content-type": "application/x-www-form-urlencoded"}
 
 
-def sign_in(tenant: Tenant, client: dict[str, Any], name: str) -> None:
+def sign_in(tenant: Tenant, client: dict[str, Any], name: str, scope: str = "openid") -> dict[str, Any]:
+    """Returns the tokens."""
     path = f"/oidc/{tenant.id}"
     origin = tenant.call("GET", f"{path}/.well-known/openid-configuration")["issuer"].removesuffix(path)
     form = urlencode({"login": name, "password": PASSWORD}).encode()
@@ -22,7 +23,7 @@ def sign_in(tenant: Tenant, client: dict[str, Any], name: str) -> None:
     verifier = secrets.token_urlsafe(32)
     challenge = base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).decode().rstrip("=")
     common = {"client_id": client["id"], "redirect_uri": client["redirect_uris"][0]}
-    query = {"response_type": "code", "scope": "openid", "code_challenge": challenge, "code_challenge_method": "S256"}
+    query = {"response_type": "code", "scope": scope, "code_challenge": challenge, "code_challenge_method": "S256"}
     redirect = tenant.send(Request("GET", f"{path}/authorize", None, common | query, {"cookie": cookie}))
     code = dict(parse_qsl(urlsplit(redirect.headers["location"]).query))["code"]
 
@@ -30,3 +31,4 @@ def sign_in(tenant: Tenant, client: dict[str, Any], name: str) -> None:
     form = urlencode(common | grant | {"client_secret": client["client_secret"]}).encode()
     tokens = tenant.send(Request("POST", f"{path}/token", form, headers=FORM))
     assert tokens.is_success, tokens
+    return tokens.body

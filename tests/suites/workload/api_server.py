@@ -29,7 +29,7 @@ def start_process(running: ExitStack, line: str) -> None:
     running.callback(process.kill)
 
 
-def start(running: ExitStack) -> None:
+def start(running: ExitStack, options: str = "") -> None:
     """Returns once the server is ready. It ends with `running`."""
     token = secrets.token_hex()
     (WORK / "tokens.csv").write_text(f"{token},admin,admin,system:masters\n")
@@ -38,7 +38,7 @@ def start(running: ExitStack) -> None:
     kubectl("config set-context test --cluster test --user admin")
     kubectl("config use-context test")
 
-    etcd, peer = (f"http://127.0.0.1:{PORT + offset}" for offset in (4, 5))
+    etcd, peer = (f"http://127.0.0.1:{PORT + offset}" for offset in (4, 9))
     start_process(
         running,
         f"etcd --listen-client-urls {etcd} --advertise-client-urls {etcd} --listen-peer-urls {peer}"
@@ -46,7 +46,7 @@ def start(running: ExitStack) -> None:
     )
     start_process(
         running,
-        f"kube-apiserver --authorization-mode RBAC --token-auth-file tokens.csv --etcd-servers {etcd}"
+        f"kube-apiserver {options} --authorization-mode RBAC --token-auth-file tokens.csv --etcd-servers {etcd}"
         f" --bind-address 127.0.0.1 --secure-port {PORT + 3} --advertise-address 127.0.0.1 --endpoint-reconciler-type none"
         " --service-cluster-ip-range 10.96.0.0/24 --tls-cert-file kube.crt --tls-private-key-file kube.key"
         f" --service-account-issuer {URL} --service-account-key-file kube.key --service-account-signing-key-file kube.key",

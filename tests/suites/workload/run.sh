@@ -3,7 +3,7 @@
 #
 #   tests/run workload -- -k TEXT    only the tests with this text in their name
 #
-# Programs that are not on PATH are installed from conda-forge. PORT [17030] to PORT + 5, and the ports 1000 above, must be free.
+# Programs that are not on PATH are installed from conda-forge. PORT [17030] to PORT + 9, and the ports 1000 above, must be free.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
 use_binary
