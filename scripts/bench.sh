@@ -55,6 +55,8 @@
 #
 # end_dates lets MEMBERS (100000) memberships expire at one moment. With OLD=FILE, it also compares checks with that binary's.
 #
+# governance starts a review of ITEMS (50000), opens its pages, approves COUNT requests, and closes the review.
+#
 # policies compares an account at the limits of access policies with one that has none, and that with OLD=FILE.
 #
 # status_list revokes COUNT of SESSIONS (10000) tokens, of /v1 and then of OIDC, which the Python SDK validates offline.

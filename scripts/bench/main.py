@@ -28,6 +28,7 @@ import factors
 import faults
 import forward_auth
 import functions
+import governance
 import growth
 import headline
 import history
@@ -106,6 +107,7 @@ RUNS = {
     "scim": (scim.scim, "new users by SCIM; adding a member to a group of MEMBERS (100000) against a small group"),
     "provisioning": (provisioning.provisioning, "from disabling to the SCIM request, also in a sync of USERS (100000)"),
     "end_dates": (end_dates.end_dates, "MEMBERS (100000) expire at once: how long others wait; checks against OLD=FILE"),
+    "governance": (governance.governance, "a review of ITEMS (50000): how long others wait, its pages; from approval to SCIM"),
     "gap": (faults.gap, "the time without writes after kill -9 of the leader, TIMES (10) times"),
     "regions": (regions.regions, "70, 100 and 150 ms apart: failover, reads, writes and catching up against etcd"),
     "leases": (leases.leases, "requests to the farthest of those regions, with and without read leases; also OLD=FILE"),

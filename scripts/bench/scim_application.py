@@ -1,4 +1,4 @@
-"""A SCIM server in memory that does as little as it can, and notes when each deactivation arrives.
+"""A SCIM server in memory that does as little as it can, and notes when each new user and each deactivation arrives.
 
 Run with its port, and the requests that it accepts in each second (`inf` for all).
 """
@@ -24,6 +24,7 @@ class Application:
         self.members: dict[str, set[str]] = {}
         # By `externalId`. On Linux, all processes have the same monotonic clock.
         self.deactivated_at: dict[str, float] = {}
+        self.created_at: dict[str, float] = {}
         self.per_second = per_second
         # For each second, including those that were rejected.
         self.requests: Counter[int] = Counter()
@@ -35,6 +36,8 @@ class Application:
             return 200, self.describe_progress()
         if kind == "deactivations":
             return 200, self.deactivated_at
+        if kind == "creations":
+            return 200, self.created_at
 
         second = int(time.monotonic())
         self.requests[second] += 1
@@ -69,6 +72,8 @@ class Application:
             return 409, {}
         resource["id"] = str(len(self.resources[kind]))
         self.resources[kind].append(resource)
+        if kind == "Users":
+            self.created_at[resource["externalId"]] = time.monotonic()
         return 201, resource
 
     def search(self, kind: str, query: str) -> tuple[int, Any]:
