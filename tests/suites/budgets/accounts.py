@@ -5,10 +5,12 @@ Their names are those in the examples of the OpenAPI specification, so that each
 
 import os
 import subprocess
+import time
 import uuid
 from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 from itertools import pairwise
 from typing import Any
 
@@ -20,6 +22,8 @@ CALLBACK = "https://app.example.com/callback"
 PROXIED_HOST = "wiki.example.com"
 ANCESTORS = 64
 TEAM_BINDINGS = 5
+# As many as a user may send in a day.
+REQUESTS = 20
 
 
 @dataclass(frozen=True)
@@ -80,6 +84,8 @@ class LargeAccount(Account):
 
         self.member = sign_in(url, self.id, MEMBER, PASSWORD)
         self.scim = self.create_scim_key()
+        self.request_groups()
+        self.start_review()
 
     def create_groups(self) -> None:
         groups = self.create_all("/groups", ({"name": name} for name in ["crowd", *self.teams, *self.chain]))
@@ -155,6 +161,32 @@ class LargeAccount(Account):
         directory = self.call("POST", "/directories", {"name": "hr"})
         self.names["directory"] = directory["id"]
         return bearer(directory["api_key"])
+
+    def request_groups(self) -> None:
+        """All teams can be requested, and each gives everything that the top group has. The last request is for all of them."""
+        settings = {"requests": {"eligible": "everyone", "max_duration_s": 3600}}
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda group: self.call("PATCH", f"/groups/{group}", settings), ["crowd", *self.teams[1:]]))
+
+        self.call("POST", "/users", {"name": "applicant", "password": PASSWORD})
+        self.applicant = sign_in(self.url, self.id, "applicant", PASSWORD)
+        for group in [*self.teams[1:REQUESTS], "crowd"]:
+            request = {"group": group, "reason": "x" * 500, "duration_s": 3600}
+            self.names["request"] = call(self.url, "POST", f"{self.api}/access-requests", self.applicant, request)["id"]
+
+    def start_review(self) -> None:
+        everything = {"applications": [f"app-{number}" for number in range(self.shape.applications)], "administrators": True}
+        # A review has 4 MiB of paths, and in a deep account those to one application take most of that.
+        scope = everything if self.shape.depth < 1000 else {"applications": ["app-0"]}
+        due_at = (datetime.now(UTC) + timedelta(days=7)).isoformat()
+        review = self.call("POST", "/access-reviews", {"name": "Q1", "due_at": due_at, **scope})
+        self.names["review"] = review["id"]
+
+        deadline = time.monotonic() + 600
+        while review["state"] == "listing" and time.monotonic() < deadline:
+            time.sleep(0.2)
+            review = self.call("GET", f"/access-reviews/{review['id']}")
+        assert review["state"] == "open", review
 
 
 def create_key_account(url: str, roles: int) -> Headers:

@@ -48,6 +48,11 @@ QUERIES = {
     "/saml/preview": ["user=dev"],
     "/authorize": [AUTHORIZATION],
     "/groups/{group}/end-date": ["member=colleague-0@example.com&from=group"],
+    "/v1/accounts/{account}/access-requests": ["decidable=true", "format=csv"],
+    "/requestable-groups": ["application=app-0"],
+    "/me/{account}/requests": ["application=app-0"],
+    "/v1/accounts/{account}/access-reviews": ["mine=true"],
+    "/{review}/items": ["mine=true&state=open&limit=200", "format=csv&logins=true"],
 }
 
 
@@ -102,7 +107,7 @@ def list_reads(account: LargeAccount) -> Iterator[Read]:
 
 
 def sign_in_elsewhere(account: LargeAccount) -> dict[str, dict[str, Headers]]:
-    """The callers of the APIs that have credentials of their own, by prefix."""
+    """The callers of the APIs that have credentials or users of their own, by prefix."""
     url = account.url
     grant = {"grant_type": "password", "username": "dev", "password": PASSWORD}
     token = call(url, "POST", "/api/v1/auth/token", {"x-account-id": account.id}, grant)["access_token"]
@@ -110,6 +115,7 @@ def sign_in_elsewhere(account: LargeAccount) -> dict[str, dict[str, Headers]]:
     account.names["client_id"] = call(url, "POST", "/api/v1/admin/clients", bearer(token), client)["id"]
 
     operator = {"operator": sign_in(url, "default", "olga", PASSWORD)}
+    requesters = {"member": account.member, "applicant": account.applicant}
     return {
         "/api/v1/": {"member": bearer(token)},
         "/api/": {"key": create_key_account(url, account.shape.roles)},
@@ -117,6 +123,8 @@ def sign_in_elsewhere(account: LargeAccount) -> dict[str, dict[str, Headers]]:
         "/forward-auth/": {"member": sign_in_at_proxy(account)},
         "/scim/": {"directory": account.scim},
         "/console/cluster": operator,
+        "/me/{account}/requests": requesters,
+        "/v1/accounts/{account}/users/me/requestable-groups": requesters,
     }
 
 

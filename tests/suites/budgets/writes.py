@@ -27,12 +27,24 @@ def check_writes(account: LargeAccount) -> None:
     for name in newcomers:
         call(account.url, "POST", f"{account.api}/users", account.member, {"name": name, "password": PASSWORD})
 
-    for write in [*list_grants(account, [f"users/{name}" for name in newcomers]), *list_removals(account)]:
+    for write in [*list_decisions(account), *list_grants(account, [f"users/{name}" for name in newcomers]), *list_removals(account)]:
         begun = time.monotonic()
         call(account.url, write.method, account.api + write.path, write.caller, write.body)
         print(f"{time.monotonic() - begun:.2f} s {write.title}", flush=True)
 
     assert send(account.url, "GET", f"{account.api}/users/me", account.member).status == 401
+
+
+def list_decisions(account: LargeAccount) -> Iterator[Write]:
+    request = f"/access-requests/{account.names['request']}"
+    yield Write("approve a request for all teams", "POST", f"{request}/approve", account.root)
+    yield Write("cancel it", "POST", f"{request}/cancel", account.applicant)
+
+    review = f"/access-reviews/{account.names['review']}"
+    items = [item["id"] for item in account.call("GET", f"{review}/items?mine=true&limit=100")["items"]]
+    removals = {"items": [{"id": item, "decision": "remove"} for item in items], "dry_run": True}
+    yield Write(f"preview the removal of {len(items)} items", "POST", f"{review}/decisions", account.root, removals)
+    yield Write("keep them", "POST", f"{review}/decisions", account.root, {"items": [{"id": item, "decision": "keep"} for item in items]})
 
 
 def list_grants(account: LargeAccount, newcomers: list[str]) -> Iterator[Write]:

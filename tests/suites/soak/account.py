@@ -1,5 +1,6 @@
 """The company's account, and the requests of its administrator."""
 
+import copy
 import json
 import secrets
 from typing import Any
@@ -7,6 +8,7 @@ from typing import Any
 import tally
 from nodes import Cluster, Node
 from outcomes import Unknown, retry
+from people import Person
 from wire import Response, bearer, send, send_json
 
 
@@ -18,6 +20,12 @@ class Account:
         root = {"email": "root@conclave.example", "password": secrets.token_urlsafe(18)}
         self.id: str = self.write("POST", "/iam/v1/SignUpAsRootUser", root)["accountId"]
         self.token = self.write("POST", "/v1/sign-in", root)["access_token"]
+
+    def act_as(self, person: Person) -> "Account":
+        other = copy.copy(self)
+        other.token = ""
+        other.token = other.write("POST", "sign-in", {"login": person.name, "password": person.password})["access_token"]
+        return other
 
     def write(self, method: str, path: str, body: object = None) -> Any:
         text = None if body is None else json.dumps(body)

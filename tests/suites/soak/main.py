@@ -3,6 +3,7 @@
 - Every node shows every acknowledged write, and the digests agree after each fault.
 - Credentials work until they are revoked, and then on no node, not even one that is cut off.
 - The provisioned application ends with exactly the intended users and group members.
+- Requests, activations and reviews change exactly the intended memberships, and all nodes have the same evidence.
 - Memory, disk and open files grow no more than resources.py allows.
 - No node panics, exits or responds with status 500, and the audit logs verify.
 - Every protocol and every fault has had its turn.
@@ -22,6 +23,7 @@ import report
 from account import Account
 from checks import Checks
 from faults import Faults
+from governance import Governance
 from network import Network
 from nodes import SIZE, Cluster
 from outcomes import interrupt_run, require
@@ -49,11 +51,12 @@ def run_soak(network: Network, cluster: Cluster, application: ScimApplication, o
     application.start_provisioning(account)
 
     teams = [Team(name, source, Random(f"{seed} {name}"), personnel, checks) for name, source in TEAMS.items()]
+    governance = Governance(personnel, checks)
     faults = Faults(cluster, Random(seed), pause_s=min(30, 2.5 * minutes))
     resources = Resources(cluster, options.output / "resources.csv")
-    run_side_by_side([faults.run, resources.run, *(team.run for team in teams)], minutes, resources)
+    run_side_by_side([faults.run, resources.run, governance.run, *(team.run for team in teams)], minutes, resources)
 
-    people = [person for team in teams for person in team.everybody]
+    people = [person for team in teams for person in team.everybody] + governance.everybody
     print("Waiting for the provisioned application")
     application.wait_for_state(people)
     # The final checks are thousands of reads in a row.

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from typing import get_args
 
 import faults
+import governance
 import tally
 from checks import PROBES
 from resources import MB, Resources
@@ -18,6 +19,7 @@ FLOORS = {
     "moved": 20,
     **{f"left: {way}": 0.25 for way in LOCAL_DEPARTURES + SCIM_DEPARTURES},
     "rehired": 0.1,
+    **dict.fromkeys(governance.EVENTS, 0.5),
     "OIDC code flows": 20,
     **{f"{verdict}: {probe}": 10 for verdict in ("accepted", "rejected") for probe in PROBES},
     "revoked, tried at a cut-off node": 1,

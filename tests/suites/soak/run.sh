@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # An hour of a company's life on three nodes, which are killed, cut off and replaced meanwhile.
-# People join, move, leave, and sign in by OIDC, SAML and LDAP. main.py lists what must hold.
+# People join, move, leave, request and review access, and sign in by OIDC, SAML and LDAP. main.py lists what must hold.
 #
 #   tests/run soak -- MINUTES [SEED]    another length, of at least 4 minutes
 #   tests/run soak -- --links PROFILE   with distance between the nodes: regions, far, lossy, narrow, or other values of

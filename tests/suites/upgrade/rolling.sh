@@ -239,6 +239,16 @@ add_protocols() {
   expect "$1" POST "$2/clients" "$carol" "$ldap"
   expect "$1" POST "$2/identity-providers" "$carol" "$directory"
 } > /dev/null
+# Access requests and reviews are new to 0.5.0.
+is_before_governance() { [[ $("$OLD" --version | cut -d' ' -f2) == 0.[2-5].* ]]; }
+requests='{"requests":{"eligible":"everyone","max_duration_s":3600}}'
+review='{"name":"Q1","administrators":true,"groups":["Team"],"due_at":"'$(date -d '+7 days' +%F)'"}'
+# expect_upgrading METHOD PATH BODY: a new node rejects the request, and says why.
+expect_upgrading() {
+  local said
+  said=$(expect 503 "$1" "${urls[order[0] - 1]}$there$2" "$carol" "$3")
+  grep -q 'is being upgraded' <<< "$said" || die "$1 $2 is not rejected in so many words: $said"
+}
 # back_up save|restore: only the new program reads its backups.
 back_up() {
   (cd "$work" && "$NEW" backup "$1" other.backup --account "$other" --config "dev/node-${order[0]}.toml") > /dev/null
@@ -258,6 +268,10 @@ if ! is_before_openid; then
     expect 503 PATCH "$at_new/settings" "$carol" '{"status_lists":true}' > /dev/null
     expect 503 PUT "$at_new/sms" "$carol" "$gateway" > /dev/null
     add_protocols 503 "$at_new"
+  fi
+  if is_before_governance && [ -z "${SAME_LEVEL:-}" ]; then
+    expect_upgrading PATCH "/groups/$team" "$requests"
+    expect_upgrading POST /access-reviews "$review"
   fi
   expect 204 DELETE "${urls[0]}$there/groups/$team" "$carol" > /dev/null
   expect 204 DELETE "${urls[1]}$there/clients/wiki" "$carol" > /dev/null
@@ -286,6 +300,11 @@ if ! is_before_openid; then
   said=$(expect 200 GET "${urls[1]}/saml/$other/idp/crm/metadata" '')
   grep -q X509Certificate <<< "$said" || die "a SAML application of an upgraded account has no key: $said"
 fi
+expect 201 POST "${urls[0]}$there/groups" "$carol" '{"name":"Team"}' > /dev/null
+expect 200 PUT "${urls[0]}$there/groups/Team/members/users/$leaver" "$carol" > /dev/null
+expect 200 PATCH "${urls[1]}$there/groups/Team" "$carol" "$requests" > /dev/null
+expect 201 POST "${urls[2]}$there/access-requests" "$carol" '{"group":"Team","reason":"On call","duration_s":3600}' > /dev/null
+expect 201 POST "${urls[0]}$there/access-reviews" "$carol" "$review" > /dev/null
 exported=$(expect 200 GET "${urls[2]}$there/config" "$carol")
 said=$(expect 200 POST "${urls[0]}$there/config/plan" "$carol" "{\"config\":$exported}")
 grep -q '"changes":\[\]' <<< "$said" || die "the export of an upgraded account differs from it: $said"
