@@ -6,12 +6,13 @@
 mod export;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use conclave_cluster::state::View;
 
 use super::access_preview::start_timer;
 use super::named_principal::NamedPrincipal;
-use super::read_budget::run_optional;
+use super::read_budget::run_optional_for;
 use super::{App, Caller, Failure};
 use crate::domain::access_request::{
     self, AccessRequest, AccessRequestCommand, PENDING_FOR, RequestFilter, RequestPage, RequestState,
@@ -65,6 +66,8 @@ pub struct Briefing {
 }
 
 const MAX_EARLIER: usize = 10;
+/// Less than other previews get, because the approver cannot open the request without waiting for it.
+const PREVIEW_TIME: Duration = Duration::from_secs(1);
 
 impl Briefing {
     pub fn gains(&self) -> impl Iterator<Item = &Privilege> {
@@ -123,7 +126,7 @@ impl RequestReader {
             let request = viewer.find(&reader.rows, id)?;
             let may_decide = viewer.may_decide(&request);
 
-            let briefing = may_decide.then(|| reader.read_briefing(&request)).transpose()?;
+            let briefing = may_decide.then(|| reader.read_briefing(&mut viewer, &request)).transpose()?;
             Ok((NamedRequest { may_decide, ..reader.name_request(request)? }, briefing))
         })
         .await
@@ -192,7 +195,17 @@ impl RequestReader {
         before: Option<u64>,
         limit: usize,
     ) -> Result<RequestPage<NamedRequest>, Rejection> {
-        let mut viewer = self.open_viewer()?;
+        self.read_page_with(&mut self.open_viewer()?, filter, before, limit)
+    }
+
+    /// A viewer remembers the groups that it has authorized, which is costly in a large account.
+    fn read_page_with(
+        &self,
+        viewer: &mut RequestViewer<'_>,
+        filter: &RequestFilter,
+        before: Option<u64>,
+        limit: usize,
+    ) -> Result<RequestPage<NamedRequest>, Rejection> {
         let page = viewer.list(&self.rows, filter, before, limit)?;
 
         let mut requests = Vec::new();
@@ -203,7 +216,11 @@ impl RequestReader {
         Ok(RequestPage { requests, next: page.next })
     }
 
-    fn read_briefing(&self, request: &AccessRequest) -> Result<Briefing, Rejection> {
+    fn read_briefing(
+        &self,
+        viewer: &mut RequestViewer<'_>,
+        request: &AccessRequest,
+    ) -> Result<Briefing, Rejection> {
         let account = self.caller.account();
         let of = request.reference;
         let filter = RequestFilter { user: Some(of.user), ..RequestFilter::default() };
@@ -214,7 +231,7 @@ impl RequestReader {
 
         Ok(Briefing {
             is_eligible: access_request::is_eligible(&self.newest, account, of.user, of.group)?,
-            earlier: self.read_page(&filter, Some(request.number), MAX_EARLIER)?.requests,
+            earlier: self.read_page_with(viewer, &filter, Some(request.number), MAX_EARLIER)?.requests,
             preview: self.preview_approval(request)?,
             credential_authors,
             has_unknown_author: authors.is_some_and(|authors| authors.has_unknown),
@@ -233,7 +250,7 @@ impl RequestReader {
         let actions = [Action::AccessRequest(approval)];
 
         let compare = || preview::of_actions(&self.newest, sender, self.now, &actions, &start_timer());
-        Ok(run_optional(compare).and_then(Result::ok).unwrap_or(Preview::UNKNOWN))
+        Ok(run_optional_for(PREVIEW_TIME, compare).and_then(Result::ok).unwrap_or(Preview::UNKNOWN))
     }
 
     fn name_principal(&self, principal: Principal) -> Result<NamedPrincipal, Rejection> {

@@ -47,6 +47,7 @@ pub struct ReadBudgets {
 #[derive(Debug)]
 pub struct ReadBudget {
     node: Arc<ReadBudgets>,
+    max_rows: usize,
     begun: Instant,
     deadline: Instant,
     has_ended: Arc<AtomicBool>,
@@ -153,6 +154,7 @@ impl ReadBudgets {
         let usage = Mutex::new(Usage { class, ..Usage::default() });
         Arc::new(ReadBudget {
             node: Arc::clone(self),
+            max_rows: self.max_rows,
             begun: Instant::now(),
             deadline,
             has_ended: Arc::default(),
@@ -214,8 +216,8 @@ impl ReadBudget {
         if self.has_ended.load(Ordering::Relaxed) || Instant::now() >= self.deadline {
             return Err(BudgetExceeded::Time);
         }
-        if usage.rows > self.node.max_rows && usage.class.limits_rows() {
-            return Err(BudgetExceeded::Rows(self.node.max_rows));
+        if usage.rows > self.max_rows && usage.class.limits_rows() {
+            return Err(BudgetExceeded::Rows(self.max_rows));
         }
         usage.reserve_memory(&self.node)
     }
@@ -289,7 +291,7 @@ pub fn has_room() -> bool {
     let usage = budget.lock();
 
     let is_late = usage.rows > MODEST_ROWS && budget.begun.elapsed() > (budget.deadline - budget.begun) / 2;
-    let is_large = usage.rows > budget.node.max_rows / 4 * 3 || usage.bytes > budget.node.max_bytes / 4 * 3;
+    let is_large = usage.rows > budget.max_rows / 4 * 3 || usage.bytes > budget.node.max_bytes / 4 * 3;
     !usage.class.limits_rows() || !(is_late || is_large)
 }
 
@@ -333,13 +335,28 @@ pub(super) fn lift_limits() -> Option<LiftedLimits> {
 /// Within a scan: runs a read that the request can do without, such as a preview, on a budget of its own. `None` if it exceeds that.
 /// It leaves a quarter of the remaining time.
 pub fn run_optional<T>(read: impl FnOnce() -> T) -> Option<T> {
+    run_within(MAX_ROWS, MAX_OPTIONAL_TIME, read)
+}
+
+/// As [`run_optional`], but it gives up after `time` at the latest.
+pub(super) fn run_optional_for<T>(time: Duration, read: impl FnOnce() -> T) -> Option<T> {
+    run_within(MAX_ROWS, time, read)
+}
+
+/// As [`run_optional`], for a detail of a page, such as the count on a tab. It gets so few rows that it needs no scan.
+pub fn run_if_cheap<T>(read: impl FnOnce() -> T) -> Option<T> {
+    run_within(lane::ROWS_PER_TURN, MAX_OPTIONAL_TIME, read)
+}
+
+fn run_within<T>(max_rows: usize, time: Duration, read: impl FnOnce() -> T) -> Option<T> {
     let Some(outer) = current_budget() else { return Some(read()) };
     let now = Instant::now();
-    let deadline = now + MAX_OPTIONAL_TIME.min((outer.deadline - now) * 3 / 4);
+    let deadline = now + time.min((outer.deadline - now) * 3 / 4);
     // A large request may already hold more than its account gets for other reads.
     let class = if outer.lock().class.is_large() { BudgetClass::LargeRead } else { BudgetClass::Read };
     let inner = Arc::new(ReadBudget {
         node: Arc::clone(&outer.node),
+        max_rows: max_rows.min(outer.max_rows),
         begun: now,
         deadline,
         has_ended: Arc::clone(&outer.has_ended),

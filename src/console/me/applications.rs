@@ -11,6 +11,7 @@ use super::{Me, Tab, When};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::openid::rights::{self, Right};
+use crate::app::read_budget::run_if_cheap;
 use crate::domain::access_request;
 use crate::domain::openid::access::{self, Access};
 use crate::domain::openid::client::{self, ClientId};
@@ -66,10 +67,12 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
     tiles.retain(|tile| {
         tile.description.iter().chain([&tile.name]).any(|text| text.as_str().to_lowercase().contains(&wanted))
     });
+
+    let is_eligible = run_if_cheap(|| access_request::is_eligible_for_any(rows, account, me.user.id));
     me.page.show(&ApplicationsPage {
         frame: Frame::new(me, Tab::Applications)?,
         has_tiles,
-        may_request: access_request::is_eligible_for_any(rows, account, me.user.id)?,
+        may_request: is_eligible.and_then(Result::ok).unwrap_or(true),
         q,
         tiles,
         applications,

@@ -9,6 +9,7 @@ use super::request_entry::open_reader;
 use crate::api::openid::pages::{RELEASE, SCRIPT};
 use crate::api::openid::texts::{ALL, Texts};
 use crate::api::openid::visit::host_of;
+use crate::app::read_budget::run_if_cheap;
 use crate::domain::openid::settings;
 use crate::domain::{AccountId, UserId, access_request, readable};
 use crate::frame::{Notice, home, notice};
@@ -133,7 +134,7 @@ impl Frame {
             login: readable(&me.user.login()),
             console: Some(home(page.view, page.caller)?).filter(|home| home.starts_with("/console/")),
             elsewhere: navigation::elsewhere(page)?,
-            tabs: list_tabs(me, tab)?,
+            tabs: list_tabs(me, tab),
             languages: ALL,
         };
         Ok(Self {
@@ -151,18 +152,24 @@ impl Frame {
     }
 }
 
-fn list_tabs(me: &Me<'_>, current: Tab) -> Result<Vec<TabLink>, Problem> {
+fn list_tabs(me: &Me<'_>, current: Tab) -> Vec<TabLink> {
     let page = me.page;
-    // A tab without a count is left out.
+    let requests =
+        run_if_cheap(|| access_request::count_own_pending(page.view, page.account, me.user.id, me.now));
+    let approvals = run_if_cheap(|| open_reader(page).count_decidable());
+    let reviews = run_if_cheap(|| super::reviews::count_open(me));
+
+    // `None` leaves a tab out. One that could not be counted is shown without a number, because something may wait there.
+    let if_any = |count: usize| (count > 0).then_some(count);
     let optional = [
-        (Tab::Requests, access_request::count_own_pending(page.view, page.account, me.user.id, me.now)?),
-        (Tab::Approvals, Some(open_reader(page).count_decidable()?).filter(|count| *count > 0)),
-        (Tab::Reviews, Some(super::reviews::count_open(me)?).filter(|count| *count > 0)),
+        (Tab::Requests, requests.and_then(Result::ok).unwrap_or(Some(0))),
+        (Tab::Approvals, approvals.and_then(Result::ok).map_or(Some(0), if_any)),
+        (Tab::Reviews, reviews.and_then(Result::ok).map_or(Some(0), if_any)),
     ];
 
     let all = Tab::ALL.into_iter().map(|tab| (tab, Some(0))).chain(optional);
     let shown = all.filter(|(tab, count)| count.is_some() || *tab == current);
-    Ok(shown.map(|(tab, count)| (tab.path(), tab.label(me.t), tab == current, count.unwrap_or(0))).collect())
+    shown.map(|(tab, count)| (tab.path(), tab.label(me.t), tab == current, count.unwrap_or(0))).collect()
 }
 
 /// The URLs of the style sheet and of the brand's colors.

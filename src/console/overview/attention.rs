@@ -5,6 +5,7 @@ use conclave_cluster::state::View;
 use super::{counted, lifecycle};
 use crate::access_reviews::may_oversee;
 use crate::alerts::AlertEntry;
+use crate::app::read_budget::run_if_cheap;
 use crate::app::user_list::State;
 use crate::applications::needs_secret;
 use crate::calendar::Date;
@@ -92,9 +93,10 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
     if page.holds(permission::READ_WEBHOOKS)? {
         issues.extend(webhooks(view, account)?);
     }
-    issues.extend(list_own_decisions(page)?);
-    if may_oversee(page)? {
-        issues.extend(list_unreviewable(view, account)?.iter().map(describe_unreviewable));
+    issues.extend(list_own_decisions(page));
+    let unreviewable = list_unreviewable(view, account)?;
+    if !unreviewable.is_empty() && may_oversee(page)? {
+        issues.extend(unreviewable.iter().map(describe_unreviewable));
     }
     if let Some((title, hint)) = degradation(page).await? {
         issues.insert(0, Issue::new("bad", "cluster", title.to_owned(), &hint, CLUSTER));
@@ -168,22 +170,34 @@ fn alerts(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
 }
 
 /// They lead to My account, where a team lead needs no permission.
-fn list_own_decisions(page: &Page<'_>) -> Result<Vec<Issue>, Rejection> {
-    let requests = open_reader(page).count_decidable()?;
-    let reviewer = Reviewer::of_principal(page.view, page.account, page.caller.principal(), page.now())?;
-    let items = reviewer.count_open(page.now(), u32::try_from(OTHERS).unwrap_or(u32::MAX))? as usize;
+fn list_own_decisions(page: &Page<'_>) -> Vec<Issue> {
+    let count_items = || -> Result<usize, Rejection> {
+        let reviewer = Reviewer::of_principal(page.view, page.account, page.caller.principal(), page.now())?;
+        Ok(reviewer.count_open(page.now(), u32::try_from(OTHERS).unwrap_or(u32::MAX))? as usize)
+    };
+    let requests = run_if_cheap(|| open_reader(page).count_decidable()).and_then(Result::ok);
+    let items = run_if_cheap(count_items).and_then(Result::ok);
+
+    let describe = |title: Option<String>, uncounted: &str, tab: &str| {
+        let hint = if title.is_some() {
+            "Waiting for your decision"
+        } else {
+            "Some may be waiting for your decision"
+        };
+        let path = format!("/me/{}/{tab}", page.account);
+        Issue::new("info", "user", title.unwrap_or_else(|| uncounted.to_owned()), hint, &path)
+    };
 
     let mut issues = Vec::new();
-    for (count, title, tab) in [
-        (requests, counted(requests, "access request", "access requests"), "approvals"),
-        (items, at_least(items, items, "review item", "review items"), "reviews"),
-    ] {
-        if count > 0 {
-            let path = format!("/me/{}/{tab}", page.account);
-            issues.push(Issue::new("info", "user", title, "Waiting for your decision", &path));
-        }
+    if requests != Some(0) {
+        let title = requests.map(|count| counted(count, "access request", "access requests"));
+        issues.push(describe(title, "Access requests", "approvals"));
     }
-    Ok(issues)
+    if items != Some(0) {
+        let title = items.map(|count| at_least(count, count, "review item", "review items"));
+        issues.push(describe(title, "Review items", "reviews"));
+    }
+    issues
 }
 
 fn describe_unreviewable(review: &AccessReview) -> Issue {

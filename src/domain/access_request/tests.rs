@@ -13,6 +13,9 @@ use crate::delegation::{DelegationCommand, Manages};
 use crate::end_date::EndDateCommand;
 use crate::group::{GroupCommand, NewGroup};
 use crate::key::{KeyAlgorithm, NewSigningKey};
+use crate::mail::outbox::{self, Content, Notice};
+use crate::mail::server::MailServer;
+use crate::openid::Base;
 use crate::openid::session::{Factor, SessionProof};
 use crate::restore::{NewPart, RestoredRow, WholeRestore};
 use crate::role::NewRole;
@@ -382,6 +385,35 @@ fn a_request_expires_and_stays_for_the_audit_retention() {
     world.now = world.now.plus(crate::settings::of(&world.rows, acme()).unwrap().retention.acts);
     world.clear_up();
     assert_eq!(tables::ACCESS_REQUEST.count(&world.rows, acme(), &[], 1), 0);
+}
+
+#[test]
+fn the_cleanup_emails_the_user_of_an_expired_request_once() {
+    let mut world = World::new();
+    world.run(with_approval(WIKI));
+    let request = world.request(ANN, WIKI).unwrap();
+
+    let url = Label::parse("https://id.example.com").unwrap();
+    let server = MailServer {
+        url: url.clone(),
+        user: None,
+        password: None,
+        from: url.clone(),
+        reply_to: None,
+        rate: 300,
+    };
+    tables::MAIL_SERVER.put(&mut world.rows, &[], &server).unwrap();
+    tables::OPENID_BASE.put(&mut world.rows, &[], &Base::new(url)).unwrap();
+
+    world.now = world.now.plus(PENDING_FOR);
+    let cleanup = crate::upkeep::find_action(&world.rows, acme(), world.now).unwrap().unwrap();
+    world.run(cleanup.clone());
+    world.run(cleanup);
+
+    let mails = outbox::list(&world.rows, acme(), None, 9).unwrap();
+    let sent: Vec<_> = mails.into_iter().map(|mail| (mail.user, mail.content)).collect();
+    let notice = Notice::AccessNotApproved(world.stored(request).group_name);
+    assert_eq!(sent, [(Some(ANN), Content::Notice(notice))]);
 }
 
 #[test]

@@ -32,7 +32,7 @@ pub(super) struct LaneTicket {
 }
 
 /// About 3 ms.
-const ROWS_PER_TURN: usize = 16_384;
+pub(super) const ROWS_PER_TURN: usize = 16_384;
 const SHARED_THREADS: usize = 256;
 /// What two lanes can take from Tokio's blocking pool. Accounts together reach twice a shared limit.
 pub const MAX_THREADS: usize = 2 * 2 * SHARED_THREADS;

@@ -208,6 +208,17 @@ async fn a_stream_outlasts_its_request_and_lets_the_only_worker_run_other_tasks(
 }
 
 #[tokio::test]
+async fn a_page_goes_on_without_a_costly_count_or_a_late_preview() {
+    let page = async {
+        assert_eq!(run_if_cheap(|| read_rows(2 * lane::ROWS_PER_TURN)), None);
+        assert_eq!(run_optional_for(Duration::ZERO, || read_rows(ROWS)), None);
+        assert_eq!(run_if_cheap(|| read_rows(ROWS)), Some(()));
+        read_rows(2 * lane::ROWS_PER_TURN);
+    };
+    assert_eq!(run(&create_node(MAX_ROWS), BudgetClass::Read, page).await, Ok(()));
+}
+
+#[tokio::test]
 async fn a_write_goes_on_after_a_preview_an_index_and_each_command() {
     let write = async {
         assert_eq!(run_optional(|| read_rows(usize::MAX)), None);
