@@ -59,7 +59,7 @@ impl ItemRow {
 
         Self {
             id: shown.id.to_string(),
-            holder: item.holder.id().to_string(),
+            holder: item.holder.id(),
             name: shown.holder.display_name(),
             about: describe_holder(t, &shown.holder),
             warning: (!item.is_active).then_some(t.account_disabled),

@@ -64,19 +64,19 @@ pub(super) fn advance(
                 if batches.is_empty() { ReviewPhase::Open } else { ReviewPhase::Listing(find_last(batches)) };
         }
         (ReviewStep::Cancel, ReviewPhase::Listing(_)) => {
-            review.phase = ReviewPhase::Closing(ReviewEnding::Canceled)
+            review.phase = ReviewPhase::Closing(ReviewEnding::Canceled);
         }
         (ReviewStep::Notify { mailing, users }, ReviewPhase::Open) if *mailing == before.mailing => {
             review.mailing = notify(context, &before, users)?;
         }
         (ReviewStep::SetUnreviewable(count), ReviewPhase::Open) => {
-            review.unreviewable = before.counts.open.min(*count)
+            review.unreviewable = before.counts.open.min(*count);
         }
         (ReviewStep::Expire, ReviewPhase::Open) if before.settings.due_at <= context.at => {
             review.phase = ReviewPhase::Closing(ReviewEnding::Due);
         }
         (ReviewStep::Settle(items), ReviewPhase::Open | ReviewPhase::Closing(_)) => {
-            settle(context, &mut review, items)?
+            settle(context, &mut review, items)?;
         }
         (ReviewStep::Seal { counts, sha256 }, ReviewPhase::Closing(ending))
             if *counts == before.counts && counts.open == 0 =>

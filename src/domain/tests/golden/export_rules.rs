@@ -50,7 +50,7 @@ const RULES: &[(ExportRule, &str, &str)] = &[
     ),
     (Warned, "Passwords", "ATTEMPTS"),
     (Warned, "Networks and access policies", "NETWORK ACCESS_POLICY ACCESS_POLICY_INDEX"),
-    (Warned, "Access requests", "GROUP_REQUESTS ELIGIBLE_GROUP ACCESS_REQUEST"),
+    (Warned, "Access requests and reviews", "GROUP_REQUESTS ELIGIBLE_GROUP ACCESS_REQUEST"),
     (
         Warned,
         "Settings and identity providers",

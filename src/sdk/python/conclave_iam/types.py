@@ -80,6 +80,19 @@ class AccessGrantor(TypedDict):
     """The name of the directory or identity provider. Requires `iam:settings:read`."""
 
 
+class AccessParty(TypedDict):
+    """A user or service account in an access request or review."""
+
+    id: str
+    """Its ID."""
+    login: NotRequired[str]
+    """The username, else the email address, or the name of the service account. Missing after its deletion."""
+    name: NotRequired[str]
+    """The user's first and last name."""
+    type: str
+    """`user` or `service_account`."""
+
+
 class AccessPath(TypedDict):
     """A chain of grants."""
 
@@ -265,7 +278,7 @@ class AccessRequest(TypedDict):
     """Whether you may approve or deny it now."""
     decided_at: NotRequired[str]
     """When that was (RFC 3339)."""
-    decided_by: NotRequired[AccessRequestParty]
+    decided_by: NotRequired[AccessParty]
     """Who approved, denied or activated it."""
     duration_s: int
     """The requested duration in seconds."""
@@ -279,11 +292,15 @@ class AccessRequest(TypedDict):
     """The request's ID."""
     reason: NotRequired[str]
     """Why the user needs it. Missing once the user is deleted."""
+    removed: NotRequired[bool]
+    """Only if the user has lost the approved membership before its end."""
+    removed_at: NotRequired[str]
+    """When that was (RFC 3339), if it is known."""
     state: str
     """`pending`, `approved` (also after the membership has ended), `denied`, `canceled`, or `expired` after 7 days
     without a decision.
     """
-    user: AccessRequestParty
+    user: AccessParty
     """The requester."""
 
 
@@ -349,23 +366,10 @@ class AccessRequestPage(TypedDict):
     """The cursor of the next page; missing on the last."""
 
 
-class AccessRequestParty(TypedDict):
-    """A user or service account in an access request."""
-
-    id: str
-    """Its ID."""
-    kind: str
-    """`user` or `service_account`."""
-    login: NotRequired[str]
-    """The username, else the email address, or the name of the service account. Missing once it is deleted."""
-    name: NotRequired[str]
-    """Its name for people. Missing once it is deleted."""
-
-
 class AccessRequestWarning(TypedDict):
     """Who else may be able to sign in as the requester."""
 
-    authors: list[AccessRequestParty]
+    authors: list[AccessParty]
     """The administrators without `*` who have set a credential or the email address."""
     has_unknown_author: bool
     """Whether an application has set one, or more administrators than are recorded."""
@@ -450,7 +454,7 @@ class AccessReviewItem(TypedDict):
     """The reviewer's comment."""
     decided_at: NotRequired[str]
     """When it was decided (RFC 3339)."""
-    decided_by: NotRequired[AccessReviewPrincipal]
+    decided_by: NotRequired[AccessParty]
     """The reviewer. Missing for a removal at the due date."""
     decision: NotRequired[str]
     """`keep` or `remove`. Missing also if the grant has ended in another way."""
@@ -460,13 +464,13 @@ class AccessReviewItem(TypedDict):
     """What is granted."""
     granted_at: NotRequired[str]
     """When it was granted (RFC 3339)."""
-    granted_by: NotRequired[AccessReviewPrincipal]
+    granted_by: NotRequired[AccessParty]
     """Who granted it, if that is known."""
     granted_via: NotRequired[str]
     """`direct`, `request`, `invitation`, `import`, `directory`, `identity_provider`, `registration`, `account_key`
     or `system`.
     """
-    holder: AccessReviewPrincipal
+    holder: AccessParty
     """Who has the grant."""
     id: str
     """Its ID within the review."""
@@ -546,19 +550,6 @@ class AccessReviewPath(TypedDict):
     """The user's last sign-in to that application (RFC 3339). Only the day (UTC) is exact. Missing if none is known."""
     text: str
     """The path for people, such as `Platform > Engineering > Vault`."""
-
-
-class AccessReviewPrincipal(TypedDict):
-    """A user or service account in a review."""
-
-    id: str
-    """Its ID."""
-    login: NotRequired[str]
-    """The username, else the email address, or the name of the service account. Missing after its deletion."""
-    name: NotRequired[str]
-    """The user's first and last name."""
-    type: str
-    """`user` or `service_account`."""
 
 
 class AccessReviewProgress(TypedDict):
@@ -1939,6 +1930,8 @@ class EarlierAccessRequest(TypedDict):
     """The request's ID."""
     reason: str
     """Why the user needed it."""
+    removed: NotRequired[bool]
+    """Only if the user has lost the approved membership before its end."""
     state: str
     """`pending`, `approved`, `denied`, `canceled` or `expired`."""
 

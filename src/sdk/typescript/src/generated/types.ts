@@ -70,6 +70,18 @@ export interface AccessGrantor {
   via_name?: string;
 }
 
+/** A user or service account in an access request or review. */
+export interface AccessParty {
+  /** Its ID. */
+  id: string;
+  /** The username, else the email address, or the name of the service account. Missing after its deletion. */
+  login?: string;
+  /** The user's first and last name. */
+  name?: string;
+  /** `user` or `service_account`. */
+  type: string;
+}
+
 /** A chain of grants. */
 export interface AccessPath {
   /** The grants, from the user outwards. */
@@ -246,7 +258,7 @@ export interface AccessRequest {
   /** When that was (RFC 3339). */
   decided_at?: string;
   /** Who approved, denied or activated it. */
-  decided_by?: AccessRequestParty;
+  decided_by?: AccessParty;
   /** The requested duration in seconds. */
   duration_s: number;
   /**
@@ -260,13 +272,17 @@ export interface AccessRequest {
   id: string;
   /** Why the user needs it. Missing once the user is deleted. */
   reason?: string;
+  /** Only if the user has lost the approved membership before its end. */
+  removed?: boolean;
+  /** When that was (RFC 3339), if it is known. */
+  removed_at?: string;
   /**
    * `pending`, `approved` (also after the membership has ended), `denied`, `canceled`, or `expired` after 7 days
    * without a decision.
    */
   state: string;
   /** The requester. */
-  user: AccessRequestParty;
+  user: AccessParty;
 }
 
 /** The approval of a request. */
@@ -326,22 +342,10 @@ export interface AccessRequestPage {
   next?: string;
 }
 
-/** A user or service account in an access request. */
-export interface AccessRequestParty {
-  /** Its ID. */
-  id: string;
-  /** `user` or `service_account`. */
-  kind: string;
-  /** The username, else the email address, or the name of the service account. Missing once it is deleted. */
-  login?: string;
-  /** Its name for people. Missing once it is deleted. */
-  name?: string;
-}
-
 /** Who else may be able to sign in as the requester. */
 export interface AccessRequestWarning {
   /** The administrators without `*` who have set a credential or the email address. */
-  authors: AccessRequestParty[];
+  authors: AccessParty[];
   /** Whether an application has set one, or more administrators than are recorded. */
   has_unknown_author: boolean;
   /** Whether an approval revokes these credentials, because an author could not grant the group. */
@@ -422,7 +426,7 @@ export interface AccessReviewItem {
   /** When it was decided (RFC 3339). */
   decided_at?: string;
   /** The reviewer. Missing for a removal at the due date. */
-  decided_by?: AccessReviewPrincipal;
+  decided_by?: AccessParty;
   /** `keep` or `remove`. Missing also if the grant has ended in another way. */
   decision?: string;
   /** The end date of a membership (RFC 3339). */
@@ -432,14 +436,14 @@ export interface AccessReviewItem {
   /** When it was granted (RFC 3339). */
   granted_at?: string;
   /** Who granted it, if that is known. */
-  granted_by?: AccessReviewPrincipal;
+  granted_by?: AccessParty;
   /**
    * `direct`, `request`, `invitation`, `import`, `directory`, `identity_provider`, `registration`, `account_key`
    * or `system`.
    */
   granted_via?: string;
   /** Who has the grant. */
-  holder: AccessReviewPrincipal;
+  holder: AccessParty;
   /** Its ID within the review. */
   id: string;
   /** When the user had last signed in (RFC 3339). */
@@ -512,18 +516,6 @@ export interface AccessReviewPath {
   last_used_at?: string;
   /** The path for people, such as `Platform > Engineering > Vault`. */
   text: string;
-}
-
-/** A user or service account in a review. */
-export interface AccessReviewPrincipal {
-  /** Its ID. */
-  id: string;
-  /** The username, else the email address, or the name of the service account. Missing after its deletion. */
-  login?: string;
-  /** The user's first and last name. */
-  name?: string;
-  /** `user` or `service_account`. */
-  type: string;
 }
 
 /** Numbers of items. */
@@ -1889,6 +1881,8 @@ export interface EarlierAccessRequest {
   id: string;
   /** Why the user needed it. */
   reason: string;
+  /** Only if the user has lost the approved membership before its end. */
+  removed?: boolean;
   /** `pending`, `approved`, `denied`, `canceled` or `expired`. */
   state: string;
 }
