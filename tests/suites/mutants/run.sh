@@ -13,8 +13,12 @@ cd "$(dirname "$0")/../../.."
 
 GUARDS=(
   src/domain/{authority,decision,delegation,guard}.rs
-  src/domain/{authority,credential,guard}/*.rs
-  src/domain/factor/{provider_mfa,recent,required,sensitive,step_up}.rs
+  src/domain/{authority,credential,credential/{machine,origin,promotion},guard}/*.rs
+  src/domain/access_policy/{administration,evaluation,lifting,lockout,sessions}.rs
+  src/domain/access_request/{decision,eligibility,guard}.rs
+  src/domain/access_review/{kept_out,reviewer}.rs
+  src/domain/factor/{first,gate,provider_mfa,recent,required,sensitive,step_up}.rs
+  src/domain/lease/{exemptions,waiting}.rs
   src/domain/restore/revoked.rs
 )
 suite=$PWD/tests/suites/mutants
