@@ -9,7 +9,7 @@ import tally
 from nodes import Cluster, Node
 from outcomes import Unknown, retry
 from people import Person
-from wire import Response, bearer, send, send_json
+from transport import Response, bearer, send, send_json
 
 
 class Account:

@@ -9,7 +9,7 @@ from ldap3.core.exceptions import LDAPCommunicationError, LDAPException
 from nodes import Node
 from outcomes import Unknown, require
 from people import DEPARTMENTS, STAFF, Person
-from wire import TIMEOUT_S
+from transport import TIMEOUT_S
 
 
 class LdapApplication:

@@ -12,7 +12,7 @@ from typing import Any
 import tally
 from network import Machine
 from outcomes import Unknown, require, retry, wait_until
-from wire import send
+from transport import send
 
 SIZE = 3
 # Issuers begin with this, as with the URL of a load balancer. Nothing listens there.

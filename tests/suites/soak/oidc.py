@@ -9,7 +9,7 @@ from account import Account
 from nodes import BASE_URL, Node
 from outcomes import Unknown, require
 from people import STAFF, Person, Session
-from wire import bearer, post_form, send, send_json
+from transport import bearer, post_form, send, send_json
 
 CLIENT_ID = "portal"
 CALLBACK = "https://portal.example.com/callback"

@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from account import Account
 from outcomes import Unknown, require, retry, wait_until
 from people import DEPARTMENTS, DOMAIN, ROLES, STAFF, Person
-from wire import Response, bearer, send_json
+from transport import Response, bearer, send_json
 
 SCIM_USER = "urn:ietf:params:scim:schemas:core:2.0:User"
 SCIM_PATCH = "urn:ietf:params:scim:api:messages:2.0:PatchOp"

@@ -12,7 +12,7 @@ from account import Account
 from oidc import CLIENT_ID
 from outcomes import Unknown, retry
 from people import DEPARTMENTS, STAFF, Person
-from wire import bearer, send
+from transport import bearer, send
 
 PORT = 7000
 GROUPS = (STAFF, *DEPARTMENTS)

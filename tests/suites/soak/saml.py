@@ -12,7 +12,7 @@ from nodes import Node
 from outcomes import require
 from people import STAFF, Person, Session
 from signxml import SignatureConfiguration, XMLVerifier
-from wire import send
+from transport import send
 
 ENTITY_ID = "https://wiki.example.com"
 ASSERTION = "urn:oasis:names:tc:SAML:2.0:assertion"
