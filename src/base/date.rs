@@ -7,6 +7,8 @@ mod error;
 #[cfg(test)]
 mod tests;
 
+use std::time::Duration;
+
 use calendar::{DAY_MS, Date, MONTHS, SEPARATORS, TimeOfDay, find_name};
 pub use error::DateError;
 
@@ -37,6 +39,17 @@ pub fn parse_end_from(text: &str, now_ms: u64, zone: &dyn Fn(i64) -> i32) -> Res
         Some(seconds) => check_range((now_ms / 1000).saturating_add(seconds).saturating_mul(1000)),
         None => parse_date(&text, Some(now_ms), zone),
     }
+}
+
+/// Reads a duration such as `1h 30m`. Use it instead of `humantime`, which can panic when the sum of the terms overflows.
+pub fn parse_duration(text: &str) -> Result<Duration, humantime::DurationError> {
+    text.as_bytes()
+        .chunk_by(|left, right| !left.is_ascii_alphabetic() || right.is_ascii_alphabetic())
+        .filter_map(|term| humantime::parse_duration(std::str::from_utf8(term).ok()?).ok())
+        .try_fold(Duration::ZERO, Duration::checked_add)
+        .ok_or(humantime::DurationError::NumberOverflow)?;
+
+    humantime::parse_duration(text)
 }
 
 /// The local day, in days since 1970. The offset depends on the local time, so the first call only estimates that.
@@ -109,11 +122,10 @@ fn parse_months(text: &str) -> Result<Option<i64>, DateError> {
 
 /// The length of a duration, in the units that settings have.
 fn parse_seconds(text: &str) -> Option<i64> {
-    // Longer numbers could overflow inside `humantime`.
     if is_number(text) || text.split(|c: char| !c.is_ascii_digit()).any(|number| number.len() > 9) {
         return None;
     }
-    i64::try_from(humantime::parse_duration(text).ok()?.as_secs()).ok()
+    i64::try_from(parse_duration(text).ok()?.as_secs()).ok()
 }
 
 /// Splits off `Z`, `UTC`, `+02:00` or `UTC+2`, and returns the offset in milliseconds.

@@ -20,7 +20,7 @@ pub(super) enum TenantTokenCommand {
         /// Name of the token in lists and in the audit log.
         name: String,
         /// How long the token is valid, up to 366d.
-        #[arg(long, value_name = "TIME", default_value = "90d", value_parser = humantime::parse_duration)]
+        #[arg(long, value_name = "TIME", default_value = "90d", value_parser = crate::date::parse_duration)]
         expires: Duration,
     },
     /// List the tenant creation tokens, without their secrets.

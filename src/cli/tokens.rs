@@ -17,7 +17,7 @@ pub(super) enum TokenCommand {
         #[command(flatten)]
         place: PlaceArgs,
         /// How long the token is valid: 30m, 2h, up to 7d.
-        #[arg(long, value_name = "TIME", default_value = "1h", value_parser = humantime::parse_duration)]
+        #[arg(long, value_name = "TIME", default_value = "1h", value_parser = crate::date::parse_duration)]
         expires: Duration,
         /// The new node stays a learner, which never votes.
         #[arg(long)]

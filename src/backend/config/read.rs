@@ -345,7 +345,7 @@ fn number<T: FromStr + PartialOrd + Display>(range: RangeInclusive<T>) -> impl F
 
 fn duration(range: RangeInclusive<Duration>) -> impl Fn(&str) -> Result<Duration, String> {
     move |text| {
-        let value = humantime::parse_duration(text)
+        let value = crate::date::parse_duration(text)
             .map_err(|_| format!("`{text}` is not a duration like 500ms, 15m or 7d"))?;
         let show = |bound: &Duration| humantime::format_duration(*bound).to_string();
         if range.contains(&value) {

@@ -18,7 +18,7 @@ impl ReadLease {
 
     /// Converts a duration to milliseconds.
     pub fn parse_length(text: &str) -> Result<u32, String> {
-        let length = humantime::parse_duration(text).ok();
+        let length = crate::date::parse_duration(text).ok();
         length
             .and_then(|length| u32::try_from(length.as_millis()).ok())
             .filter(|length_ms| (100..=2_000).contains(length_ms))

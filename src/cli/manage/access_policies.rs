@@ -239,7 +239,7 @@ fn warn_if_empty(policy: &Value) {
 }
 
 fn parse_seconds(given: &str) -> Result<u64, &'static str> {
-    let with_unit = || humantime::parse_duration(given).ok().map(|duration| duration.as_secs());
+    let with_unit = || crate::date::parse_duration(given).ok().map(|duration| duration.as_secs());
     given.parse::<u64>().ok().or_else(with_unit).ok_or("expected a duration such as 15m, 1h or 7d")
 }
 

@@ -153,7 +153,7 @@ pub(crate) struct SecretArgs {
     #[arg(long, value_name = "TEXT")]
     label: Option<String>,
     /// Lifetime of the new secret, such as `90d` [default: unlimited].
-    #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "DURATION", value_parser = crate::date::parse_duration)]
     expires_in: Option<Duration>,
     /// List the secrets instead.
     #[arg(long, conflicts_with_all = ["label", "expires_in", "revoke"])]

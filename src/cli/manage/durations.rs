@@ -8,7 +8,7 @@ const UNITS: [(u64, &str); 4] = [(86_400, "d"), (3_600, "h"), (60, "m"), (1, "s"
 
 pub(super) fn parse_seconds(text: &str) -> Result<u64, &'static str> {
     // `humantime` reads `30M` as months, which would be a surprising length for a grant.
-    let duration = humantime::parse_duration(&text.trim().to_lowercase());
+    let duration = crate::date::parse_duration(&text.trim().to_lowercase());
     duration.as_ref().map(Duration::as_secs).map_err(|_| "expected a duration such as 30m, 8h or 7d")
 }
 

@@ -20,7 +20,7 @@ pub(crate) struct OffboardArgs {
     /// Username, email address or ID.
     user: String,
     /// How long to wait for applications that Conclave notifies itself. They are also notified after that time.
-    #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = crate::date::parse_duration)]
     wait: Duration,
     /// Also require a confirmation for each application that the user was allowed but never opened.
     #[arg(long)]

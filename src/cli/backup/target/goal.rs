@@ -17,7 +17,7 @@ pub(super) fn parse(text: &str, now: LogTime) -> Result<Goal, &'static str> {
 }
 
 fn subtract(now: LogTime, duration: &str) -> Option<LogTime> {
-    let duration = humantime::parse_duration(duration).ok()?;
+    let duration = crate::date::parse_duration(duration).ok()?;
     now.0.checked_sub(u64::try_from(duration.as_millis()).ok()?).map(LogTime)
 }
 
