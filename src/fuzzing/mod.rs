@@ -3,6 +3,7 @@
 //!
 //! Only with the feature `fuzzing`, which no build of the program has.
 
+mod provisioning;
 mod scim;
 #[cfg(test)]
 mod tests;
@@ -20,7 +21,7 @@ pub fn targets() -> impl Iterator<Item = Target> {
     below.chain(formats).chain(conclave_saml::fuzzing::TARGETS).chain(TARGETS)
 }
 
-const TARGETS: [Target; 13] = [
+const TARGETS: [Target; 14] = [
     ("body", web::body),
     ("json", web::json),
     ("query", web::query),
@@ -29,6 +30,7 @@ const TARGETS: [Target; 13] = [
     ("source", web::source),
     ("scim_filter", scim::filter),
     ("scim_body", scim::body),
+    ("scim_response", provisioning::response),
     ("name", text::name),
     ("time", text::time),
     ("rate", text::rate),

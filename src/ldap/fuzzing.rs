@@ -17,6 +17,7 @@ pub const TARGETS: [Target; 4] = [
 
 fn message<T: Operation + PartialEq + Debug>(data: &[u8]) {
     let length = message_length(data, usize::MAX);
+    assert!(crate::estimate_decoded_bytes(data) <= 33 * data.len(), "an element has at least two bytes");
     let Ok(message) = Message::<T>::decode(data) else { return };
     assert_eq!(length, Ok(Some(data.len())));
     drop(Page::find(&message.controls));

@@ -89,7 +89,9 @@ fn metadata(data: &[u8]) {
         let again = ServiceProvider::read(read.to_xml().as_bytes());
         assert!(again.map_or_else(|error| error.rule == crate::Rule::Limit, |again| again == read));
     }
+    let warnings = IdentityProvider::list_warnings(data);
     if let Ok(read) = IdentityProvider::read(data) {
+        assert!(warnings.is_ok(), "the warnings of valid metadata cannot be listed");
         let again = IdentityProvider::read(read.to_xml().as_bytes());
         assert!(again.map_or_else(|error| error.rule == crate::Rule::Limit, |again| again == read));
     }

@@ -95,6 +95,24 @@ fn read_backup(bytes: &[u8]) {
     }
 }
 
+/// An object of a backup target: the bytes as its content, with a valid checksum, and as its deflated content.
+pub(super) fn backup_object(data: &[u8]) {
+    let open = |bytes: &[u8]| archive::open_object("head", bytes, &OneKey).ok();
+    let with_checksum = |bytes: &[u8]| [bytes, &crc32fast::hash(bytes).to_le_bytes()[..]].concat();
+
+    let object = must(archive::seal_object("head", data, &OneKey), "an object is sealed");
+    assert!(open(&object).is_some_and(|content| content == data), "an object opens as it was sealed");
+    assert!(open(data).is_none() && open(&with_checksum(data)).is_none(), "a forged object opens");
+
+    let mut framed = b"conclobj\x20\x00".to_vec();
+    framed.extend_from_slice(&key_bytes()[..]);
+    framed.extend(seal_file(data, &DataKey::new(&key_bytes())));
+    drop(open(&with_checksum(&framed)));
+
+    framed.truncate(data.len());
+    assert!(open(&with_checksum(&framed)).is_none(), "a cut object opens");
+}
+
 /// `identity.toml`, and the ids in it.
 pub(super) fn identity(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };

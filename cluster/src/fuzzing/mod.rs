@@ -16,7 +16,7 @@ mod wire;
 pub type Target = (&'static str, fn(&[u8]));
 
 /// All targets of this crate.
-pub const TARGETS: [Target; 16] = [
+pub const TARGETS: [Target; 17] = [
     ("frame", wire::frame),
     ("greeting", wire::greeting),
     ("request", wire::request),
@@ -30,6 +30,7 @@ pub const TARGETS: [Target; 16] = [
     ("seal_header", files::seal_header),
     ("sealed", files::sealed),
     ("archive", files::archive),
+    ("backup_object", files::backup_object),
     ("identity", files::identity),
     ("certificate", certificates::certificate),
     ("certificate_request", certificates::certificate_request),

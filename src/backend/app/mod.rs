@@ -55,7 +55,7 @@ pub mod named_principal;
 pub mod nodes;
 pub mod observer;
 pub mod openid;
-mod outbound;
+pub(crate) mod outbound;
 pub mod passkeys;
 mod password_hashes;
 pub mod password_source;

@@ -3,11 +3,12 @@
 
 mod proofs;
 mod stored;
+mod values;
 
 use conclave_cluster::fuzzing::{Target, found, must};
 
 /// All of this crate.
-pub const TARGETS: [Target; 12] = [
+pub const TARGETS: [Target; 15] = [
     ("command", stored::command),
     ("row", stored::row),
     ("rules", stored::rules),
@@ -20,6 +21,9 @@ pub const TARGETS: [Target; 12] = [
     ("join_token", proofs::join_token),
     ("password", proofs::password),
     ("key_file", proofs::key_file),
+    ("address", values::address),
+    ("duration", values::duration),
+    ("s3_response", crate::app::backups::storage::fuzzing::response),
 ];
 
 /// The data as text; nothing where it is none.

@@ -30,7 +30,7 @@ pub(super) fn row(data: &[u8]) {
     let _ = is_row(key, value, LEVEL);
     let _ = is_row(data, data.get(1..).unwrap_or_default(), LEVEL);
     // Under the tag of each table.
-    for tag in 0..=0x8f {
+    for tag in 0..=u8::MAX {
         let _ = is_row(&[tag], data, LEVEL);
     }
 }

@@ -4,6 +4,7 @@
 #   tests/run fuzz                          our own parsers for 15 minutes each, and other targets for FUZZ_SECONDS [60]
 #   tests/run fuzz -- all 20                every target for 20 seconds
 #   tests/run fuzz -- command 600           one target
+#   tests/run fuzz -- cron row rules 900    these targets for 900 seconds each, one on each core
 #   tests/run fuzz -- again command FILE    one input, for a debugger or to see it mended
 #   tests/run fuzz -- list
 #
@@ -42,7 +43,6 @@ build() {
 
 run() {
   local target=$1 seconds=$2 corpus=$FOLDER/corpus/$1 new=$FOLDER/corpus/$1.new found=$FOLDER/found/$1
-  [ -f "tests/fuzz/seeds/$target.txt" ] || { echo "there is no target $target" >&2; return 2; }
   mkdir -p "$corpus" "$found"
   python3 scripts/fuzz/seeds.py unpack "tests/fuzz/seeds/$target.txt" "$corpus"
   local log=$FOLDER/$target.log outcome=0
@@ -65,17 +65,34 @@ run() {
     "$(find "$corpus" -type f | wc -l)"
 }
 
-# run_all [SECONDS]: one target on each core. The long ones go first, so that the cores finish together.
+# Reads lines of TARGET SECONDS, and runs one target on each core. A finding does not stop the others.
+run_lines() {
+  export -f run
+  export FOLDER PROGRAM
+  awk '!seen[$1]++' | xargs --max-lines=1 --max-procs="$(nproc)" bash -euo pipefail -c 'run "$@"' run
+}
+
+# run_all [SECONDS]: the long ones go first, so that the cores finish together.
 run_all() {
   local target
   {
     for target in "${OWN_PARSERS[@]}"; do echo "$target ${1:-900}"; done
     for target in $(python3 scripts/fuzz/seeds.py targets); do echo "$target ${1:-${FUZZ_SECONDS:-60}}"; done
-  } | awk '!seen[$1]++' | {
-    export -f run
-    export FOLDER PROGRAM
-    xargs --max-lines=1 --max-procs="$(nproc)" bash -euo pipefail -c 'run "$@"' run
-  }
+  } | run_lines
+}
+
+# run_named TARGET... [SECONDS]
+run_named() {
+  local target seconds=60
+  if [[ $# -gt 1 && ${!#} =~ ^[0-9]+$ ]]; then
+    seconds=${!#}
+    set -- "${@:1:$#-1}"
+  fi
+  for target; do
+    [ -f "tests/fuzz/seeds/$target.txt" ] || { echo "there is no target $target" >&2; return 2; }
+  done
+  build
+  for target; do echo "$target $seconds"; done | run_lines
 }
 
 case ${1:-all} in
@@ -91,7 +108,6 @@ case ${1:-all} in
     run_all "${2:-}"
     ;;
   *)
-    build
-    run "$1" "${2:-60}"
+    run_named "$@"
     ;;
 esac

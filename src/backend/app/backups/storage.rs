@@ -6,6 +6,8 @@ mod bucket;
 mod credentials;
 mod directory;
 mod error;
+#[cfg(feature = "fuzzing")]
+pub(crate) mod fuzzing;
 #[cfg(test)]
 mod tests;
 mod xml;

@@ -13,6 +13,8 @@
 mod address;
 mod body;
 mod endpoint;
+#[cfg(feature = "fuzzing")]
+pub(crate) mod fuzzing;
 mod ldap;
 mod memory;
 mod post;

@@ -37,7 +37,7 @@ pub(super) struct WebIdentity {
     session: Mutex<Option<StsSession>>,
 }
 
-struct StsSession {
+pub(super) struct StsSession {
     credentials: Credentials,
     refresh_at_ms: u64,
     expires_at_ms: u64,
@@ -153,7 +153,7 @@ async fn read_file(threads: &FileThreads, path: &Path) -> Result<Zeroizing<Strin
 }
 
 /// Reads the AWS credentials format. Without a `profile`, it takes the only one, or else `default`.
-fn parse_profile(content: &str, profile: Option<&str>) -> Option<Credentials> {
+pub(super) fn parse_profile(content: &str, profile: Option<&str>) -> Option<Credentials> {
     let mut profiles: BTreeMap<&str, BTreeMap<String, &str>> = BTreeMap::new();
     let mut section = "default";
     for line in content.lines().map(str::trim).filter(|line| !line.starts_with(['#', ';'])) {
@@ -176,7 +176,7 @@ fn parse_profile(content: &str, profile: Option<&str>) -> Option<Credentials> {
     ))
 }
 
-fn parse_session(body: &[u8], now_ms: u64) -> Option<StsSession> {
+pub(super) fn parse_session(body: &[u8], now_ms: u64) -> Option<StsSession> {
     let document = xml::parse(body)?;
     let root = document.root();
     let find = |name: &str| xml::find_text(root, name).map(str::trim);

@@ -39,4 +39,4 @@ fn is_shallow(text: &str) -> bool {
 
 /// A page lists 1,000 objects.
 const MAX_NODES: u32 = 200_000;
-const MAX_DEPTH: usize = 32;
+pub(super) const MAX_DEPTH: usize = 32;
