@@ -65,17 +65,24 @@ class Source:
             woven += f"{self.text[position : function.head]}{signature} match crate::active_mutant({function.number}) {{\n"
             for mutant in function.mutants:
                 body = self.text[function.start : mutant.start] + mutant.replacement + self.text[mutant.end : function.end]
-                arm = f"{mutant.number} => {{ {body} }}\n"
+                arm = f"{mutant.number} => {build_arm(signature, body)},\n"
                 first = woven.count("\n") + 1
                 self.mutant_at |= dict.fromkeys(range(first, first + arm.count("\n")), mutant)
                 woven += arm
-            woven += f"_ => {{ {self.text[function.start : function.end]} }} }}"
+            woven += f"_ => {build_arm(signature, self.text[function.start : function.end])} }}"
             position = function.end
         self.path.write_text(woven + self.text[position:])
 
     def drop(self, mutants: set[Mutant]) -> None:
         for function in self.functions:
             function.mutants = [mutant for mutant in function.mutants if mutant not in mutants]
+
+
+def build_arm(signature: str, body: str) -> str:
+    """All arms must have one type, but each iterator has its own."""
+    if "-> impl Iterator" in signature:
+        return f"Box::new({{ {body} }}) as Box<dyn Iterator<Item = _> + '_>"
+    return f"{{ {body} }}"
 
 
 def read_sources(listed: list[dict[str, Any]]) -> list[Source]:
@@ -123,11 +130,22 @@ def build(package: str, sources: list[Source]) -> Path:
 
         errors = [m["message"] for m in messages if m["reason"] == "compiler-message" and m["message"]["level"] == "error"]
         unviable = {mutant for error in errors for mutant in blame(error["spans"], sources)}
-        if not unviable:
+        callers = [error["spans"][0] for error in errors if "non-const" in error["message"]]
+        unwoven = [span for span in callers if all(source.path != Path(span["file_name"]) for source in sources)]
+        if not unviable and not unwoven:
             raise SystemExit("".join(error["rendered"] for error in errors))
         print(f"{len(unviable)} mutants do not compile")
         for source in sources:
             source.drop(unviable)
+        for span in unwoven:
+            remove_const(Path(span["file_name"]), span["byte_start"])
+
+
+def remove_const(path: Path, offset: int) -> None:
+    """A woven function is not `const`, so its caller at `offset` cannot be. Offsets stay valid."""
+    content = path.read_bytes()
+    start = content.rindex(b"const fn ", 0, offset)
+    path.write_bytes(content[:start] + b"      fn " + content[start:].removeprefix(b"const fn "))
 
 
 def find_library(package: str) -> Path:
