@@ -21,7 +21,7 @@ scripts/image.sh counting "$work/conclave"
 rm -f "$work"/*.profraw
 
 # Code that never runs here is optimized for size, so small runs of these benchmarks join the training.
-benchmarks=(company decisions import_rate scim credentials)
+benchmarks=(company decisions import_rate scim credentials policies)
 SPAN=1 ROUNDS=1 SIZES=2000,20000 USERS=30000 BINDINGS=20000 RESOURCES=2000 MEMBERS=2000 LIVE=5000 \
   BIN=$work/conclave LLVM_PROFILE_FILE=$work/%m-%p.profraw scripts/bench.sh training "${benchmarks[@]}"
 for name in "${benchmarks[@]}"; do rm "target/bench/$name.json"; done
