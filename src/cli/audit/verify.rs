@@ -90,6 +90,7 @@ pub(crate) fn check(lines: impl BufRead, known_hash: Option<&str>) -> Result<Unb
     let chain = Chain { account, trail: head.trail.into() };
     let mut last = Last { sequence: head.first.saturating_sub(1), hash: Some(head.anchor.clone()), at: None };
     let mut found = Unbroken { records: 0, lost: Vec::new(), span: None, matching: None, head };
+    let mut step_back = None;
     for (line, text) in lines {
         let no_record = |problem: String| Broken::NoRecord { line, problem };
         let text = text.map_err(|error| no_record(error.to_string()))?;
@@ -103,6 +104,7 @@ pub(crate) fn check(lines: impl BufRead, known_hash: Option<&str>) -> Result<Unb
             }
         };
         last.is_followed_by(&record, chain)?;
+        step_back = last.check_order(&record, chain.trail, step_back)?;
         if known_hash.is_some_and(|hash| hash.eq_ignore_ascii_case(&record.hash)) {
             found.matching = Some(record.sequence);
         }
@@ -111,6 +113,9 @@ pub(crate) fn check(lines: impl BufRead, known_hash: Option<&str>) -> Result<Unb
         found.span = Some((first, record.at.clone()));
         let at = Some((record.at, record.revision));
         last = Last { sequence: record.sequence, hash: Some(record.hash), at };
+    }
+    if let Some(sequence) = step_back {
+        return Err(Broken::Backwards(sequence));
     }
     if last.sequence != found.head.sequence || last.hash.is_some_and(|hash| hash != found.head.hash) {
         return Err(Broken::WrongEnd { found: last.sequence, expected: found.head.sequence });
@@ -149,14 +154,33 @@ impl Last {
         if record.sequence != expected || self.hash.as_ref().is_some_and(|hash| record.previous != *hash) {
             return Err(Broken::Gap { found: record.sequence, expected });
         }
-        let is_older = |(at, revision): &(String, u64)| record.at < *at || record.revision < *revision;
+        Ok(())
+    }
+
+    /// Returns the record that went back in time or revision, while the record of a restore can still explain it.
+    fn check_order(
+        &self,
+        record: &RecordView,
+        trail: Trail,
+        step_back: Option<u64>,
+    ) -> Result<Option<u64>, Broken> {
         // Records from before a restore may be of a cluster with a later time or revision. The log of checks does not
         // record restores, so there only the hashes prove the order.
-        let may_follow_restore = chain.trail == Trail::Checks || record.action.starts_with("account.restore");
-        if !may_follow_restore && self.at.as_ref().is_some_and(is_older) {
-            return Err(Broken::Backwards(record.sequence));
+        if trail == Trail::Checks || record.action.starts_with("account.restore") {
+            return Ok(None);
         }
-        Ok(())
+
+        let is_older = |(at, revision): &(String, u64)| record.at < *at || record.revision < *revision;
+        let goes_back = self.at.as_ref().is_some_and(is_older);
+
+        // A restore records what it cancels before it records itself, and nobody else can act meanwhile.
+        let is_by_system = record.by == "system";
+        match step_back {
+            Some(sequence) if goes_back || !is_by_system => Err(Broken::Backwards(sequence)),
+            None if goes_back && !is_by_system => Err(Broken::Backwards(record.sequence)),
+            None if goes_back => Ok(Some(record.sequence)),
+            unchanged => Ok(unchanged),
+        }
     }
 
     /// Skips the next records as lost, and returns the last of them. `end` is the last record of the audit log.

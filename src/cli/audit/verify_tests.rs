@@ -291,6 +291,40 @@ fn time_runs_backwards_only_after_a_restore() {
 }
 
 #[test]
+fn only_records_of_the_system_may_precede_that_of_their_restore() {
+    let verdict_on = |actors: [Actor; 2], last_action: &str| {
+        let (mut head, mut records) = records(1, 4);
+        records[0].revision = 789;
+        for (record, by) in records[1..].iter_mut().zip(actors) {
+            record.by = by;
+        }
+        last_action.clone_into(&mut records[3].action);
+
+        let chain = Chain { account: account(), trail: Trail::Acts };
+        head.hash = head.anchor;
+        for record in &mut records {
+            record.previous = head.hash;
+            record.hash = chain.hash_of(record);
+            head.hash = record.hash;
+        }
+
+        let head = HeadView::new(account(), TrailName::Acts, &head);
+        let mut lines = vec![json!(FirstLine { format: FORMAT.to_owned(), head })];
+        lines.extend(records.into_iter().map(|record| json!(RecordView::whole(chain, record))));
+        verdict(&lines, None)
+    };
+
+    assert!(verdict_on([Actor::System, Actor::System], "account.restore").is_ok());
+    for (actors, last_action) in [
+        ([Actor::System, Actor::System], "role.create"),
+        ([Actor::System, Actor::Anonymous], "account.restore"),
+        ([Actor::Anonymous, Actor::System], "account.restore"),
+    ] {
+        assert!(matches!(verdict_on(actors, last_action), Err(Broken::Backwards(2))));
+    }
+}
+
+#[test]
 fn a_file_is_read_as_editors_save_it() {
     let clean = text(&lines(1, 3));
     let expected = check(clean.as_bytes(), None).unwrap();
