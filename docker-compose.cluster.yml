@@ -11,6 +11,9 @@
 # which they do not reach each other. Cutting a node off `peers` parts it from the others while clients still reach it.
 # Nothing is written outside the data folder, so no tmpfs is needed.
 #
+# The image has no CA certificates: mount /etc/ssl/certs/ca-certificates.crt for a backup bucket, SMTP or webhooks.
+# Through the ports below, all clients have the IP address of Docker's gateway, also for access policies.
+#
 # From the environment of compose: CLUSTER_IMAGE, CLUSTER_SECRETS (a folder), CLUSTER_PORT_1 to _3. Their names do not
 # begin with CONCLAVE_, because what does is a setting of a node.
 x-settings: &settings

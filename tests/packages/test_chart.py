@@ -152,6 +152,10 @@ class Chart(unittest.TestCase):
     def test_an_ip_address_works_without_an_ingress(self):
         self.assertIn("Service/conclave", render(REQUIRED | {"url": "https://10.0.0.5"}))
 
+    def test_a_load_balancer_can_keep_the_address_of_the_client(self):
+        objects = render(EXAMPLE | {"service": {"type": "LoadBalancer", "externalTrafficPolicy": "Local"}})
+        self.assertEqual(objects["Service/conclave"]["spec"]["externalTrafficPolicy"], "Local")
+
     def test_a_variable_may_replace_a_removed_setting(self):
         variable = {"name": "CONCLAVE_LOG_FORMAT", "value": "text"}
         objects = render(REQUIRED | {"settings": {"log_format": None}, "extraEnv": [variable]})

@@ -1,6 +1,6 @@
 # Nodes speak to each other and ask for names; clients of this namespace speak HTTP to them. Whoever is elsewhere, an
-# ingress controller or Prometheus, is added under `from` by its namespace. Add the SMTP server and the receivers of
-# webhooks and logout tokens under `egress`.
+# ingress controller or Prometheus, is added under `from` by its namespace. Add the backup bucket, the SMTP server
+# and the receivers of webhooks and logout tokens under `egress`.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

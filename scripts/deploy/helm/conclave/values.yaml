@@ -40,7 +40,8 @@ settings:
   log_format: json
   # Endpoints lag behind: requests still arrive for a moment after SIGTERM.
   shutdown_grace: 3s
-  # The pod network of the ingress controller. Without it, all users share one rate limit.
+  # The pod network of the ingress controller. Without it, all users share one rate limit, and are outside every network
+  # of an access policy.
   # trusted_proxies: [10.42.0.0/16]
 
 # The pod label whose value is each node's `zone`. Kubernetes 1.35 and later copy topology.kubernetes.io/zone and
@@ -83,6 +84,9 @@ caBundle:
 service:
   type: ClusterIP
   port: 8080
+  # For NodePort and LoadBalancer. With the default, Cluster, access policies, alerts and rate limits see the IP address of a
+  # Kubernetes node. Local keeps the client's.
+  externalTrafficPolicy: ""
   annotations: {}
 
 # The LDAP server: the Service gets the ports 389 (StartTLS) and 636. The peers in networkPolicy.from may connect too.
@@ -106,6 +110,7 @@ ingress:
     /.well-known: Prefix
     /access: Prefix
     /api: Prefix
+    /auth/realms: Prefix
     /console: Prefix
     /device: Prefix
     /docs: Prefix
@@ -184,7 +189,7 @@ podAnnotations:
   prometheus.io/port: "8080"
   prometheus.io/path: /metrics
 
-# For secret settings, such as CONCLAVE_JWT_SECRET with a secretKeyRef. A variable that the chart sets is rejected.
+# For secret settings, such as CONCLAVE_OUTBOUND_PROXY_CREDENTIALS with a secretKeyRef. A variable that the chart sets is rejected.
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
