@@ -1,16 +1,17 @@
-"""Runs the pods of a StatefulSet as Docker containers, with their image, environment, user, volumes and DNS names.
+"""Runs the pods of a StatefulSet in a runtime of runtimes.py, with their environment, user, volumes and DNS names.
 
-It does not schedule, and enforces no NetworkPolicy. Its network has no route to the outside.
+It does not schedule, and enforces no NetworkPolicy.
 """
 
 import base64
-import http.client
 import json
 import os
 import re
 import time
+from contextlib import ExitStack
 
-from chart import CommandError, get, run
+from chart import CommandError, get
+from runtimes import Container
 
 
 def secret(name):
@@ -47,70 +48,67 @@ def files_of(volume):
 
 
 class Kubelet:
-    def __init__(self, name, directory):
-        self.name, self.directory, self.containers = name, directory, {}
-        self.network = f"conclave-chart-{os.getpid()}"
-        run("docker", "network", "create", "--internal", self.network)
+    def __init__(self, name, directory, runtime):
+        self.name = name
+        self.directory = directory
+        self.runtime = runtime
+        self.containers = {}
 
     def close(self):
-        for container in self.containers.values():
-            run("docker", "rm", "--force", container)
-        run("docker", "network", "rm", self.network)
+        with ExitStack() as stack:
+            for ordinal in self.containers:
+                stack.callback(self.stop, ordinal)
 
     def start(self, *ordinals):
         """Starts or replaces pods, and waits until their probes pass."""
         stateful_set = get(f"statefulset/{self.name}")
         self.stop(*(self.containers.keys() & ordinals))
         for ordinal in ordinals:
-            self.containers[ordinal] = run("docker", "create", *self.arguments(stateful_set, ordinal)).strip()
-            run("docker", "start", self.containers[ordinal])
+            self.containers[ordinal] = self.runtime.start(self.prepare_container(stateful_set, ordinal))
         [container] = stateful_set["spec"]["template"]["spec"]["containers"]
         paths = [container[f"{probe}Probe"]["httpGet"]["path"] for probe in ("startup", "liveness", "readiness")]
         self.wait(lambda: all(self.request(ordinal, path)[0] == 200 for ordinal in ordinals for path in paths))
 
     def stop(self, *ordinals):
         for ordinal in ordinals:
-            run("docker", "stop", self.containers[ordinal])
-            run("docker", "rm", self.containers.pop(ordinal))
+            self.runtime.stop(self.containers.pop(ordinal))
 
-    def arguments(self, stateful_set, ordinal):
-        pod, namespace = stateful_set["spec"]["template"]["spec"], stateful_set["metadata"]["namespace"]
-        name, domain = f"{self.name}-{ordinal}", f"{stateful_set['spec']['serviceName']}.{namespace}.svc"
-        [container], ids = pod["containers"], pod["securityContext"]
-        yield from ["--pull=never", "--read-only", "--cap-drop=ALL", "--security-opt=no-new-privileges", "--no-healthcheck"]
-        yield from [f"--user={ids['runAsUser']}:{ids['runAsGroup']}", f"--group-add={ids['fsGroup']}"]
-        yield from [f"--network={self.network}", f"--network-alias={domain}", f"--network-alias={name}.{domain}"]
-        # Names of stopped pods must not be passed on to this machine's DNS server.
-        yield "--dns=127.0.0.1"
-        for variable, value in environment(container, {"metadata.name": name, "metadata.namespace": namespace}).items():
-            yield f"--env={variable}={value}"
+    def prepare_container(self, stateful_set, ordinal):
+        pod = stateful_set["spec"]["template"]["spec"]
+        [container] = pod["containers"]
+        ids = pod["securityContext"]
+        name = f"{self.name}-{ordinal}"
+        namespace = stateful_set["metadata"]["namespace"]
+        domain = f"{stateful_set['spec']['serviceName']}.{namespace}.svc"
+
         volumes = {volume["name"]: files_of(volume) for volume in pod["volumes"]}
         for mount in container["volumeMounts"]:
-            path = self.directory / name / mount["name"]
+            path = self.directory / name / mount["mountPath"].lstrip("/")
             path.mkdir(parents=True, exist_ok=True)
             os.chown(path, 0, ids["fsGroup"])
-            path.chmod(0o2775)
+            path.chmod(0o2755 if mount.get("readOnly") else 0o2775)
             files, mode = volumes.get(mount["name"], ({}, None))
             for file, text in files.items():
                 (path / file).write_text(text)
                 (path / file).chmod(mode)
-            yield f"--volume={path}:{mount['mountPath']}:{'ro' if mount.get('readOnly') else 'rw'}"
-        yield from [container["image"], *container["args"]]
+
+        return Container(
+            image=container["image"],
+            arguments=container["args"],
+            variables=environment(container, {"metadata.name": name, "metadata.namespace": namespace}),
+            ids=ids,
+            dns_names=[domain, f"{name}.{domain}"],
+            root=self.directory / name,
+            mounts={mount["mountPath"]: mount.get("readOnly", False) for mount in container["volumeMounts"]},
+        )
 
     def conclave(self, ordinal, *arguments):
-        return run("docker", "exec", self.containers[ordinal], "/conclave", *arguments)
+        return self.runtime.execute(self.containers[ordinal], *arguments)
 
     def request(self, ordinal, path, body=None, token=None):
-        [state] = json.loads(run("docker", "inspect", self.containers[ordinal]))
-        assert state["State"]["Running"], self.logs()
+        assert self.runtime.is_running(self.containers[ordinal]), self.logs()
         headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
-        connection = http.client.HTTPConnection(state["NetworkSettings"]["Networks"][self.network]["IPAddress"], 8080, 30)
-        try:
-            connection.request("POST" if body else "GET", path, body and json.dumps(body), headers)
-            response = connection.getresponse()
-            return response.status, json.load(response)
-        finally:
-            connection.close()
+        return self.runtime.request(self.containers[ordinal], path, body and json.dumps(body), headers)
 
     def wait(self, condition):
         deadline, error = time.monotonic() + 180, None
@@ -124,4 +122,4 @@ class Kubelet:
         raise TimeoutError(self.logs()) from error
 
     def logs(self):
-        return "\n".join(run("sh", "-c", 'docker logs --tail 10 "$0" 2>&1', each) for each in self.containers.values())
+        return "\n".join(self.runtime.read_log(each) for each in self.containers.values())

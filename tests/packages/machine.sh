@@ -63,6 +63,28 @@ test_deb() {
   [ "$(systemctl is-enabled conclave)" = disabled ] || die "the purge left the unit enabled"
   systemctl start conclave
   has_data "$service"
+
+  back_up_to_directory
+}
+
+back_up_to_directory() {
+  say "- with a permanent user, the node keeps its data and backs it up to a directory"
+  systemctl stop conclave
+  useradd --system --user-group --uid 901 conclave
+  install -d -o conclave -g conclave -m 700 /mnt/backups
+  install -D -m 644 /dev/stdin /etc/systemd/system/conclave.service.d/override.conf << 'END'
+[Unit]
+RequiresMountsFor=/mnt/backups
+[Service]
+ReadWritePaths=/mnt/backups
+END
+  echo 'backup_target = "/mnt/backups"' >> "$CONCLAVE_CONFIG"
+  systemctl daemon-reload
+  conclave backup check
+
+  systemctl start conclave
+  has_data "$service"
+  until_ok 60 conclave backup verify /mnt/backups || die "the target has no backup"
 }
 
 test_tarball() {

@@ -1,21 +1,24 @@
 #!/usr/bin/env bash
 # Installs the packages of scripts/package.sh outside the checkout, and has each do its main job.
 #
-#   tests/packages/run.sh DIR [TEST ...]    DIR has the packages of one version; by default, all tests but `helm`
+#   tests/packages/run.sh DIR [TEST ...]    DIR has the packages of one version; by default, all tests but those of the chart
 #   tests/packages/run.sh FILE binary       tests an installed binary
 #
 #   deb, tarball   under systemd, in a throwaway Debian without network; need root, debootstrap and systemd-nspawn
 #   image          needs Docker
 #   wheel, npm     against a node from the tarball; `git` is `pip install` of the last commit
-#   helm           on kube-apiserver, with Docker in place of the kubelet; needs the chart and the image
+#   helm           on kube-apiserver, with the tarball's binary in network namespaces as pods; needs root
+#   helm_image     the same with the image; needs Docker
 #
-# PORT [18980] and the two above must be free.
+# A failed test does not stop the others. PORT [18980] and the two above must be free.
 set -euo pipefail
-[ -e "${1:-}" ] || { sed -n '2,12s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+[ -e "${1:-}" ] || { sed -n '2,13s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 if [ "$#" != 2 ]; then
   [ "$#" != 1 ] || set -- "$1" deb tarball image wheel git npm
   # A process for each, with its own $work.
-  for name in "${@:2}"; do "$0" "$1" "$name"; done
+  failed=()
+  for name in "${@:2}"; do "$0" "$1" "$name" || failed+=("$name"); done
+  [ "${#failed[@]}" = 0 ] || { echo "FAILED: ${failed[*]}" >&2; exit 1; }
   exit
 fi
 source "$(dirname "$0")/../../scripts/lib.sh"
@@ -70,11 +73,13 @@ test_image() {
   has_data "http://127.0.0.1:$port"
 }
 
+unpack_tarball() { tar -xf "$packages"/conclave-*-linux-*.tar.gz --strip-components=1; }
+
 start_node_for_sdk() {
-  tar -xf "$packages"/conclave-*-linux-*.tar.gz --strip-components=1
+  unpack_tarball
   start_node bin/conclave "$port"
   CONCLAVE_TOKEN=$(sign_in "$url")
-  export CONCLAVE_URL=$url CONCLAVE_TOKEN
+  export CONCLAVE_URL=$url CONCLAVE_TOKEN PASSWORD=$password
 }
 
 pip_install() {
@@ -93,7 +98,8 @@ from conclave_iam import Client, Verifier
 assert files("conclave_iam").joinpath("py.typed").is_file()
 conclave = Client.from_env()
 [maya] = conclave.iter_users()
-assert Verifier(conclave, audience="conclave").verify(os.environ["CONCLAVE_TOKEN"])["sub"] == maya["id"]
+tokens = conclave.sign_in({"login": "maya", "password": os.environ["PASSWORD"]})
+assert Verifier(conclave, audience="conclave").verify(tokens["access_token"])["sub"] == maya["id"]
 END
 }
 
@@ -110,10 +116,11 @@ import assert from "node:assert/strict";
 import { Client } from "conclave-iam";
 import { Verifier } from "conclave-iam/verifier";
 
-const { CONCLAVE_URL: url, CONCLAVE_TOKEN: token } = process.env;
+const { CONCLAVE_URL: url, CONCLAVE_TOKEN: token, PASSWORD: password } = process.env;
 const conclave = new Client({ url, token });
 const maya = await conclave.getUser("me");
-assert.equal((await new Verifier(conclave, { audience: "conclave" }).verify(token)).sub, maya.id);
+const tokens = await conclave.signIn({ login: "maya", password });
+assert.equal((await new Verifier(conclave, { audience: "conclave" }).verify(tokens.access_token)).sub, maya.id);
 END
 }
 
@@ -140,11 +147,23 @@ start_api_server() {
   until_ok 180 kubectl get --raw /readyz || die "kube-apiserver does not start: $(tail -n 5 etcd.log api-server.log)"
 }
 
-test_helm() {
+# install_chart IMAGE: with an empty one, the pods run $BIN.
+install_chart() {
   use_helm
   pip_install PyYAML==6.0.3
   start_api_server
-  CHART=$(echo "$packages"/conclave-[0-9]*.tgz) IMAGE=$(load_image) venv/bin/python -m unittest discover -v -s "$here/tests/packages"
+  CHART=$(echo "$packages"/conclave-[0-9]*.tgz) IMAGE=$1 venv/bin/python -m unittest discover -v -s "$here/tests/packages"
+}
+
+test_helm() {
+  unpack_tarball
+  BIN=$work/bin/conclave install_chart ''
+}
+
+test_helm_image() {
+  local image
+  image=$(load_image)
+  install_chart "${image:?}"
 }
 
 declare -F "test_$2" > /dev/null || die "there is no test '$2'"

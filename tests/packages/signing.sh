@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Builds all packages with a throwaway key, and verifies them as the manual says. Then tests wrong keys and changed files.
+# Builds packages with a throwaway key, and verifies them as the manual says. Then tests wrong keys and changed files.
 #
-#   BIN=FILE tests/packages/signing.sh DIR    leaves the signed packages in DIR
+#   BIN=FILE tests/packages/signing.sh DIR [KIND ...]    leaves the signed packages in DIR; the kinds must include `chart`
 set -euo pipefail
 source "$(dirname "$0")/../../scripts/lib.sh"
 : "${BIN:?name a static binary}"
-packages=$(realpath -m "${1:?usage: $0 DIR}")
+packages=$(realpath -m "${1:?usage: $0 DIR [KIND ...]}")
 copy=$work/copy
 
 unset SIGNING_KEY
@@ -43,7 +43,7 @@ OUT=$copy SIGNING_KEY=$(gpg --armor --export-secret-keys stranger@example.com) e
 [ ! -e "$copy" ] || die "a build started"
 
 say "- the signature covers all packages and the SBOM"
-OUT=$packages SIGNING_KEY=releases@example.com package
+OUT=$packages SIGNING_KEY=releases@example.com package "${@:2}"
 verify_packages "$packages" releases
 [ "$(awk '{ print $2 }' "$packages/SHA256SUMS")" = "$(cd "$packages" && printf '%s\n' conclave*)" ] || die "SHA256SUMS lacks a file"
 sbom=$(realpath -e "$packages"/*.cdx.json)
@@ -51,11 +51,11 @@ sbom=$(realpath -e "$packages"/*.cdx.json)
 say "- another key, a changed package and changed checksums are rejected"
 expect_failure 'No public key' verify_packages "$packages" stranger
 mkdir "$copy"
-cp "$packages"/{SHA256SUMS*,*.whl} "$copy"
+cp "$packages"/{SHA256SUMS*,conclave-[0-9]*.tgz} "$copy"
 verify_packages "$copy" releases > /dev/null 2>&1
-printf x >> "$(realpath -e "$copy"/*.whl)"
-expect_failure '.whl: FAILED' verify_packages "$copy" releases
-(cd "$copy" && sha256sum ./*.whl > SHA256SUMS)
+printf x >> "$(realpath -e "$copy"/*.tgz)"
+expect_failure '.tgz: FAILED' verify_packages "$copy" releases
+(cd "$copy" && sha256sum ./*.tgz > SHA256SUMS)
 expect_failure 'BAD signature' verify_packages "$copy" releases
 
 say "- a build without Rust uses the given notices and SBOM, and one without a key deletes the old signature"

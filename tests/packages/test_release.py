@@ -2,12 +2,14 @@
 
 import json
 import os
+import re
 import tempfile
 import unittest
 from pathlib import Path
 
-from chart import CHART, EXAMPLE, PROJECT, SOURCE, CommandError, get, helm, kubectl, run
+from chart import CHART, EXAMPLE, PROJECT, SOURCE, CommandError, get, helm, kubectl
 from kubelet import Kubelet
+from runtimes import Docker, Namespaces
 
 API = "/v1/accounts/main"
 ORGANIZATION = 'Müller & "Söhne": $(POD_NAME) #1'
@@ -39,8 +41,11 @@ class DryRun(unittest.TestCase):
             "imagePullSecrets": [{"name": "registry"}],
             "url": "https://id.example.com:8443",
             "storage": {"size": "1Ti", "className": "fast"},
-            "service": {"type": "LoadBalancer", "port": 80, "annotations": {"a": "true"}},
+            "service": {"type": "LoadBalancer", "port": 80, "externalTrafficPolicy": "Local", "annotations": {"a": "true"}},
             "ingress": {"enabled": True, "annotations": {"b": "1"}, "paths": {"/api": None}},
+            "backup": {"target": "s3://fernway/conclave", "webIdentity": {"enabled": True, "roleArn": "arn:role"}},
+            "zoneLabel": "topology.kubernetes.io/zone",
+            "pods": [{"leaderPriority": 100}],
             "topologySpreadConstraints": [],
             "nodeSelector": {"pool": "identity"},
             "tolerations": [{"operator": "Exists"}],
@@ -57,18 +62,20 @@ class DryRun(unittest.TestCase):
 class Release(unittest.TestCase):
     def setUp(self):
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        image = os.environ["IMAGE"]
-        run("docker", "run", "--rm", "--network=none", "--user=0", f"--volume={self.directory}:/out", image, "init-secrets", "/out/keys")
+        runtime = Docker(os.environ["IMAGE"]) if os.environ["IMAGE"] else Namespaces(os.environ["BIN"])
+        self.addCleanup(runtime.close)
+        runtime.create_secrets(self.directory / "keys")
         kubectl("create", "secret", "generic", "conclave", f"--from-file={self.directory}/keys")
         admin = ["--from-literal=username=maya", "--from-file=password=/dev/stdin"]
         kubectl("create", "secret", "generic", "conclave-admin", *admin, stdin=PASSWORD + "\n")
         kubectl("create", "configmap", "ca-bundle", "--from-file=/etc/ssl/certs/ca-certificates.crt")
         self.values = EXAMPLE | {
-            "image": {"repository": image.split(":")[0]},
+            "image": {"repository": runtime.repository},
             "bootstrap": EXAMPLE["bootstrap"] | {"organization": ORGANIZATION},
             "settings": EXAMPLE["settings"] | {"max_import_bytes": 100_000_000, "rate_limit_login": False, "registration": True},
+            "pods": [{"zone": "zone-a"}, {"zone": "zone-b", "leaderPriority": 100}, {"zone": "zone-c"}],
         }
-        self.pods = Kubelet("sso-conclave", self.directory)
+        self.pods = Kubelet("sso-conclave", self.directory, runtime)
         self.addCleanup(self.pods.close)
 
     def upgrade(self, chart=CHART, **changes):
@@ -92,6 +99,7 @@ class Release(unittest.TestCase):
         self.upgrade()
         self.pods.start(0, 1, 2)
         self.wait_for_voters(3)
+        self.pods.wait(lambda: re.search(r"leader .*sso-conclave-1\..* zone-b", self.pods.conclave(0, "members")))
         status, session = self.pods.request(1, f"{API}/sign-in", {"login": "maya", "password": PASSWORD})
         self.assertEqual(status, 200, session)
         token = session["access_token"]

@@ -4,22 +4,13 @@
 # while the others go on; a rolling restart under writes loses nothing; data outlives down and up, and goes with
 # `down --volumes`.
 #
-# Needs a Docker engine with Compose, and curl. Without an engine nothing of this can be shown, so it fails, unless
-# NO_DOCKER=ok says that this is known. Builds its own image from the static binary in BIN; a cluster
+# Needs a Docker engine with Compose, and curl. Builds its own image from the static binary in BIN; a cluster
 # or image of yours is not touched. PORT [18480] and the two above must be free.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
 : "${BIN:?run this suite with tests/run compose}"
 
-if ! docker version > /dev/null 2>&1; then
-  printf '%s\n' '' \
-    '  ************************************************************************' \
-    '  **  NOT RUN: there is no Docker engine. Nothing was shown about       **' \
-    '  **  containers: not the image, not the compose file, not cluster.sh.  **' \
-    '  ************************************************************************' '' >&2
-  [ "${NO_DOCKER:-}" = ok ] && exit 0
-  die "start a Docker engine, or say NO_DOCKER=ok to go on without this test"
-fi
+docker version > /dev/null 2>&1 || die "there is no Docker engine: with NO_DOCKER=ok, tests/run reports this suite as NOT RUN"
 
 export CLUSTER_PROJECT=conclave-test-$$ CLUSTER_PORT=${PORT:-18480}
 export CLUSTER_IMAGE=conclave-test-$$ CLUSTER_SECRETS=$work/secrets

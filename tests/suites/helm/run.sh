@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
-# The Helm chart on kube-apiserver, with its pods in Docker. Needs root.
+# The Helm chart on kube-apiserver, with its pods in network namespaces. Needs root.
 set -euo pipefail
-cd "$(dirname "$0")/../../.."
+source "$(dirname "$0")/../../../scripts/lib.sh"
 : "${BIN:?run this suite with tests/run helm}"
 
-rm -rf target/packages/test
-OUT=target/packages/test COMPRESSION=1 scripts/package.sh image chart
-tests/packages/run.sh target/packages/test helm
+OUT=$work/packages COMPRESSION=1 "$here/scripts/package.sh" tarball chart
+"$here/tests/packages/run.sh" "$work/packages" helm

@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
-# Each package is signed, verified, installed and used. Needs root, Docker and gpg.
+# The Debian package, the tarball and the SDKs are signed, verified, installed and used. Needs root and gpg.
 set -euo pipefail
-cd "$(dirname "$0")/../../.."
+source "$(dirname "$0")/../../../scripts/lib.sh"
 : "${BIN:?run this suite with tests/run packages}"
 
-rm -rf target/packages/test
-COMPRESSION=1 tests/packages/signing.sh target/packages/test
-tests/packages/run.sh target/packages/test
+COMPRESSION=1 "$here/tests/packages/signing.sh" "$work/packages" tarball deb wheel npm chart
+"$here/tests/packages/run.sh" "$work/packages" deb tarball wheel git npm
