@@ -8,9 +8,9 @@ recorded value is fine. Any other difference fails, except those in its correcte
 whose time has run out, such as that of an access token, is not compared; with --clock-of-then the nodes have the time of
 the recording, so that none has. That needs Debian's faketime and a program that is linked dynamically.
 
-PART is `node` (the data folder), `backup` (a new cluster from its backup), `accounts` (the backups of single accounts,
-restored into a new cluster) or `rewind` (the same, restored into the node); by default all that were recorded. Standard
-library only.
+PART is `node` (the data folder), `backup` (a new cluster from its backup), `target` (one from its continuous backup),
+`accounts` (the backups of single accounts, restored into a new cluster) or `rewind` (the same, restored into the node); by
+default all that were recorded. Standard library only.
 """
 
 import argparse
@@ -33,6 +33,7 @@ from typing import Any
 
 import deliveries
 from agency import use_agency
+from bank import use_bank, wait_for_reviews
 from company import use_company
 from credentials import Outcomes, Site, use
 from nodes import HOST, PATIENCE, Clock, Failure, Node, call, free_port
@@ -41,7 +42,7 @@ from partners import PARTNER_HOST
 from peers import BASE, Mailbox, Receiver
 
 STORED = sorted(facts.parent for facts in pathlib.Path(__file__).resolve().parent.glob("*/facts.json.xz"))
-PARTS = ["node", "backup", "accounts", "rewind"]
+PARTS = ["node", "backup", "target", "accounts", "rewind"]
 # With --clock-of-then, the nodes start so many seconds after the recording.
 LATER = 300
 # The partners have fixed ports, and a node calls them by itself. Beside another check, it would reach that one's servers.
@@ -52,6 +53,8 @@ Facts = dict[str, Any]
 MOMENT = re.compile(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z?$")
 # Moments that move on as the data are used.
 MOVING = {"at", "used_at", "last_login", "lastLogin", "last_sign_in_at", "last_used_at", "timestamp", "opened_at"}
+# A restore cancels requests and reviews.
+MOVING |= {"canceled_at", "closed_at"}
 # Those that say when an item of a list was made.
 MADE = {"at", "opened_at", "timestamp"}
 # What an answer to a write draws anew, or writes for people.
@@ -180,6 +183,19 @@ def uses(node: Node, told: dict[str, Any], mailbox: Mailbox, is_whole: bool) -> 
     return outcomes.facts
 
 
+def restore_target(node: Node, earlier: int) -> Facts:
+    """Replays the release's log against its digests, plans a restore to an earlier revision, and restores the newest."""
+    target = node.folder / "target"
+    node.run("backup", "verify", target)
+
+    points = {
+        "earlier point of the target": node.ask("backup", "restore", target, "--to", str(earlier), "--dry-run"),
+        "newest point of the target": node.ask("backup", "restore", target, "--keep-api-keys"),
+    }
+    shown = ["backup_revision", "backup_at", "loss"]
+    return {name: {key: point[key] for key in shown} for name, point in points.items()}
+
+
 def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Path) -> Facts:
     """Starts a node on what was stored, or on its backups, and asks it everything."""
     told = json.loads((folder / "questions.json").read_text())
@@ -192,7 +208,7 @@ def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Pat
     node = Node(program, clock, folder, name, f"{HOST}:{stored['peer']}", settings)
     node.variables["SSL_CERT_FILE"] = str(folder / "receiver.pem")
     found, backup = Facts(), folder / "all.backup"
-    if part in ["backup", "accounts"]:
+    if part in ["backup", "target", "accounts"]:
         shutil.rmtree(folder / name)
         (folder / f"{name}.member").unlink(missing_ok=True)
     if part == "backup":
@@ -200,6 +216,8 @@ def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Pat
         shown = ["cluster", "revision", "at", "rows", "accounts", "unknown_rows", "account"]
         found["backup"] = {key: whole[key] for key in shown}
         node.run("backup", "restore", backup, "--keep-api-keys")
+    if part == "target":
+        found |= restore_target(node, told["earlier point"])
     with Mailbox() as mailbox, node:
         if part == "node":
             now = node.ask("members")
@@ -213,6 +231,8 @@ def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Pat
             node.run("openid", "base", BASE)
         for account in told["accounts"] if part in ["accounts", "rewind"] else []:
             node.run("backup", "restore", folder / f"{account}.backup", "--account", account)
+        if "bank" in told:
+            wait_for_reviews(node)
         found |= answers(node, told)
         if "issued" in told:
             found |= trails(node, told) | uses(node, told, mailbox, part == "node")
@@ -220,6 +240,8 @@ def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Pat
             use_company(node, mailbox, ldap_port, told["company"], outcomes)
         if "agency" in told:
             use_agency(node, mailbox, ldap_port, told["agency"], outcomes)
+        if "bank" in told:
+            use_bank(node, mailbox, ldap_port, told["bank"], outcomes)
     if part == "node" and outcomes.unexpected:
         raise Failure("\n".join(outcomes.unexpected))
     found |= outcomes.facts

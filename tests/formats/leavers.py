@@ -22,7 +22,7 @@ def list_reads(issued: Issued) -> dict[str, int]:
 
     # The intern's end date changes both.
     reads = dict.fromkeys(paths, ALWAYS) | dict.fromkeys(["/users/intern", "/offboardings"], DAY)
-    return reads | {"/users/parting": 6 * DAY, f"/users/{issued['deleted user']}/offboarding": 300 * DAY}
+    return reads | {"/users/parting": 6 * DAY, f"/users/{issued['deleted user']}/offboarding": 89 * DAY}
 
 
 def use_leavers(tenant: Tenant, issued: Issued, outcomes: Outcomes) -> None:

@@ -1,8 +1,8 @@
-"""What operators set for the whole cluster: the setup, slugs, sign-up, and an SMTP server with OAuth."""
+"""What operators set for the whole cluster: the setup, slugs, sign-up, tokens, leases, and an SMTP server with OAuth."""
 
 import base64
 
-from credentials import ALWAYS, Issued, Outcomes
+from credentials import ALWAYS, DAY, Issued, Outcomes
 from nodes import Node, call, must
 from partners import PARTNER_URL, SECRET, SMTP_TOKEN, Partners, serve_partners
 from peers import BASE
@@ -31,7 +31,11 @@ def set_up_cluster(node: Node, partners: Partners, company: str) -> Issued:
     oauth += ["--oauth-client-secret-file", file, "--oauth-refresh-token-file", file]
     node.run("mail", "set", partners.mailbox.url, "--from", "login@example.com", "--user", "login@example.com", *oauth)
     file.unlink()
-    return {"admin": admin, "account": company}
+
+    must(call(node.port, "POST", f"{DEFAULT}/users", {"name": "observer", "password": ROOT["password"]}, token))
+    node.run("operator", "add", "observer", "--read-only")
+    tenant_token = node.run("account", "token", "create", "signup", "--expires", "366d").strip()
+    return {"admin": admin, "account": company, "tenant token": tenant_token}
 
 
 def use_cluster(node: Node, issued: Issued, outcomes: Outcomes) -> None:
@@ -48,6 +52,13 @@ def use_cluster(node: Node, issued: Issued, outcomes: Outcomes) -> None:
     root = call(node.port, "POST", "/v1/sign-in", ROOT).get("access_token")
     for slug in ["former", "company"]:
         note(f"slug {slug}", ALWAYS, call(node.port, "GET", f"/v1/accounts/{slug}", token=root).get("slug"), "company")
+
+    if "tenant token" in issued:
+        customer = ROOT | {"email": "customer@example.com"}
+        created = call(node.port, "POST", "/v1/cluster/accounts", customer, issued["tenant token"])
+        note("tenant creation token", 360 * DAY, created, 201)
+        note("read lease", ALWAYS, node.ask("read-lease", "show").get("length_ms"), 1500)
+        note("operator", ALWAYS, "observer" in node.run("operator", "list"), True)
 
     with serve_partners(node.folder / "receiver.pem") as partners:
         sms = call(node.port, "POST", f"{DEFAULT}/sms/test", {"phone": "+447700900123"}, token)

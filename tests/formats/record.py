@@ -3,8 +3,8 @@
 
 usage: record.py PROGRAM DIRECTORY
 
-Each operation of the release's OpenAPI specification, and each endpoint in samples.py, company_samples.py and
-agency_samples.py, gets a correct request and wrong ones: without a token, with unknown ids, and with each member and
+Each operation of the release's OpenAPI specification, and each endpoint in samples.py and the other files of
+samples, gets a correct request and wrong ones: without a token, with unknown ids, and with each member and
 parameter null, empty, missing or of another type.
 The recording is replayed against the same program, and fields that differ between the runs are left out.
 
@@ -24,14 +24,15 @@ from collections.abc import Iterator
 from typing import Any
 
 import agency_samples
+import bank_samples
 import company_samples
 import samples
 from nodes import Failure, call
 from replay import HERE, VARIABLE, Player, Step, new_node
 
 UNKNOWN = "00000000-0000-4000-8000-000000000000"
-FIXTURES = samples.FIXTURES | company_samples.FIXTURES | agency_samples.FIXTURES
-LASTING = samples.LASTING | company_samples.LASTING | agency_samples.LASTING
+FIXTURES = samples.FIXTURES | company_samples.FIXTURES | agency_samples.FIXTURES | bank_samples.FIXTURES
+LASTING = samples.LASTING | company_samples.LASTING | agency_samples.LASTING | bank_samples.LASTING
 FRAGILE = samples.FRAGILE | company_samples.FRAGILE
 
 
@@ -146,7 +147,7 @@ def operations(specification: dict[str, Any]) -> Iterator[tuple[str, Step, dict[
         for path, each in specification["paths"].items()
         for method, operation in each.items()
     ]
-    written = company_samples.list_requests() | agency_samples.list_requests()
+    written = company_samples.list_requests() | agency_samples.list_requests() | bank_samples.list_requests()
     # Reads come first, while each list still fits on one page.
     for method, path, operation in sorted(listed, key=lambda each: each[0] != "GET"):
         content = operation.get("requestBody", {}).get("content", {}).get("application/json", {})
@@ -165,12 +166,13 @@ def record(player: Player, skipped: set[str]) -> list[Step]:
     has_openid = "/v1/cluster/openid" in specification["paths"]
     has_scim = "/v1/accounts/{account}/directories" in specification["paths"]
     has_authzen = "/access/v1/evaluation" in specification["paths"]
+    has_policies = "/v1/accounts/{account}/access-policies" in specification["paths"]
     first = samples.FIRST + samples.FIRST_WITH_OPENID * has_openid + company_samples.FIRST * has_scim
-    for fixture in first + agency_samples.FIRST * has_authzen:
+    for fixture in first + agency_samples.FIRST * has_authzen + bank_samples.FIRST * has_policies:
         recorder.create(fixture)
 
     endpoints = samples.openid() * has_openid + company_samples.list_endpoints() * has_scim
-    endpoints += agency_samples.list_endpoints() * has_authzen
+    endpoints += agency_samples.list_endpoints() * has_authzen + bank_samples.list_endpoints() * has_policies
     for name, good, members, parameters in [*operations(specification), *endpoints]:
         if "/v1/cluster/" in name:
             recorder.record(f"{name}, not by an operator", good)
@@ -180,6 +182,7 @@ def record(player: Player, skipped: set[str]) -> list[Step]:
         for how, step in variations(good, members, parameters):
             recorder.record(f"{name}, {how}", step)
     cases = samples.CASES | (company_samples.CASES if has_scim else {}) | (agency_samples.CASES if has_authzen else {})
+    cases |= bank_samples.CASES if has_policies else {}
     for name, step in cases.items():
         recorder.record(f"{step['method']} {name}", step)
     return recorder.steps

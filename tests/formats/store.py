@@ -3,7 +3,8 @@
 
 usage: store.py PROGRAM DIRECTORY
 
-Run it once for each release, with a new directory beside the others. Needs openssl and Debian's faketime.
+Run it once for each release, with a new directory beside the others. Needs openssl and Debian's faketime, which
+works only on a program that is linked dynamically.
 """
 
 import argparse
@@ -18,6 +19,7 @@ from contextlib import ExitStack
 from typing import Any
 
 import agency
+import bank
 import check
 import company
 from credentials import ALWAYS, CALLBACK, DAY, PASSWORD, Browser, Issued, Site, issue
@@ -94,13 +96,15 @@ def fill(program: pathlib.Path, folder: pathlib.Path) -> float:
     created = subprocess.run(["openssl", *request], check=True, capture_output=True, env=earlier.environment())
     pem.write_bytes(created.stdout)
     ldap_port = free_port()
+    # Only for the recording: a node of check.py must not add to the target, or set the lease again.
+    once = {"backup_target": str(folder / "target"), "read_lease": "1500ms"}
     node = Node(
         program,
         earlier,
         folder,
         "node",
         f"{HOST}:{peer}",
-        SETTINGS | {"outbound_allow": [RECORDED_HOST, PARTNER_HOST], "ldap_listen": f"{HOST}:{ldap_port}"},
+        SETTINGS | once | {"outbound_allow": [RECORDED_HOST, PARTNER_HOST], "ldap_listen": f"{HOST}:{ldap_port}"},
     )
     node.variables["SSL_CERT_FILE"] = str(pem)
     with (
@@ -122,6 +126,8 @@ def fill(program: pathlib.Path, folder: pathlib.Path) -> float:
         # Before the credentials that expire within minutes.
         in_company = company.fill_company(node, mailbox, partners, ldap_port)
         in_agency |= agency.fill_agency(node, mailbox, partners, ldap_port)
+        in_bank = bank.fill_bank(node, mailbox, partners, ldap_port)
+        point = node.ask("members")["revision"]
         site = Site([node.port], Clock(), mailbox)
         issued = issue(site)
         token = must(call(node.port, "POST", "/v1/sign-in", issued["root"]))["access_token"]
@@ -130,9 +136,9 @@ def fill(program: pathlib.Path, folder: pathlib.Path) -> float:
         wait_for("empty queue", lambda: "; 0 queued" in node.run("mail", "show") or None)
         in_cluster = set_up_cluster(node, partners, in_company["account"])
 
-        accounts = [site.account, history, in_company["account"], in_agency["account"]]
+        accounts = [site.account, history, in_company["account"], in_agency["account"], in_bank["account"]]
         logins = {"root": issued["root"], "history": {"email": "history@example.com", "password": PASSWORD}}
-        logins |= {"company": ROOT, "agency": agency.ROOT}
+        logins |= {"company": ROOT, "agency": agency.ROOT, "bank": bank.ROOT}
         heads = {}
         for account, login in zip(accounts, logins.values(), strict=True):
             token = must(call(node.port, "POST", "/v1/sign-in", login))["access_token"]
@@ -142,8 +148,10 @@ def fill(program: pathlib.Path, folder: pathlib.Path) -> float:
     filled = time.time()
     creds = {name: {"path": "/v1/sign-in", "body": login} for name, login in logins.items()}
     questions = reads(issued, history) + company.list_reads(in_company) + agency.list_reads(in_agency)
+    questions += bank.list_reads(in_bank)
     told = {"filled": filled, "creds": creds, "reads": questions, "acts": [], "heads": heads, "accounts": accounts}
     told |= {"issued": issued, "company": in_company, "agency": in_agency, "cluster": in_cluster}
+    told |= {"bank": in_bank, "earlier point": point}
     (folder / "questions.json").write_text(json.dumps(told))
     (folder / "nodes.json").write_text(json.dumps({"node": {"peer": peer, "settings": SETTINGS}}))
     node.log.unlink()
@@ -157,6 +165,9 @@ def main() -> int:
     parser.add_argument("directory", type=pathlib.Path)
     options = parser.parse_args()
     program, stored = options.program.resolve(), options.directory.resolve()
+    if b"libc.so" not in subprocess.run(["ldd", program], capture_output=True, check=False).stdout:
+        parser.error("libfaketime cannot change the clock of a static binary: use a dynamic build of the same commit")
+
     stored.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="conclave-store-") as name:
         folder = pathlib.Path(name) / "single"
@@ -167,6 +178,9 @@ def main() -> int:
         facts[part] = check.open_part(stored, part, program, Clock(facts["filled"] + check.LATER))
         if isinstance(facts[part], Failure):
             raise facts[part]
+        # As a fact, the error would be required of later releases.
+        if broken := [fact for name, fact in facts[part].items() if name.startswith("audit trail") and fact is not True]:
+            raise Failure(f"{part}: {broken}")
         print(f"{part}: {len(facts[part])} facts")
     (stored / "facts.json.xz").write_bytes(lzma.compress(json.dumps(facts, sort_keys=True).encode()))
     return 0

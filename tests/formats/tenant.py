@@ -1,4 +1,4 @@
-"""An account that has what 0.4.0 or 0.5.0 added, as its root user and its partners reach it."""
+"""An account that has what 0.4.0 or a later release added, as its root user and its partners reach it."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-//! A program written against the client of release 0.5.0, with a complete literal and pattern of every struct whose fields
+//! A program written against the client of release 0.6.0, with a complete literal and pattern of every struct whose fields
 //! are public, and an exhaustive match of every enum. Types that are `#[non_exhaustive]` may grow, and are left out: that
 //! holds for all such structs and enums that 0.4.0 and 0.5.0 added.
 //!
@@ -73,6 +73,8 @@ mod native {
             last_name: Option<String> }
         AccountView { id: String, root: uuid::Uuid, issuer: String, state: AccountState, created_at: SystemTime }
         OpenedAccount { account: AccountView, root: User }
+        RealmIssuers { realms: Vec<RealmIssuer> }
+        RealmIssuer { issuer: String, account: String }
         Jwks { keys: Vec<Jwk> }
         Jwk { kid: String, kty: String, crv: String, alg: String, r#use: String, x: String }
         Application { id: String, name: String, kind: ApplicationKind, settings: ApplicationSettings, enabled: bool,
