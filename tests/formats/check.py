@@ -45,6 +45,8 @@ STORED = sorted(facts.parent for facts in pathlib.Path(__file__).resolve().paren
 PARTS = ["node", "backup", "target", "accounts", "rewind"]
 # With --clock-of-then, the nodes start so many seconds after the recording.
 LATER = 300
+# Recorded with 300 days, but 0.5.0 too keeps the offboarding of a deleted user for only 90.
+CORRECTED_LIFETIMES = {"/v1/accounts/784517278992/users/39e9b83f-e169-434e-b7f4-a02735a08bbc/offboarding": 89 * 86_400}
 # The partners have fixed ports, and a node calls them by itself. Beside another check, it would reach that one's servers.
 PARTNERS_IN_USE = threading.Lock()
 
@@ -122,7 +124,8 @@ def answers(node: Node, told: dict[str, Any]) -> Facts:
     for kind in ["reads", "acts"]:
         for question in told[kind]:
             token = question.get("key") or tokens.get(question.get("by"))
-            is_over = question.get("until") and node.clock.now() > filled + question["until"]
+            until = CORRECTED_LIFETIMES.get(question["name"], question.get("until"))
+            is_over = until and node.clock.now() > filled + until
             name = question["name"]
             while name in found:
                 name += " (2)"
