@@ -17,9 +17,13 @@ class Account:
         self.cluster = cluster
         self.token = ""
 
-        root = {"email": "root@conclave.example", "password": secrets.token_urlsafe(18)}
-        self.id: str = self.write("POST", "/iam/v1/SignUpAsRootUser", root)["accountId"]
-        self.token = self.write("POST", "/v1/sign-in", root)["access_token"]
+        self.root = {"email": "root@conclave.example", "password": secrets.token_urlsafe(18)}
+        self.id: str = self.write("POST", "/iam/v1/SignUpAsRootUser", self.root)["accountId"]
+        self.sign_in_as_root()
+
+    def sign_in_as_root(self) -> None:
+        self.token = ""
+        self.token = self.write("POST", "/v1/sign-in", self.root)["access_token"]
 
     def act_as(self, person: Person) -> "Account":
         other = copy.copy(self)

@@ -16,7 +16,7 @@ from people import Person, Record
 from ldap import LdapApplication
 from saml import SamlApplication
 
-PROBES = ("OIDC cookie", "SAML cookie", "userinfo", "introspection", "refresh token", "password", "LDAP bind", "LDAP search")
+PROBES = ("OIDC cookie", "SAML cookie", "userinfo", "introspection", "refresh token", "password", "LDAP bind", "LDAP search", "permission")
 
 
 @dataclass(frozen=True)
@@ -64,6 +64,12 @@ class Checks:
             is_live = session in person.sessions
             probes += [Probe(name, person, partial(use, person=person, session=session), is_live) for name, use in uses.items()]
         return probes
+
+    def build_permission_probe(self, person: Person, role: str) -> Probe:
+        def try_permission(node: Node) -> bool:
+            return self.account.read_at(node, f"check?user=by-id/{person.id}&permission=articles:{role}").expect(200).json["allowed"]
+
+        return Probe("permission", person, try_permission, person.status == "active" and role in person.roles)
 
     def check_credentials_somewhere(self, person: Person) -> None:
         """Every probe gets a verdict, from any node."""

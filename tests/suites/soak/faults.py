@@ -85,4 +85,4 @@ class Faults:
 
         token = retry(lambda: self.cluster.survivor.operate("replace", str(node_id), "--no-wait"))
         self.cluster.nodes = [other for other in self.cluster.nodes if other is not node]
-        self.cluster.add_node(node.machine, token)
+        self.cluster.add_node(node.machine).start(token)

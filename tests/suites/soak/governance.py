@@ -3,7 +3,6 @@
 import base64
 import hashlib
 import hmac
-import itertools
 import threading
 import time
 from datetime import UTC, datetime, timedelta
@@ -43,9 +42,8 @@ class Governance:
 
     def run(self, stop: threading.Event) -> None:
         """Each round has a new person, because a user has only 20 requests a day."""
-        for number in itertools.count():
-            person = self.hire(f"responder-{number}")
-            self.personnel.add_to_group(person, ELIGIBLE)
+        while True:
+            person = self.hire_responder()
             user = self.account.act_as(person)
             # An approval requires a recent sign-in.
             lead = self.account.act_as(self.lead)
@@ -58,6 +56,17 @@ class Governance:
             self.personnel.delete(person)
             if stop.wait(PAUSE_S):
                 return
+
+    def leave_requests(self) -> str:
+        """Leaves an approved request and a pending one, whose path it returns."""
+        person = self.hire_responder()
+        self.approve(person, self.account.act_as(person), self.account.act_as(self.lead))
+        return request_group(self.account.act_as(self.hire_responder()), REQUESTED)
+
+    def hire_responder(self) -> Person:
+        person = self.hire(f"responder-{len(self.everybody)}")
+        self.personnel.add_to_group(person, ELIGIBLE)
+        return person
 
     def hire(self, name: str) -> Person:
         person = Person(name)

@@ -8,13 +8,13 @@ from ldap3 import NONE, Connection, Server
 from ldap3.core.exceptions import LDAPCommunicationError, LDAPException
 from nodes import Node
 from outcomes import Unknown, require
-from people import DEPARTMENTS, STAFF, Person
+from people import SHARED_GROUPS, STAFF, Person
 from transport import TIMEOUT_S
 
 
 class LdapApplication:
     def __init__(self, account: Account) -> None:
-        settings = {"ldap": {}, "access": {"groups": [STAFF]}, "shared_groups": [STAFF, *DEPARTMENTS]}
+        settings = {"ldap": {}, "access": {"groups": [STAFF]}, "shared_groups": SHARED_GROUPS}
         created = account.write("POST", "clients", {"id": "mail", "name": "Mail", **settings})
         self.base: str = created["ldap"]["base_dn"]
         self.secret: str = created["client_secret"]
@@ -25,7 +25,7 @@ class LdapApplication:
             return read_result(connection, "success", "invalidCredentials") == "success"
 
     def try_search(self, node: Node, person: Person) -> bool:
-        """Whether the tree has the person. If so, it must have their groups."""
+        """Whether the tree has the person. If so, it must have their shared groups."""
         with connect(node, f"cn=reader,{self.base}", self.secret) as connection:
             connection.bind()
             read_result(connection, "success")
@@ -33,7 +33,7 @@ class LdapApplication:
             read_result(connection, "success")
             found = [set(entry["attributes"]["memberOf"]) for entry in connection.response]
 
-        expected = {f"cn={group},ou=groups,{self.base}" for group in person.groups}
+        expected = {f"cn={group},ou=groups,{self.base}" for group in person.groups if group in SHARED_GROUPS}
         require(found in ([], [expected]), f"LDAP at {node.name} has {person.name} in {found}, not in {expected}")
         return bool(found)
 

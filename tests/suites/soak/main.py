@@ -4,82 +4,106 @@
 - Credentials work until they are revoked, and then on no node, not even one that is cut off.
 - The provisioned application ends with exactly the intended users and group members.
 - Requests, activations and reviews change exactly the intended memberships, and all nodes have the same evidence.
-- Memory, disk and open files grow no more than resources.py allows.
+- Enforced access policies deny requests from outside, and allow those from the office and of exempt users.
+- Memory, disk and open files grow no more than resources.py allows, and memory levels off when the data does (plateau.py).
+- After the loss of all nodes, the bucket restores all that was acknowledged 10 seconds before (restore.py).
 - No node panics, exits or responds with status 500, and the audit logs verify.
 - Every protocol and every fault has had its turn.
 """
 
 import argparse
 import secrets
-import shutil
 import signal
 import threading
-from collections.abc import Callable
-from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
+from collections.abc import Callable, Iterator
+from concurrent.futures import FIRST_EXCEPTION, Future, ThreadPoolExecutor, wait
+from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from random import Random
 
+import plateau
 import report
-from account import Account
-from checks import Checks
+import restore
+from company import Company
 from faults import Faults
-from governance import Governance
 from network import Network
 from nodes import SIZE, Cluster
 from outcomes import interrupt_run, require
-from people import Person
-from personnel import Personnel
+from programs import WORK
 from provisioning import ScimApplication
 from resources import Resources
-from team import Source, Team
+from steady import SteadyLoad
 
-# Only one team imports, because imports of an account wait for each other.
-TEAMS: dict[str, Source] = {"amber": "API", "birch": "API", "cedar": "API", "delta": "SCIM", "ember": "SCIM", "fjord": "import"}
-MIN_MINUTES = 4
+Task = Callable[[threading.Event], None]
+
+MIN_MINUTES = 10
+LAST_CHANGES_S = 20
 
 
 def run_soak(network: Network, cluster: Cluster, application: ScimApplication, options: argparse.Namespace) -> None:
-    minutes = options.minutes
-    seed = options.seed
     round_trip_ms = network.set_links(options.links)
     cluster.start()
-    account = Account(cluster)
-    # A lockout would hide a password that still works.
-    account.write("PATCH", "settings", {"lockout": {"failures": 0, "lock_for_s": 60}})
-    personnel = Personnel(account)
-    checks = Checks(account)
-    application.start_provisioning(account)
+    company = Company(cluster, options.seed)
+    application.start_provisioning(company.account)
+    failures = run_under_faults(company, options, round_trip_ms)
 
-    teams = [Team(name, source, Random(f"{seed} {name}"), personnel, checks) for name, source in TEAMS.items()]
-    governance = Governance(personnel, checks)
-    faults = Faults(cluster, Random(seed), pause_s=min(30, 2.5 * minutes))
-    resources = Resources(cluster, options.output / "resources.csv")
-    run_side_by_side([faults.run, resources.run, governance.run, *(team.run for team in teams)], minutes, resources)
-
-    people = [person for team in teams for person in team.everybody] + governance.everybody
     print("Waiting for the provisioned application")
-    application.wait_for_state(people)
+    application.wait_for_state(company.everybody)
     # The final checks are thousands of reads in a row.
     network.set_links("")
-    check_final_state(checks, people)
+    company.check_state(cluster.nodes)
+    failures += report.print_verdicts(report.judge_counts(report.FINAL_FLOORS, options.minutes / 2, round_trip_ms))
 
-    rows = [*report.judge_counts(minutes, round_trip_ms), *resources.judge_growth()]
-    for text, has_passed in rows:
-        print("ok    " if has_passed else "FAILED", text)
-    require(all(has_passed for _, has_passed in rows), "see the table")
+    # The restore must replay changes of every kind from the log.
+    network.set_links(options.links)
+    with run_side_by_side(company.list_tasks()) as changes:
+        watch_tasks(changes, LAST_CHANGES_S)
+    lost = restore.lose_cluster(company)
+
+    network.set_links("")
+    restore.restore_cluster(cluster, lost)
+    restore.check_restored(company, lost)
+    require(not failures, "\n".join(failures))
 
 
-def run_side_by_side(tasks: list[Callable[[threading.Event], None]], minutes: int, resources: Resources) -> None:
-    """Ends early if a task fails."""
+def run_under_faults(company: Company, options: argparse.Namespace, round_trip_ms: int) -> list[str]:
+    """Returns the counts and sizes that are out of bounds, which need not keep the other checks from running."""
+    minutes = options.minutes
+    half_s = minutes * 30
+    faults = Faults(company.cluster, Random(options.seed), pause_s=min(30, minutes))
+    resources = Resources(company.cluster, options.output / "resources.csv")
+
+    with run_side_by_side([faults.run, resources.run, resources.count_rows, partial(report.print_progress, resources)]) as background:
+        with run_side_by_side(company.list_tasks()) as changes:
+            watch_tasks(background + changes, half_s)
+        failures = report.print_verdicts(report.judge_counts(report.CHANGE_FLOORS, minutes / 2, round_trip_ms))
+
+        steady_from_s = resources.seconds
+        with run_side_by_side([SteadyLoad(company, Random(options.seed)).run]) as steady:
+            watch_tasks(background + steady, half_s)
+        end_s = resources.seconds
+
+    failures += report.print_verdicts(report.judge_counts(report.RUN_FLOORS, minutes, round_trip_ms))
+    failures += report.print_verdicts(resources.judge_growth("first half", half_s))
+    failures += report.print_verdicts(resources.judge_growth("whole run", end_s))
+    report.print_resources(resources, steady_from_s, end_s)
+
+    samples = resources.list_samples(steady_from_s + plateau.SETTLE_S, end_s)
+    verdict = plateau.judge_memory(half_s, [sample.usage for sample in samples])
+    if not verdict:
+        print(f"NOT CHECKED: cannot tell whether memory levels off, which requires a run of {2 * plateau.MIN_STEADY_S // 60} minutes")
+        return failures
+    return failures + report.print_verdicts([verdict])
+
+
+@contextmanager
+def run_side_by_side(tasks: list[Task]) -> Iterator[list[Future[None]]]:
     stop = threading.Event()
     with ThreadPoolExecutor(len(tasks)) as pool:
         futures = [pool.submit(task, stop) for task in tasks]
         try:
-            for minute in range(1, minutes + 1):
-                failed, _ = wait(futures, 60, FIRST_EXCEPTION)
-                for future in failed:
-                    future.result()
-                report.print_progress(minute, resources)
+            yield futures
         finally:
             stop.set()
 
@@ -87,16 +111,11 @@ def run_side_by_side(tasks: list[Callable[[threading.Event], None]], minutes: in
         future.result()
 
 
-def check_final_state(checks: Checks, people: list[Person]) -> None:
-    cluster = checks.cluster
-    for node in cluster.nodes:
-        print(f"Checking {len(people):,} people and the audit logs at {node.name}")
-        checks.check_everybody(node, people)
-        for trail in ("acts", "checks"):
-            cluster.verify_audit_log(node, checks.account.id, trail)
-        node.check_process()
-    cluster.compare_digests()
-    cluster.check_logs()
+def watch_tasks(futures: list[Future[None]], seconds: float) -> None:
+    """Ends early if a task fails."""
+    failed, _ = wait(futures, seconds, FIRST_EXCEPTION)
+    for future in failed:
+        future.result()
 
 
 def parse_options() -> argparse.Namespace:
@@ -104,36 +123,35 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("output", type=Path)
     parser.add_argument("minutes", type=int, nargs="?", default=60)
     parser.add_argument("seed", type=int, nargs="?", default=secrets.randbelow(1_000_000))
-    parser.add_argument("--links", default="", metavar="PROFILE")
-    parser.add_argument("--leases", action="store_true")
+    parser.add_argument("--links", default="regions", metavar="PROFILE")
+    parser.add_argument("--leases", action=argparse.BooleanOptionalAction, default=True)
     options = parser.parse_intermixed_args()
 
     if options.minutes < MIN_MINUTES:
-        parser.error(f"all faults take {MIN_MINUTES} minutes")
+        parser.error(f"all faults must fit into the first half, which requires {MIN_MINUTES} minutes")
     return options
 
 
 def main() -> None:
     options = parse_options()
-    work = options.output / "work"
-    work.mkdir(parents=True)
+    WORK.mkdir(parents=True)
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, interrupt_run)
     print(f"{options.minutes} minutes, seed {options.seed}, links: {options.links or 'no distance'}")
 
     network = Network(SIZE, options.seed)
-    cluster = Cluster(work, network.machines, options.leases)
-    application = ScimApplication(work)
+    settings = restore.start_bucket(options.minutes) | ({"read_lease": "1s"} if options.leases else {})
+    cluster = Cluster(WORK, network.machines, settings)
+    application = ScimApplication(WORK)
     try:
         run_soak(network, cluster, application, options)
     except BaseException:
-        print(f"FAILED with seed {options.seed}. Logs and data are in {work}")
+        print(f"FAILED with seed {options.seed}. Logs and data are in {WORK}")
         raise
     finally:
         cluster.stop()
         application.stop()
 
-    shutil.rmtree(work)
     print(f"Passed. The samples are in {options.output / 'resources.csv'}")
 
 

@@ -12,9 +12,12 @@ from typing import Any
 import tally
 from network import Machine
 from outcomes import Unknown, require, retry, wait_until
+from programs import ENVIRONMENT
 from transport import send
 
 SIZE = 3
+TRAILS = ("acts", "checks")
+COMMAND_TIMEOUT_S = 300
 # Issuers begin with this, as with the URL of a load balancer. Nothing listens there.
 BASE_URL = "http://localhost:8000"
 SETTINGS = {
@@ -31,32 +34,32 @@ SETTINGS = {
 
 
 class Node:
-    def __init__(self, directory: Path, number: int, machine: Machine, has_lease: bool) -> None:
+    def __init__(self, directory: Path, number: int, machine: Machine, shared_settings: dict[str, str]) -> None:
         self.name = f"node-{number}"
         self.http_port = 8000 + number
         self.ldap_port = 10000 + number
         self.machine = machine
         self.data = directory / self.name
+        self.key_file = directory / f"{self.name}.kek"
         self.log = directory / f"{self.name}.log"
         self.config = directory / f"{self.name}.toml"
         self.process: subprocess.Popen[bytes] | None = None
         self.is_cut_off = False
 
-        settings = SETTINGS | {
+        settings = SETTINGS | shared_settings | {
+            "zone": f"region-{machine.number + 1}",
             "data_dir": str(self.data),
-            "key_file": str(directory / f"{self.name}.kek"),
+            "key_file": str(self.key_file),
             "http_listen": f"{machine.client_ip}:{self.http_port}",
             "peer_listen": f"{machine.peer_ip}:{9000 + number}",
             "ldap_listen": f"{machine.client_ip}:{self.ldap_port}",
         }
-        if has_lease:
-            settings["read_lease"] = "1s"
         self.config.write_text("".join(f'{name} = "{value}"\n' for name, value in settings.items()))
         machine.publish_ports(self.http_port, self.ldap_port)
 
     def start(self, join_token: str = "") -> None:
         command = self.machine.wrap_command(os.environ["BIN"], "join" if join_token else "start", "--config", self.config)
-        environment = os.environ | ({"CONCLAVE_JOIN_TOKEN": join_token} if join_token else {})
+        environment = ENVIRONMENT | ({"CONCLAVE_JOIN_TOKEN": join_token} if join_token else {})
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
         self.wait_until_ready()
@@ -80,8 +83,7 @@ class Node:
             require(self.process is not process, f"{self.name} has exited with {process.returncode}")
 
     def operate(self, *arguments: str) -> str:
-        command = [os.environ["BIN"], *arguments, "--config", str(self.config)]
-        result = subprocess.run(command, capture_output=True, text=True, check=False)
+        result = run_command(*arguments, "--config", str(self.config))
         if result.returncode != 0:
             raise Unknown(f"conclave {' '.join(arguments)} at {self.name}: {result.stderr.strip()}")
         return result.stdout.strip()
@@ -95,8 +97,8 @@ class Node:
 
 
 class Cluster:
-    def __init__(self, directory: Path, machines: list[Machine], has_leases: bool) -> None:
-        self.has_leases = has_leases
+    def __init__(self, directory: Path, machines: list[Machine], settings: dict[str, str]) -> None:
+        self.settings = settings
         self.directory = directory
         self.machines = machines
         self.numbers = itertools.count(1)
@@ -114,20 +116,31 @@ class Cluster:
         return [node for node in self.nodes if not node.is_cut_off]
 
     def start(self) -> None:
-        self.add_node(self.machines[0])
-        for machine in self.machines[1:]:
-            self.add_node(machine, retry(lambda: self.survivor.operate("token", "create")))
-        self.wait_until_healthy()
+        self.add_node(self.machines[0]).start()
+        self.join_other_nodes()
         retry(lambda: self.survivor.operate("openid", "base", BASE_URL))
+
+    def join_other_nodes(self) -> None:
+        for machine in self.machines[1:]:
+            token = retry(lambda: self.survivor.operate("token", "create"))
+            self.add_node(machine).start(token)
+        self.wait_until_healthy()
 
     def stop(self) -> None:
         for node in self.nodes:
             node.kill()
 
-    def add_node(self, machine: Machine, join_token: str = "") -> None:
-        node = Node(self.directory, next(self.numbers), machine, self.has_leases)
+    def destroy(self) -> None:
+        """No configuration names the data afterwards. It is kept only to diagnose a failure."""
+        self.stop()
+        for node in self.nodes:
+            node.data.rename(node.data.with_suffix(".lost"))
+        self.nodes = []
+
+    def add_node(self, machine: Machine) -> Node:
+        node = Node(self.directory, next(self.numbers), machine, self.settings)
         self.nodes = [*self.nodes, node]
-        node.start(join_token)
+        return node
 
     def pick_node(self) -> Node:
         """Each node in turn, also a dead one. One that is cut off gets fewer turns, because each takes seconds."""
@@ -147,7 +160,8 @@ class Cluster:
             return len(members) == SIZE and all(member["is_voter"] and member["is_healthy"] for member in members)
 
         wait_until(f"the cluster has {SIZE} healthy voters", is_healthy)
-        if self.has_leases:
+        wait_until("a region may fail", lambda: self.find_leader().read_metrics().get("conclave_raft_zone_tolerance") == 1)
+        if "read_lease" in self.settings:
             wait_until("every node holds a read lease", lambda: all(node.read_metrics()["conclave_read_lease_valid"] for node in self.nodes))
 
     def compare_digests(self) -> None:
@@ -166,13 +180,19 @@ class Cluster:
         for log in self.directory.glob("node-*.log"):
             require("panic" not in log.read_text(errors="replace"), f"{log} reports a panic")
 
-    def verify_audit_log(self, node: Node, account_id: str, trail: str) -> None:
+    def verify_audit_log(self, node: Node, account_id: str, trail: str) -> list[str]:
+        """Returns the records, without the header."""
         export = self.directory / f"{node.name}-{trail}.jsonl"
         records = retry(lambda: node.operate("audit", "export", "--account", account_id, "--trail", trail))
         require(records, f"{node.name} exports no {trail}")
         export.write_text(records + "\n")
 
-        command = [os.environ["BIN"], "audit", "verify", str(export)]
-        result = subprocess.run(command, capture_output=True, text=True, check=False)
+        result = run_command("audit", "verify", str(export))
         require(result.returncode == 0, f"{export}: {result.stdout}{result.stderr}")
         tally.count("audit logs verified")
+        return records.splitlines()[1:]
+
+
+def run_command(*arguments: str) -> subprocess.CompletedProcess[str]:
+    command = [os.environ["BIN"], *arguments]
+    return subprocess.run(command, input="", capture_output=True, text=True, env=ENVIRONMENT, timeout=COMMAND_TIMEOUT_S, check=False)

@@ -9,7 +9,7 @@ from account import Account
 from nodes import BASE_URL, Node
 from outcomes import Unknown, require
 from people import STAFF, Person, Session
-from transport import bearer, post_form, send, send_json
+from transport import OFFICE_IP, bearer, post_form, send, send_json
 
 CLIENT_ID = "portal"
 CALLBACK = "https://portal.example.com/callback"
@@ -21,31 +21,31 @@ class OidcApplication:
         self.issuer_path = f"/oidc/{account.id}"
 
         # A token that has expired would pass for one that is revoked.
-        settings = {"redirect_uris": [CALLBACK], "access_token_seconds": 3600, "access": {"groups": [STAFF]}}
+        settings = {"redirect_uris": [CALLBACK], "access_token_seconds": 86_400, "access": {"groups": [STAFF]}}
         created = account.write("POST", "clients", {"id": CLIENT_ID, "name": "Portal", **settings})
         self.client = {"client_id": CLIENT_ID, "client_secret": created["client_secret"]}
 
-    def sign_in(self, person: Person) -> Session:
-        """Each step goes to another node."""
+    def sign_in(self, person: Person, source_ip: str = OFFICE_IP) -> Session:
+        """Each step goes to another node. The session gets the address of the authorization request."""
         pick_node = self.account.cluster.pick_node
         form = {"login": person.name, "password": person.password}
         page = post_form(pick_node().http_port, f"{self.issuer_path}/sign-in", form, origin=BASE_URL).expect(200, 303)
         cookie = page.headers["set-cookie"].partition(";")[0]
 
         verifier = secrets.token_urlsafe(32)
-        code = self.authorize(pick_node(), cookie, verifier)
+        code = self.authorize(pick_node(), cookie, verifier, source_ip)
         require(code, f"{person.name} gets no authorization code")
 
         grant = {"grant_type": "authorization_code", "code": code, "redirect_uri": CALLBACK, "code_verifier": verifier}
         tokens = post_form(pick_node().http_port, f"{self.issuer_path}/token", self.client | grant).expect(200).json
         return Session(cookie, tokens["access_token"], tokens["refresh_token"])
 
-    def authorize(self, node: Node, cookie: str, verifier: str) -> str:
+    def authorize(self, node: Node, cookie: str, verifier: str, source_ip: str) -> str:
         """Returns the code, or nothing if the browser is rejected."""
         challenge = base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).decode().rstrip("=")
         request = {"client_id": CLIENT_ID, "redirect_uri": CALLBACK, "response_type": "code", "scope": "openid"}
         query = urlencode(request | {"prompt": "none", "code_challenge": challenge, "code_challenge_method": "S256"})
-        response = send(node.http_port, "GET", f"{self.issuer_path}/authorize?{query}", None, {"cookie": cookie})
+        response = send(node.http_port, "GET", f"{self.issuer_path}/authorize?{query}", None, {"cookie": cookie}, source_ip)
 
         result = dict(parse_qsl(urlsplit(response.expect(302, 303).headers["location"]).query))
         error = result.get("error")
@@ -54,8 +54,8 @@ class OidcApplication:
         require(error in (None, "login_required", "access_denied"), f"{response.request}: {error}")
         return result.get("code", "")
 
-    def try_cookie(self, node: Node, person: Person, session: Session) -> bool:
-        return bool(self.authorize(node, session.cookie, secrets.token_urlsafe(32)))
+    def try_cookie(self, node: Node, person: Person, session: Session, source_ip: str = OFFICE_IP) -> bool:
+        return bool(self.authorize(node, session.cookie, secrets.token_urlsafe(32), source_ip))
 
     def try_userinfo(self, node: Node, person: Person, session: Session) -> bool:
         response = send(node.http_port, "GET", f"{self.issuer_path}/userinfo", None, bearer(session.access_token))

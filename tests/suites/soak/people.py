@@ -8,6 +8,8 @@ DOMAIN = "example.com"
 # Its members have access to all applications.
 STAFF = "staff"
 DEPARTMENTS = ("engineering", "finance", "sales", "support")
+# Applications get only these.
+SHARED_GROUPS = (STAFF, *DEPARTMENTS)
 ROLES = ("author", "reviewer", "approver")
 
 Status = Literal["active", "disabled", "deleted"]
@@ -42,6 +44,10 @@ class Person:
     # The person's first session and the latest one, if they have not been revoked.
     sessions: list[Session] = field(default_factory=list)
     revoked_sessions: list[Session] = field(default_factory=list)
+
+    def end_sessions(self) -> None:
+        self.revoked_sessions += self.sessions
+        self.sessions = []
 
     @property
     def email(self) -> str:

@@ -11,11 +11,10 @@ import tally
 from account import Account
 from oidc import CLIENT_ID
 from outcomes import Unknown, retry
-from people import DEPARTMENTS, STAFF, Person
+from people import SHARED_GROUPS, Person
 from transport import bearer, send
 
 PORT = 7000
-GROUPS = (STAFF, *DEPARTMENTS)
 # Longer than the minute after which a leader reads back what a former leader may have overwritten.
 CONVERGENCE_S = 150
 
@@ -33,13 +32,13 @@ class ScimApplication:
 
     def start_provisioning(self, account: Account) -> None:
         retry(lambda: self.list_resources("Users"))
-        settings = {"url": f"http://127.0.0.1:{PORT}/v2", "token": self.token, "groups": GROUPS, "state": "active"}
+        settings = {"url": f"http://127.0.0.1:{PORT}/v2", "token": self.token, "groups": SHARED_GROUPS, "state": "active"}
         account.write("PUT", f"clients/{CLIENT_ID}/provisioning", settings)
 
     def wait_for_state(self, people: list[Person]) -> None:
         """Nobody asks for a sync: the cluster must get there by itself."""
         admitted = [person for person in people if person.has_access]
-        intended = Counter(f"group {group}" for group in GROUPS)
+        intended = Counter(f"group {group}" for group in SHARED_GROUPS)
         intended.update(f"{person.email} is active" for person in admitted)
         intended.update(f"{person.email} is in {group}" for person in admitted for group in person.groups)
 

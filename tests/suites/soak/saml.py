@@ -12,7 +12,7 @@ from nodes import Node
 from outcomes import require
 from people import STAFF, Person, Session
 from signxml import SignatureConfiguration, XMLVerifier
-from transport import send
+from transport import OFFICE_IP, send
 
 ENTITY_ID = "https://wiki.example.com"
 ASSERTION = "urn:oasis:names:tc:SAML:2.0:assertion"
@@ -29,12 +29,12 @@ class SamlApplication:
         metadata = account.read(f"{self.path}/metadata").expect(200).text
         self.certificate: str = re.findall(r"X509Certificate>([^<]+)</", metadata)[0]
 
-    def try_cookie(self, node: Node, person: Person, session: Session) -> bool:
+    def try_cookie(self, node: Node, person: Person, session: Session, source_ip: str = OFFICE_IP) -> bool:
         """Whether the browser gets an assertion. If so, it must be signed, and about this person."""
         request_id = f"_{secrets.token_hex(16)}"
         request = REQUEST.format(id=request_id, now=time.strftime("%FT%TZ", time.gmtime()))
         query = urlencode({"SAMLRequest": base64.b64encode(zlib.compress(request.encode(), wbits=-zlib.MAX_WBITS))})
-        page = send(node.http_port, "GET", f"{self.path}/sso?{query}", None, {"cookie": session.cookie})
+        page = send(node.http_port, "GET", f"{self.path}/sso?{query}", None, {"cookie": session.cookie}, source_ip)
 
         field = re.search(r'name="SAMLResponse" value="([^"]+)"', page.expect(200, 302, 303, 403).text)
         if not field:

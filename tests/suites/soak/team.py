@@ -93,6 +93,8 @@ class Team:
         else:
             self.personnel.assign_role(person, name)
 
+        if name in ROLES:
+            self.checks.run_at(self.cluster.nodes, [self.checks.build_permission_probe(person, name).run])
         self.checks.run_somewhere(partial(self.checks.check_record, person=person))
         tally.count("moved")
 
@@ -109,8 +111,7 @@ class Team:
         self.checks.check_credentials_somewhere(person)
 
         self.find_departure(way)(person)
-        person.revoked_sessions += person.sessions
-        person.sessions = []
+        person.end_sessions()
         if way.startswith("end date"):
             self.checks.check_expiry(person)
         self.checks.check_credentials_everywhere(person)

@@ -11,6 +11,9 @@ from outcomes import Unknown, require
 
 # Nodes respond within 5 seconds.
 TIMEOUT_S = 7
+# The two addresses of the test network's hub. Access policies tell them apart.
+OFFICE_IP = "127.0.0.1"
+OUTSIDE_IP = "192.0.2.1"
 
 
 @dataclass(frozen=True)
@@ -34,10 +37,14 @@ class Response:
         return json.loads(self.text) if self.text else None
 
 
-def send(port: int, method: str, path: str, body: str | None = None, headers: dict[str, str] | None = None) -> Response:
+def send(
+    port: int, method: str, path: str, body: str | None = None, headers: dict[str, str] | None = None, source_ip: str = OFFICE_IP
+) -> Response:
     request = f"{method} :{port}{path.partition('?')[0]}"
+    # A bound socket could not reuse the ports of closed connections.
+    source = None if source_ip == OFFICE_IP else (source_ip, 0)
     try:
-        with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)) as connection:
+        with closing(http.client.HTTPConnection("127.0.0.1", port, TIMEOUT_S, source)) as connection:
             connection.request(method, path, body, headers or {})
             raw = connection.getresponse()
             response = Response(request, raw.status, raw.headers, raw.read().decode())
