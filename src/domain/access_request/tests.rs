@@ -5,11 +5,12 @@ mod first_factors;
 
 use uuid::Uuid;
 
-use super::AccessRequestCommand::{Approve, Cancel, ClearUp, Configure, Create};
+use super::AccessRequestCommand::{Approve, Cancel, ClearUp, Configure, Create, Deny};
 use super::*;
 use crate::account::NewAccount;
 use crate::binding::{BindingKey, Grantee, Target};
 use crate::delegation::{DelegationCommand, Manages};
+use crate::effective::grantor::Edge;
 use crate::end_date::EndDateCommand;
 use crate::group::{GroupCommand, NewGroup};
 use crate::key::{KeyAlgorithm, NewSigningKey};
@@ -127,6 +128,21 @@ impl World {
     fn clear_up(&mut self) {
         let requests = upkeep::find_due(&self.rows, acme(), self.now).unwrap();
         self.run(Action::AccessRequest(ClearUp { requests }));
+    }
+
+    fn back_up(&self) -> Vec<RestoredRow> {
+        let prefix = crate::rows::prefix_of(acme());
+        let own = self.rows.rows.iter().filter(|(key, _)| key.starts_with(&prefix));
+        own.map(|(key, row)| RestoredRow { key: key[prefix.len()..].to_vec(), value: row.value.clone() })
+            .collect()
+    }
+
+    fn restore(&mut self, rows: Vec<RestoredRow>) {
+        let id = RestoreId::new(Uuid::nil());
+        let whole = WholeRestore { id, parts: 1, rows: rows.len() as u64, backup: 1 };
+        self.run(Action::BeginRestore { id });
+        self.run(Action::RestoreRows(NewPart { id, number: 0, rows }));
+        self.run(Action::FinishRestore(whole));
     }
 
     fn stored(&self, request: RequestRef) -> AccessRequest {
@@ -257,6 +273,7 @@ fn an_activation_neither_chains_nor_is_extended() {
     assert_eq!(world.request(ANN, WIKI), Err(Rejection::NotFound(Noun::Group)));
 
     world.send(ROOT, join(ADMINS, None)).unwrap();
+    assert_eq!(is_eligible(&world.rows, acme(), ANN, WIKI), Ok(true));
     world.run(leave(TEAM));
     world.request(ANN, WIKI).unwrap();
 }
@@ -444,20 +461,107 @@ fn a_restore_cancels_what_is_open_and_revives_nothing_canceled() {
     world.approve(ROOT, approved).unwrap();
     world.request(ANN, ADMINS).unwrap();
 
-    let prefix = crate::rows::prefix_of(acme());
-    let own = world.rows.rows.iter().filter(|(key, _)| key.starts_with(&prefix));
-    let rows: Vec<_> = own
-        .map(|(key, row)| RestoredRow { key: key[prefix.len()..].to_vec(), value: row.value.clone() })
-        .collect();
+    let backup = world.back_up();
     world.cancel(approved).unwrap();
-
-    let id = RestoreId::new(Uuid::nil());
-    let whole = WholeRestore { id, parts: 1, rows: rows.len() as u64, backup: 1 };
-    world.run(Action::BeginRestore { id });
-    world.run(Action::RestoreRows(NewPart { id, number: 0, rows }));
-    world.run(Action::FinishRestore(whole));
+    world.restore(backup);
 
     assert!(!world.is_in(WIKI) && !world.is_in(ADMINS));
     assert_eq!(world.stored(pending).state, RequestState::Canceled);
     world.request(ANN, ADMINS).unwrap();
+}
+
+#[test]
+fn a_restore_brings_a_removed_member_back_unless_that_was_an_activation() {
+    for is_permanent in [false, true] {
+        let mut world = World::new();
+        world.run(just_in_time(WIKI, STAFF));
+        world.request(ANN, WIKI).unwrap();
+        if is_permanent {
+            world.run(join(WIKI, None));
+        }
+
+        let backup = world.back_up();
+        world.run(leave(WIKI));
+        world.restore(backup);
+        assert_eq!(world.is_in(WIKI), is_permanent);
+    }
+}
+
+#[test]
+fn leaving_a_group_without_an_end_date_ends_the_activation_too() {
+    let mut world = World::new();
+    world.run(just_in_time(WIKI, STAFF));
+    world.request(ANN, WIKI).unwrap();
+
+    world.run(leave(TEAM));
+    assert!(!world.is_in(WIKI));
+}
+
+#[test]
+fn a_denial_and_a_grant_say_who_has_decided() {
+    let mut world = World::new();
+    let root = Some(Principal::User(ROOT));
+    world.run(with_approval(WIKI));
+
+    let request = world.request(ANN, WIKI).unwrap();
+    world.send(ROOT, Action::AccessRequest(Deny { request, comment: "Not now".to_owned() })).unwrap();
+    let denied = world.stored(request);
+    assert_eq!((denied.state, denied.comment.as_str()), (RequestState::Denied, "Not now"));
+    assert_eq!((denied.decided_by, denied.decided_at), (root, Some(world.now)));
+
+    let request = world.request(ANN, WIKI).unwrap();
+    world.approve(ROOT, request).unwrap();
+    let (_, by) = Edge::Member(WIKI, MEMBER).find_origin(&world.rows, acme()).unwrap();
+    assert_eq!(by, Some(Grantor { principal: root, source: effective::Source::Request }));
+}
+
+#[test]
+fn canceling_leaves_nothing_once_the_earlier_membership_is_over() {
+    let mut world = World::new();
+    let end = world.now.plus(settings::MIN_DURATION);
+    world.run(with_approval(WIKI));
+    world.run(join(WIKI, Some(end)));
+    let request = world.request(ANN, WIKI).unwrap();
+    world.approve(ROOT, request).unwrap();
+
+    // The sign-in and the command take a millisecond each.
+    world.now = Timestamp(end.0 - 2);
+    world.cancel(request).unwrap();
+    assert_eq!((world.is_in(WIKI), world.stored(request).canceled_at), (false, Some(end)));
+}
+
+#[test]
+fn a_request_that_nobody_can_approve_any_more_is_canceled_and_keeps_its_reason() {
+    let shorter = RequestSettings { eligible: Eligible::Everyone, needs_approval: true, max_duration: HOUR };
+    for (change, state) in [
+        (Action::AccessRequest(Configure { group: WIKI, settings: Some(shorter) }), RequestState::Pending),
+        (Action::AccessRequest(Configure { group: WIKI, settings: None }), RequestState::Canceled),
+        (just_in_time(WIKI, STAFF), RequestState::Canceled),
+        (Action::SetUserStatus { user: ANN, status: UserStatus::Disabled }, RequestState::Canceled),
+    ] {
+        let mut world = World::new();
+        world.run(with_approval(WIKI));
+        let request = world.request(ANN, WIKI).unwrap();
+
+        world.run(change.clone());
+        let stored = world.stored(request);
+        assert_eq!((stored.state, stored.reason.as_str()), (state, "Incident"), "{change:?}");
+    }
+}
+
+#[test]
+fn a_command_erases_one_page_of_reasons_however_many_users_it_deletes() {
+    let mut world = World::new();
+    for group in [WIKI, ADMINS] {
+        world.run(with_approval(group));
+        world.request(ANN, group).unwrap();
+        world.request(HANK, group).unwrap();
+    }
+
+    crate::purge::lower_limits(2);
+    world.run(Action::Transaction(vec![Action::DeleteUser { user: ANN }, Action::DeleteUser { user: HANK }]));
+    crate::purge::lower_limits(usize::MAX);
+
+    let all = store::list_newest(&world.rows, acme(), None, None, usize::MAX).unwrap();
+    assert_eq!(all.iter().filter(|one| one.reason.is_empty()).count(), 2);
 }

@@ -8,6 +8,7 @@ use crate::access_request::AccessRequestCommand;
 use crate::access_request::settings::{Eligible, RequestSettings};
 use crate::account::DefaultAccount;
 use crate::delegation::{DelegationCommand, Manages};
+use crate::effective::grantor::Edge;
 use crate::group::{self, GroupCommand, NewGroup};
 use crate::key::{KeyAlgorithm, NewSigningKey};
 use crate::leader_work::{self, Work};
@@ -196,12 +197,16 @@ impl World {
     }
 
     fn restore_in_steps(&mut self, rows: Vec<RestoredRow>) {
+        self.commit_restore(rows);
+        while self.run(Action::Restore(RestoreCommand::Continue)) == Reply::Changed(true) {}
+    }
+
+    fn commit_restore(&mut self, rows: Vec<RestoredRow>) {
         let id = RestoreId::new(Uuid::nil());
         let whole = WholeRestore { id, parts: 1, rows: rows.len() as u64, backup: 1 };
         self.run(Action::BeginRestore { id });
         self.run(Action::Restore(RestoreCommand::Stage(NewPart { id, number: 0, rows })));
         self.run(Action::Restore(RestoreCommand::Commit { whole, rows_per_step: 7 }));
-        while self.run(Action::Restore(RestoreCommand::Continue)) == Reply::Changed(true) {}
     }
 
     fn add_aws(&mut self) -> ClientId {
@@ -420,6 +425,9 @@ fn a_removed_role_or_application_stays_out_of_a_restore_until_it_is_granted_anew
             is_granted_anew
         );
         assert_eq!(access::of(&world.rows, ACCOUNT, &aws).unwrap().unwrap().users, [user(BEN)]);
+
+        let entry = Edge::Rule(&aws, &access::Match::User(user(ANN))).key();
+        assert!(!tables::GRANTED.has(&world.rows, ACCOUNT, &entry), "the grantor stays out too");
     }
 }
 
@@ -538,4 +546,41 @@ fn reviews_have_limits() {
 
     world.lead_cluster();
     assert_eq!(world.review().state_name(), "canceled");
+}
+
+#[test]
+fn a_reviewer_pages_through_all_items_but_her_own_until_the_review_is_due() {
+    let mut world = World::new();
+    for who in [ADMIN, ANN, BEN] {
+        world.join(who, 2);
+    }
+    world.start(of_teams(&[1, 2]));
+    let items = [(1, LEAD), (1, ANN), (1, BEN), (2, ANN), (2, BEN)]
+        .map(|(section, who)| ReviewItemId { section, holder: person(who) });
+
+    let reviewer = Reviewer::of_principal(&world.rows, ACCOUNT, person(ADMIN), world.now).unwrap();
+    assert_eq!(reviewer.may_decide(&Reviewed::Group(team(2)), person(ANN)), Ok(true));
+    assert_eq!(reviewer.count_items(REVIEW), Ok(ItemCounts { open: 5, ..ItemCounts::default() }));
+
+    for seen in 0..=items.len() {
+        let (earlier, later) = items.split_at(seen);
+        for limit in [1, 2, usize::MAX] {
+            let page = reviewer.list_items(REVIEW, None, earlier.last().copied(), limit).unwrap();
+            let expected: Vec<_> = later.iter().copied().take(limit).collect();
+            assert_eq!(page, expected, "{limit} after {seen}");
+        }
+    }
+    assert_eq!(reviewer.count_open(Timestamp(world.now.0 + 10 * DAY), 9), Ok(0));
+}
+
+#[test]
+fn the_restore_of_another_account_does_not_fail_while_default_is_being_restored() {
+    let mut world = World::new();
+    let other = AccountId::parse("123456789012").unwrap();
+    tables::ACCESS_REVIEW_PART
+        .put(&mut world.rows, other, store::KEPT_OUT, &store::ReviewPart::Mark)
+        .unwrap();
+
+    world.commit_restore(world.back_up());
+    assert_eq!(kept_out::spare_last_administrator(&world.rows, &world.rows, other).err(), None);
 }

@@ -1,10 +1,16 @@
 //! Tests the commands about read leases, and the defaults for waiting.
 
+use uuid::Uuid;
+
 use super::*;
 use crate::audit::{self, Trail};
+use crate::factor::{Factor, FactorKind, FailedAttempts, RememberedDevice, Totp, TotpSecret};
+use crate::lockout::{Attempts, Count};
+use crate::openid::requested_claims::{RequestedClaims, SessionClaims};
 use crate::restore::{Renewal, renew};
+use crate::rows::encode;
 use crate::testing::MemoryRows;
-use crate::{Action, Actor, Command, Origin, Timestamp};
+use crate::{Action, Actor, Command, DeviceId, FactorId, Label, Origin, SecretHash, Timestamp};
 
 const AT: Timestamp = Timestamp(1);
 const NODE: NodeNumber = NodeNumber(1);
@@ -22,6 +28,31 @@ fn run(rows: &mut MemoryRows, command: LeaseCommand) -> Result<Reply, Rejection>
 pub(crate) fn add_holder(rows: &mut MemoryRows) {
     run(rows, LeaseCommand::SetLength { length_ms: Some(1_000) }).unwrap();
     run(rows, LeaseCommand::Enter { node: NODE }).unwrap();
+}
+
+/// Whether a command waits that only writes or deletes this row.
+pub(crate) fn write_waits(rows: &MemoryRows, at: Timestamp, key: &[u8], value: Option<&[u8]>) -> bool {
+    let mut rows = rows.clone();
+    rows.revision += 1;
+
+    let result = waiting::mark(&mut rows, at, |rows| {
+        match value {
+            Some(value) => rows.put(key, value),
+            None => rows.delete(key),
+        }
+        Ok(Reply::Done)
+    });
+    assert_eq!(result, Ok(Reply::Done));
+    waiting_revision(&rows) == rows.revision
+}
+
+fn change_waits<V: Serialize>(key: &[u8], before: &V, after: Option<&V>) -> bool {
+    let mut rows = MemoryRows::default();
+    add_holder(&mut rows);
+    rows.put(key, &encode(before).unwrap());
+
+    let value = after.map(|row| encode(row).unwrap());
+    write_waits(&rows, AT, key, value.as_deref())
 }
 
 #[test]
@@ -95,4 +126,73 @@ fn unknown_keys_and_damaged_rows_wait() {
         });
         assert_eq!((result, waiting_revision(&rows)), (Ok(Reply::Done), rows.revision), "{key:?}");
     }
+}
+
+#[test]
+fn deleting_a_missing_row_does_not_wait() {
+    let mut rows = MemoryRows::default();
+    add_holder(&mut rows);
+    assert!(!write_waits(&rows, AT, b"x", None));
+}
+
+#[test]
+fn a_command_counts_the_same_rows_under_a_lease() {
+    let mut rows = MemoryRows::default();
+    add_holder(&mut rows);
+    rows.put(b"x1", &[]);
+    rows.put(b"x2", &[]);
+
+    let result = waiting::mark(&mut rows, AT, |rows| {
+        assert_eq!(Read::count(&*rows, b"x", 9), 2);
+        Ok(Reply::Done)
+    });
+    assert_eq!(result, Ok(Reply::Done));
+}
+
+#[test]
+fn only_the_early_end_of_a_lockout_or_of_requested_claims_waits() {
+    let (account, id) = (AccountId::DEFAULT, [1_u8; 16]);
+    for (end, is_early) in [(AT, false), (Timestamp(AT.0 + 1), true)] {
+        let strangers = Count { locked_until: Some(end), ..Count::default() };
+        let passwords = Attempts { strangers, ..Attempts::default() };
+        let codes = FailedAttempts { locked_until: Some(end), ..FailedAttempts::default() };
+        let claims = SessionClaims { claims: RequestedClaims::default(), expires_at: end };
+
+        assert_eq!(change_waits(&tables::ATTEMPTS.key(account, &id), &passwords, None), is_early);
+        assert_eq!(change_waits(&tables::FAILED_CODES.key(account, &id), &codes, None), is_early);
+        assert_eq!(change_waits(&tables::SESSION_CLAIMS.key(account, &id), &claims, None), is_early);
+    }
+}
+
+#[test]
+fn the_removal_of_a_factor_waits_and_its_use_does_not() {
+    let key = tables::FACTOR.key(AccountId::DEFAULT, b"app");
+    let app = Factor {
+        id: FactorId::new(Uuid::nil()),
+        label: Label::parse("Phone").unwrap(),
+        created_at: AT,
+        used_at: None,
+        kind: FactorKind::Totp(Totp { secret: TotpSecret::new([7; 20]), last_step: 0, confirm_until: None }),
+    };
+    let used = Factor { used_at: Some(AT), ..app.clone() };
+
+    assert!(change_waits(&key, &app, None));
+    assert!(!change_waits(&key, &app, Some(&used)));
+}
+
+#[test]
+fn the_removal_of_a_remembered_device_waits_and_its_use_does_not() {
+    let key = tables::REMEMBERED.key(AccountId::DEFAULT, b"desk");
+    let device = RememberedDevice {
+        id: DeviceId::new(Uuid::nil()),
+        label: Label::parse("Firefox").unwrap(),
+        secret: SecretHash::new([7; 32]),
+        created_at: AT,
+        used_at: None,
+        expires_at: Timestamp(9),
+    };
+    let used = RememberedDevice { used_at: Some(AT), ..device.clone() };
+
+    assert!(change_waits(&key, &device, None));
+    assert!(!change_waits(&key, &device, Some(&used)));
 }

@@ -174,6 +174,10 @@ fn nobody_locks_out_their_own_request() {
     world.join(ROOT, 1);
     world.change_as(&root, SetNetwork(moved_office())).unwrap();
     assert!(locks_out(world.execute(&root, Action::Group(GroupCommand::Delete { group: team(1) }))));
+
+    // Giving up an exemption changes no policy.
+    let leave = GroupCommand::RemoveMember { group: team(1), member: person(ROOT) };
+    world.execute(&root, Action::Group(leave)).unwrap();
 }
 
 #[test]

@@ -153,3 +153,21 @@ fn a_denial_beats_assurance_which_beats_age() {
     ];
     assert!(order.is_sorted_by(|first, second| first.rank() < second.rank()));
 }
+
+#[test]
+fn only_an_enforced_policy_with_a_target_requires_mfa_of_a_user() {
+    let mut world = World::new();
+    let mfa = AccessPolicy { require: Some(Requirement::TwoFactors), ..office_only() };
+
+    for (policy, is_required) in [
+        (AccessPolicy { administration: true, ..mfa.clone() }, true),
+        (AccessPolicy { administration: true, applications: Applications::All, ..mfa.clone() }, true),
+        (AccessPolicy { state: PolicyState::ReportOnly, ..mfa.clone() }, false),
+        (AccessPolicy { applications: Applications::NONE, ..mfa }, false),
+        (office_only(), false),
+    ] {
+        world.change(SetPolicy(policy.clone())).unwrap();
+        let found = find_mfa_policy(&world.rows, acme(), person(ANN), None).unwrap();
+        assert_eq!(found.is_some(), is_required, "{policy:?}");
+    }
+}

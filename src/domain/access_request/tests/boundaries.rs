@@ -1,6 +1,7 @@
 //! Tests requests and activations where they meet other features.
 
 use super::*;
+use crate::effective::{Audience, Entitlement, PathGoal, Tracer};
 use crate::end_date::Asserted;
 use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
 use crate::openid::options::ClientOption;
@@ -204,4 +205,41 @@ fn a_loss_ends_only_the_activations_that_depend_on_it() {
         world.run(Action::Group(GroupCommand::RemoveGroup { group: STAFF, member: TEAM }));
         assert!(!world.is_in(inherited) && world.is_in(direct));
     }
+}
+
+#[test]
+fn a_service_account_in_an_eligible_group_is_no_administrator() {
+    let mut world = World::new();
+    let id = ServiceId::new(FRESH);
+    let key = NewApiKey { id: ApiKeyId::new(FRESH), hash: HASH, label: None, lifetime: DAY };
+    let name = UserName::parse("robot").unwrap();
+    world.run(Action::CreateServiceAccount(NewServiceAccount {
+        id,
+        name,
+        roles: Vec::new(),
+        key,
+        client: None,
+    }));
+
+    let member = Principal::Service(id);
+    world.run(Action::Group(GroupCommand::AddMember { group: TEAM, member }));
+    world.run(just_in_time(ADMINS, STAFF));
+    assert_eq!(effective::has_administrative_rights(&world.rows, acme(), &member), Ok(false));
+}
+
+#[test]
+fn a_path_leads_through_the_eligibility_until_the_group_is_activated() {
+    let list_steps = |world: &World| -> Vec<(Entitlement, bool)> {
+        let goal = PathGoal::Audience(Audience::Of(Entitlement::Group(WIKI)));
+        let tracer = Tracer::with_eligible(&world.rows, acme(), ANN).unwrap();
+        let paths = tracer.list_paths(&goal, &mut 99).unwrap().unwrap();
+        paths.into_iter().flatten().map(|step| (step.to, step.is_eligible)).collect()
+    };
+    let mut world = World::new();
+
+    world.run(just_in_time(WIKI, STAFF));
+    assert_eq!(list_steps(&world), [TEAM, STAFF, WIKI].map(|id| (Entitlement::Group(id), id == WIKI)));
+
+    world.request(ANN, WIKI).unwrap();
+    assert_eq!(list_steps(&world), [(Entitlement::Group(WIKI), false)]);
 }

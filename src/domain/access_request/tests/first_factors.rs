@@ -7,6 +7,8 @@ use crate::openid::Base;
 use crate::openid::assurance::Assurance;
 use crate::session::First;
 
+const BEN: UserId = UserId::new(Uuid::from_u128(4));
+
 fn configure_mail(world: &mut World) {
     let text = Label::parse("https://id.example.com").unwrap();
     let server = MailServer {
@@ -54,18 +56,35 @@ fn an_address_that_the_password_has_chosen_proves_nothing() {
     assert!(matches!(takes_code_at_sign_in(&world, ANN), Err(Rejection::Forbidden(_))));
 }
 
-#[test]
-fn removing_the_address_does_not_spare_the_code() {
-    const BEN: UserId = UserId::new(Uuid::from_u128(4));
+/// Ben is eligible. He has a username, so he can remove his address.
+fn with_ben() -> World {
     let mut world = World::new();
     let name = Some(crate::UserName::parse("ben").unwrap());
     world.run(Action::CreateUser(NewUser { name, ..new_user(BEN) }));
     world.run(Action::Group(GroupCommand::AddMember { group: TEAM, member: Principal::User(BEN) }));
     world.run(just_in_time(ADMINS, STAFF));
     configure_mail(&mut world);
+    world
+}
+
+#[test]
+fn removing_the_address_does_not_spare_the_code() {
+    let mut world = with_ben();
 
     world.send(BEN, Action::RemoveLogin { user: BEN, login: user::Login::Email }).unwrap();
     assert!(factor::needs_assigned_address(&takes_code_at_sign_in(&world, BEN).unwrap_err()));
+    assert!(!factor::needs_assigned_address(&decision::own_request()));
+}
+
+#[test]
+fn removing_an_untrusted_address_does_not_make_it_trusted() {
+    let mut world = with_ben();
+    let former = factor::TrustedEmail::only(Email::parse("former@example.com").ok());
+    tables::TRUSTED_EMAIL.put(&mut world.rows, acme(), BEN.uuid().as_bytes(), &former).unwrap();
+    let with_address = user::existing(&world.rows, acme(), BEN).unwrap();
+
+    world.send(BEN, Action::RemoveLogin { user: BEN, login: user::Login::Email }).unwrap();
+    assert_eq!(factor::is_address_trusted(&world.rows, acme(), &with_address), Ok(false));
 }
 
 #[test]

@@ -165,3 +165,14 @@ fn a_first_app_ends_all_sessions_but_that_of_the_browser_that_adds_it_while_sign
     assert!(is_opened(&reply) && world.is_live(1) && !world.is_live(2));
     assert_eq!(session::factors(&world.rows, account(), session(1)), Ok(vec![Password, Totp]));
 }
+
+#[test]
+fn a_sign_in_is_new_for_less_than_ten_minutes() {
+    let mut world = World::new(Vec::new());
+    world.sign_in(2, 1);
+
+    for (age, is_new) in [(600 * SECOND - 1, true), (600 * SECOND, false)] {
+        let now = Timestamp(world.now + age);
+        assert_eq!(crate::factor::is_new_sign_in(&world.rows, account(), session(1), now), Ok(is_new));
+    }
+}

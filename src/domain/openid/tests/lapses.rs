@@ -271,6 +271,8 @@ fn a_rename_needs_step_up_while_an_application_trusts_names() {
     assert_eq!(rename(&mut world, "ceo"), Ok(Reply::Changed(false)));
     assert_eq!(rename(&mut world, "former-ceo"), Err(Rejection::ProofTooOld));
 
+    world.set_level(level::GUARDS);
+    assert_eq!(rename(&mut world, "former-ceo"), Err(Rejection::ProofTooOld));
     world.set_level(level::GUARDS - 1);
     assert_eq!(rename(&mut world, "former-ceo"), Ok(Reply::Changed(true)));
 }

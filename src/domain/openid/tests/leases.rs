@@ -2,9 +2,11 @@
 
 use super::*;
 use crate::audit::{Observation, Trail};
-use crate::lease::tests::add_holder;
+use crate::lease::tests::{add_holder, write_waits};
 use crate::lease::waiting_revision;
 use crate::lockout::{RefusedSignIn, Why};
+use crate::openid::requested_claims::SessionClaims;
+use crate::rows::encode;
 use crate::status_list::StatusListCommand;
 use crate::subject_key::NewSubjectKey;
 
@@ -108,4 +110,27 @@ fn an_unlock_waits_and_a_lockout_does_not() {
         assert!(!waits(&mut world, wrong.clone()), "attempt {attempt}");
     }
     assert!(waits(&mut world, Action::Unlock { user: user(2) }));
+}
+
+#[test]
+fn deleting_a_cookie_waits_until_its_session_is_due_for_pruning() {
+    let world = leased_world();
+    let cookie = tables::REFRESH.key(account(), hash(1).as_bytes());
+    let browser = sessions::find(&world.rows, account(), session(1)).unwrap().unwrap().value;
+    let kept_until = browser.expires_at.plus(sessions::KEPT_AFTER_EXPIRY);
+
+    assert!(write_waits(&world.rows, kept_until, &cookie, None));
+    assert!(!write_waits(&world.rows, kept_until.plus(Lifetime(1)), &cookie, None));
+}
+
+#[test]
+fn requested_claims_wait_only_for_a_session_that_is_open_already() {
+    let world = leased_world();
+    let now = Timestamp(world.now);
+    let claims = encode(&SessionClaims { claims: RequestedClaims::default(), expires_at: now }).unwrap();
+
+    for (id, is_open) in [(10, true), (11, false)] {
+        let key = tables::SESSION_CLAIMS.key(account(), session(id).uuid().as_bytes());
+        assert_eq!(write_waits(&world.rows, now, &key, Some(claims.as_slice())), is_open);
+    }
 }

@@ -84,15 +84,24 @@ impl World {
     }
 
     fn opens_from(&mut self, address: &str, id: u8) -> bool {
-        let redeem = OpenIdCommand::RedeemCode(self.code(id, 1, &["openid"]));
+        self.redeems_from(address, self.code(id, 1, &["openid"]))
+    }
+
+    fn redeems_from(&mut self, address: &str, code: Redemption) -> bool {
+        let redeem = OpenIdCommand::RedeemCode(code);
         self.execute_from(address, Actor::System, Action::OpenId(redeem)).is_ok()
     }
 
     /// Opens session 13.
     fn opens_device(&mut self, of_browser: &str, of_device: &str) -> bool {
+        let code = self.allow_device(of_browser, 13);
+        self.redeems_from(of_device, code)
+    }
+
+    fn allow_device(&mut self, of_browser: &str, id: u8) -> Redemption {
         let client_name = Label::parse("Orders").unwrap();
         let new = NewDeviceRequest {
-            code: hash(9),
+            code: hash(id),
             client: orders(),
             client_name,
             scopes: Vec::new(),
@@ -101,11 +110,10 @@ impl World {
         };
         self.system(OpenIdCommand::RequestDevice(new)).unwrap();
         let expires_at = Timestamp(self.now).plus(device::DEVICE_LIFETIME);
-        let allow = OpenIdCommand::DecideDevice { code: hash(9), is_allowed: true };
+        let allow = OpenIdCommand::DecideDevice { code: hash(id), is_allowed: true };
         self.execute_from(of_browser, in_browser(), Action::OpenId(allow)).unwrap();
 
-        let redeem = OpenIdCommand::RedeemCode(Redemption { expires_at, ..self.code(13, 1, &[]) });
-        self.execute_from(of_device, Actor::System, Action::OpenId(redeem)).is_ok()
+        Redemption { expires_at, ..self.code(id, 1, &[]) }
     }
 
     /// What the test of a case says.
@@ -294,4 +302,53 @@ fn a_report_only_policy_has_a_forecast_and_a_report() {
 
     world.act(delete_policy());
     assert_eq!(tables::POLICY_REPORT.count(&world.rows, account(), &[], 1), 0);
+}
+
+#[test]
+fn each_device_is_judged_by_the_address_of_its_own_approval() {
+    let mut world = with_office();
+    world.act(set_policy(outside_office(Requirement::Deny)));
+    let from_home = world.allow_device(HOME, 13);
+    let from_office = world.allow_device(OFFICE, 14);
+
+    assert!(!world.redeems_from(OFFICE, from_home));
+    assert!(world.redeems_from(OFFICE, from_office));
+}
+
+#[test]
+fn only_the_browser_outside_is_signed_out_of_the_application() {
+    let mut world = with_office();
+    world.sign_in(2, 2);
+    assert!(world.opens_from(OFFICE, 11));
+    assert!(world.redeems_from(HOME, world.code(12, 2, &["openid"])));
+
+    world.act(set_policy(outside_office(Requirement::Deny)));
+    assert_eq!(world.deliver(), [target(2)]);
+}
+
+#[test]
+fn the_address_of_a_service_account_counts_once_there_is_a_network() {
+    let mut world = super::optimistic::machine_world();
+    let opens = |world: &mut World, address: &str, id: u128| {
+        let open = OpenIdCommand::OpenProgram(super::optimistic::grant(world, id).program);
+        world.execute_from(address, Actor::System, Action::OpenId(open)).is_ok()
+    };
+    assert!(opens(&mut world, OFFICE, 20));
+    assert_eq!(tables::SESSION_TERMS.count(&world.rows, account(), &[], 1), 0);
+
+    world.act(set_office(OFFICE));
+    world.act(set_policy(AccessPolicy { except_groups: [].into(), ..outside_office(Requirement::Deny) }));
+    assert!(opens(&mut world, OFFICE, 21));
+    assert!(!opens(&mut world, HOME, 22));
+}
+
+#[test]
+fn no_terms_are_stored_during_a_rolling_upgrade() {
+    let mut world = World::new(Vec::new());
+    tables::LEVEL.put(&mut world.rows, &[], &(level::ACCESS_POLICIES - 1)).unwrap();
+    world.sign_in(2, 1);
+
+    assert!(world.opens_device("unknown", "unknown"));
+    assert_eq!(tables::SESSION_TERMS.count(&world.rows, account(), &[], 1), 0);
+    assert_eq!(tables::SIGN_IN_TERMS.count(&world.rows, account(), &[], 1), 0);
 }

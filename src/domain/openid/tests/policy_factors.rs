@@ -3,7 +3,7 @@
 use super::policies::{HOME, OFFICE, in_browser, outside_office, set_policy, with_office};
 use super::*;
 use crate::FactorId;
-use crate::access_policy::{AccessPolicy, Applications, Requirement};
+use crate::access_policy::{AccessPolicy, Applications, PolicyState, Requirement};
 use crate::factor::{self, FactorCommand, Passkey};
 use crate::mail::link::{self, LinkCommand, Purpose};
 use crate::mail::outbox::MailCommand;
@@ -76,6 +76,11 @@ fn enter_code(world: &mut World, address: &str, request: LinkCommand) {
     world.execute_from(address, in_browser(), Action::Link(confirm)).unwrap();
 }
 
+fn change_email(world: &mut World, address: &str) {
+    let email = Email::parse("other@example.com").unwrap();
+    enter_code(world, address, LinkCommand::AskAddress { user: user(2), email, language: None });
+}
+
 fn sign_in_takes_code(world: &World, address: &str) -> Result<bool, Rejection> {
     let now = Timestamp(world.now);
     let owner = crate::user::existing(&world.rows, account(), user(2)).unwrap();
@@ -117,10 +122,36 @@ fn a_code_at_an_address_that_was_chosen_outside_proves_nothing() {
     for (address, is_trusted) in [(HOME, false), (OFFICE, true)] {
         let mut world = with_mail();
         world.act(set_policy(outside_office(Requirement::TwoFactors)));
-        let email = Email::parse("other@example.com").unwrap();
-        enter_code(&mut world, address, LinkCommand::AskAddress { user: user(2), email, language: None });
+        change_email(&mut world, address);
 
         assert_eq!(sign_in_takes_code(&world, HOME).is_ok(), is_trusted);
         assert_eq!(add_passkey(&mut world, HOME).is_ok(), is_trusted);
+    }
+}
+
+#[test]
+fn outside_only_a_session_that_satisfies_the_policy_chooses_a_trusted_address() {
+    for (required, is_trusted) in [(Requirement::TwoFactors, true), (Requirement::Passkey, false)] {
+        let mut world = with_mail();
+        super::factors::add_app(&mut world, &in_browser(), user(2));
+        world.act(set_policy(outside_office(required)));
+
+        change_email(&mut world, HOME);
+        assert_eq!(sign_in_takes_code(&world, HOME).is_ok(), is_trusted);
+    }
+}
+
+#[test]
+fn under_a_policy_a_first_factor_does_not_vouch_for_an_address_from_outside() {
+    for (state, is_trusted) in [(PolicyState::Enforced, false), (PolicyState::ReportOnly, true)] {
+        let mut world = with_mail();
+        let policy = outside_office(Requirement::TwoFactors);
+        world.act(set_policy(policy.clone()));
+        change_email(&mut world, HOME);
+
+        world.act(set_policy(AccessPolicy { state, ..policy }));
+        add_passkey(&mut world, OFFICE).unwrap();
+        let accepts = factor::accepts_email_code(&world.rows, account(), user(2), Timestamp(world.now));
+        assert_eq!(accepts, Ok(is_trusted));
     }
 }

@@ -3,9 +3,10 @@
 use super::*;
 use crate::credential::Cause;
 use crate::credential::origin::Address;
+use crate::factor::{Factor, FactorKind, Totp, TotpSecret};
 use crate::openid::client::{ClientId, ClientType};
 use crate::testing::MemoryRows;
-use crate::{IdentityId, Label, ProviderUid, Rows};
+use crate::{FactorId, IdentityId, Label, ProviderUid, Rows};
 
 /// One user, who is in the cluster and in the backup.
 struct World {
@@ -203,4 +204,31 @@ fn a_marked_user_gets_back_only_an_identity_that_a_directory_has_given() {
 
     tables::OWN_IDENTITY.put(&mut world.backup, ACCOUNT, &key, &()).unwrap();
     assert_eq!(world.correct((IDENTITY, &key), None, saved), None);
+}
+
+#[test]
+fn the_values_that_a_marked_user_keeps_stay_untrusted() {
+    for (is_marked, kept) in [(true, value(&"current")), (false, None)] {
+        assert_eq!(World::new(is_marked).correct((UNTRUSTED_VALUES, KEY), value(&"current"), None), kept);
+    }
+}
+
+#[test]
+fn a_user_who_has_replaced_a_removed_app_has_not_lost_mfa() {
+    let [old, new] = [2, 3].map(|number| Factor {
+        id: FactorId::new(Uuid::from_u128(number)),
+        label: Label::parse("Phone").unwrap(),
+        created_at: Timestamp(0),
+        used_at: None,
+        kind: FactorKind::Totp(Totp { secret: TotpSecret::new([7; 20]), last_step: 0, confirm_until: None }),
+    });
+    let key_of = |app: &Factor| tombstone::key(ANN, app.id.uuid());
+
+    let mut world = World::new(false);
+    tables::FACTOR.put(&mut world.backup, ACCOUNT, &key_of(&old), &old).unwrap();
+    tables::TOMBSTONE.put(&mut world.now, ACCOUNT, &key_of(&old), &()).unwrap();
+    assert_eq!(world.revoked().has_lost_mfa(ANN), Ok(true));
+
+    tables::FACTOR.put(&mut world.now, ACCOUNT, &key_of(&new), &new).unwrap();
+    assert_eq!(world.revoked().has_lost_mfa(ANN), Ok(false));
 }
