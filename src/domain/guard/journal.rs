@@ -246,6 +246,22 @@ mod tests {
     use crate::testing::MemoryRows;
 
     #[test]
+    fn an_identity_starts_the_guards_only_where_operators_are_reviewed() {
+        for (account, level, is_watched) in [
+            (AccountId::DEFAULT, level::CREDENTIAL_REVIEWS, true),
+            (AccountId::DEFAULT, level::CREDENTIAL_REVIEWS - 1, false),
+            (AccountId::parse("123456789012").unwrap(), level::CREDENTIAL_REVIEWS, false),
+        ] {
+            let mut rows = MemoryRows::default();
+            let mut journal = Journal::new(&mut rows, account, level);
+
+            journal.put(&tables::IDENTITY.key(account, b"ann"), &[]);
+
+            assert_eq!(!journal.is_empty(), is_watched, "{account} at level {level}");
+        }
+    }
+
+    #[test]
     fn a_vacant_prefix_shows_the_rows_that_are_written_there() {
         let account = AccountId::DEFAULT;
         let voids = tables::VOID.key(account, &[]);

@@ -21,6 +21,7 @@
 //! [`guard_verbs`] for the state of the guards, and [`console_verbs`] for the rest of the console.
 
 mod binding_verbs;
+mod callers;
 mod console_verbs;
 mod delegation_verbs;
 mod directory_verbs;
@@ -41,6 +42,7 @@ mod review_verbs;
 mod reviews;
 mod runner;
 mod sms_verbs;
+mod sources;
 mod webhook_verbs;
 mod words;
 mod workload_verbs;
@@ -93,6 +95,7 @@ scripts!(
     authority,
     authors,
     bindings,
+    changing_rights,
     cluster,
     defaults,
     delegation,
@@ -131,6 +134,7 @@ scripts!(
     mails,
     managers,
     new_rights,
+    operator_authors,
     operators,
     passkey_mfa,
     provider_mfa,
@@ -139,6 +143,8 @@ scripts!(
     recovery,
     resource_guards,
     resources,
+    review_pages,
+    review_scope,
     reviewed_grants,
     later_operators,
     upgraded_operators,

@@ -17,6 +17,7 @@ use crate::openid::client::ClientId;
 use crate::openid::consent::Consent;
 use crate::password_source::AwaitedPassword;
 use crate::rows::tables;
+use crate::tenant_token::{self, NewTenantToken, TenantTokenId};
 use crate::{
     AppPasswordId, Context, IdentityId, Label, Lifetime, Origin, Principal, Rejection, RoleName, Timestamp,
     guard, level, membership,
@@ -24,7 +25,7 @@ use crate::{
 
 impl Runner {
     /// Calls a function of the domain as a command of this user would.
-    fn call<T>(&mut self, user: &str, function: impl FnOnce(&mut Context<'_>) -> T) -> T {
+    pub(super) fn call<T>(&mut self, user: &str, function: impl FnOnce(&mut Context<'_>) -> T) -> T {
         let (principal, session) = (self.labels.principal(user), session_id(user));
         let caller = Caller::SignedIn { principal, session, is_root: false, withheld: None };
         let level = level::of(&self.rows).unwrap();
@@ -44,7 +45,7 @@ impl Runner {
         })
     }
 
-    fn start_default() -> Self {
+    pub(super) fn start_default() -> Self {
         let mut runner = Self::default();
         runner.play(
             "in default
@@ -307,4 +308,40 @@ fn operator_rights_name_their_grantor() {
 
     let grant = crate::operator::find_grant(&runner.rows, runner.labels.user("ann")).unwrap().unwrap();
     assert_eq!(grant.by.principal, Some(runner.labels.principal("chief")));
+}
+
+#[test]
+fn a_tenant_token_outlasts_a_new_password_of_its_creator_but_no_recovery() {
+    let mut runner = Runner::start_default();
+    runner.play("open b1 boss -> SessionOpened");
+    let boss = runner.labels.user("boss");
+    let new = NewTenantToken {
+        id: TenantTokenId(uuid::Uuid::nil()),
+        name: Label::parse("Shop").unwrap(),
+        secret: secret("shop"),
+        lifetime: tenant_token::DEFAULT_LIFETIME,
+        operator: Some((boss, session_id("b1"))),
+    };
+    runner.call("boss", |context| tenant_token::create(context, &new)).unwrap();
+
+    runner.play("[boss b1] set-password boss own -> Done");
+    assert!(tenant_token::find_valid(&runner.rows, &new.secret, runner.at).unwrap().is_some());
+
+    runner.play("[system] recover-user boss password=new -> Done");
+    assert_eq!(tenant_token::find_valid(&runner.rows, &new.secret, runner.at), Ok(None));
+}
+
+#[test]
+fn a_removed_identity_gets_a_tombstone_from_its_level_on() {
+    for (level, tombstones) in [(level::TOMBSTONES - 1, 0), (level::TOMBSTONES, 1)] {
+        let runner = Runner::start(&format!(
+            "level {level}
+            [root r1] create-provider corp -> Done
+            [root r1] create-user ann -> Done
+            [root r1] add-identity ann corp ann -> Changed
+            [root r1] remove-identity ann corp ann -> Done"
+        ));
+
+        assert_eq!(tables::TOMBSTONE.count(&runner.rows, runner.account, &[], 9), tombstones);
+    }
 }

@@ -1,13 +1,16 @@
-//! Tests the review of a group that is too large for one command.
+//! Tests the review of a group that is too large for one command, and what previews and plans say about a review.
 
+use super::review_verbs;
 use super::runner::Runner;
-use super::words::session_id;
+use super::words::{Words, session_id};
 use crate::authority::Caller;
 use crate::binding::{BindingKey, Grantee, Target};
+use crate::configuration::Draft;
+use crate::credential::promotion::{Promoted, Promotion, Right, review};
 use crate::effective::preview::{self, Privilege};
 use crate::leader_work::{self, Work};
 use crate::tests::growth::count_rows;
-use crate::{Action, Actor, Command, Origin, RoleName, purge, session};
+use crate::{Action, Actor, Command, Origin, RoleName, level, purge, session};
 
 const PAGE: usize = 3;
 
@@ -112,4 +115,96 @@ fn the_promotion_of_a_larger_group_touches_no_more_rows() {
         count
     });
     assert!(large <= small + 45, "{small} and {large}");
+}
+
+#[test]
+fn a_review_goes_on_after_the_service_accounts_and_takes_further_promotions() {
+    let mut runner = start(10);
+    runner.play(
+        "repeat 4 [root r1] create-service robot% key=k% -> Done
+        [system] bind group:staff all * -> Changed
+        [system] bind group:staff desk * -> Changed",
+    );
+
+    runner.run("repeat 30 [system] continue-review");
+
+    assert!(!purge::is_pending(&runner.rows, runner.account));
+    finish(&mut runner, 10);
+}
+
+#[test]
+fn a_role_without_holders_starts_no_review() {
+    let mut runner = start(PAGE);
+    runner.play("[system] create-role spare has=iam:* -> Done");
+    assert!(!purge::is_pending(&runner.rows, runner.account));
+}
+
+#[test]
+fn a_preview_counts_only_the_credentials_that_its_change_revokes() {
+    let mut runner = start(2);
+    runner.play(
+        "[root r1] create-role reader has=doc:read -> Done
+        [root r1] update-role desk add=iam:service-accounts:* -> Changed
+        [hal h1] create-service robot -> Done
+        [system] assign u1 all -> Changed",
+    );
+
+    for (who, role, loses) in [
+        ("u1", "reader", false),
+        ("u2", "all", true),
+        ("svc:robot", "reader", false),
+        ("svc:robot", "all", true),
+    ] {
+        let principal = runner.labels.principal(who);
+        let actions = [Action::AssignRole { principal, role: RoleName::parse(role).unwrap() }];
+        let by = (runner.account, &Caller::System, None);
+
+        let found = preview::of_actions(&runner.rows, by, runner.at, &actions, &|| true).unwrap();
+
+        assert_eq!(found.differences.contains_key(&Privilege::Credentials), loses, "{who} gets {role}");
+    }
+}
+
+#[test]
+fn a_plan_names_a_client_that_will_lose_a_secret_or_a_redirect_uri() {
+    for (line, clients) in [
+        ("[hal h1] job-secret shop s1 -> Done", 1),
+        ("[hal h1] job-uris shop hal.test -> Changed", 1),
+        ("[root r1] job-secret shop s1 -> Done", 0),
+    ] {
+        let mut runner = start(1);
+        runner.play(
+            "[root r1] update-role desk add=iam:clients:* -> Changed\n[root r1] create-job shop -> Done",
+        );
+        runner.play(line);
+        let widen = review_verbs::action(&Words::new("job-api shop *"), &mut runner.labels).unwrap();
+        let by = (runner.account, &Caller::System, None);
+
+        let (mut draft, _) = Draft::of(&runner.rows, by, runner.at, vec![widen]).unwrap();
+
+        assert_eq!(draft.run_guards(&runner.rows, by, runner.at).unwrap().len(), clients, "{line}");
+    }
+}
+
+#[test]
+fn an_identity_that_brings_only_some_of_the_new_rights_goes_from_its_level_on() {
+    for (level, remaining) in
+        [(level::CREDENTIAL_REVIEWS - 1, "corp:one"), (level::CREDENTIAL_REVIEWS, "none")]
+    {
+        let mut runner = start(1);
+        runner.play(&format!(
+            "[root r1] create-group eng -> Done
+            [root r1] create-provider corp map=dev:eng -> Done
+            [u1 s1] connect c1 corp one user=u1 -> Changed
+            via v1 corp one groups=dev -> SessionOpened
+            level {level}"
+        ));
+        let user = runner.labels.principal("u1");
+        let rights = [Right::Group(runner.labels.group("eng")), Right::Role(RoleName::parse("all").unwrap())];
+        let promotions = rights.map(|right| Promotion { of: Promoted::Principal(user), right, by: None });
+
+        runner.call("root", |context| review(context, &promotions.into())).unwrap();
+
+        runner.play(&format!("stored-password u1 -> none\nidentities u1 -> {remaining}"));
+    }
 }
