@@ -3,6 +3,7 @@
 import copy
 import http.client
 import json
+import time
 import tomllib
 from contextlib import closing
 from dataclasses import dataclass
@@ -12,6 +13,7 @@ from urllib.parse import urlsplit
 import fill
 import ldap_client
 import seed
+from end_dates import DAY_S, format_date
 from load import bearer
 from openid import CALLBACK, Provider
 from processes import until
@@ -133,9 +135,31 @@ class Company:
             "service": [service["id"]], "webhook": [webhook["id"]], "import": [self.import_id], "identity": [identity["id"]],
             "app_password": [app_password["id"]], "secret": [self.portal["secret_id"]], "key": keys, "kind": ["invitation"],
             "language": ["en"], "sequence": ["1"], "node": ["1"], "client_id": [machine["id"]],
-            "network": ["office"], "policy": ["remote"],
+            "network": ["office"], "policy": ["remote"], "request": [self.request_group()], "review": [self.start_review()],
+            "realm": [self.add_realm_issuer()],
             "id": [self.user_id, self.group_id, self.account.id, "User", "urn:ietf:params:scim:schemas:core:2.0:User"],
         }  # fmt: skip
+
+    def request_group(self) -> str:
+        """A new user requests the group `all`."""
+        self.send(200, "PATCH", "/groups/all", {"requests": {"eligible": "everyone", "max_duration_s": DAY_S}})
+        self.create("/users", name="applicant", password=seed.PASSWORD)
+        token = seed.sign_in(self.node.url, self.account.id, "applicant")
+
+        request = {"group": "all", "reason": "First day", "duration_s": DAY_S}
+        return expect(201, self.node.url, "POST", f"{self.account.base}/access-requests", token, request)["id"]
+
+    def start_review(self) -> str:
+        """Reviews one team. The benchmark `governance` has a large review."""
+        review = self.create("/access-reviews", name="Q1", groups=[self.team], due_at=format_date(time.time() + DAY_S))
+        path = f"/access-reviews/{review['id']}"
+        until("an open review", lambda: self.send(200, "GET", path)["state"] == "open", PATIENCE_S, 0.2)
+        return review["id"]
+
+    def add_realm_issuer(self) -> str:
+        base_url = self.read_json(f"{self.browser.path}/.well-known/openid-configuration")["issuer"].partition("/oidc/")[0]
+        self.node.operate("openid", "realm", "add", f"{base_url}/realms/{self.account.id}", "--account", self.account.id)
+        return self.account.id
 
     def sign_in(self) -> None:
         """Signs `dev` in for each kind of route. Some of these sessions are too short to outlast an import."""

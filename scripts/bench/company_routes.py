@@ -39,6 +39,7 @@ EXPORTS = {
     f"{ACCOUNT}/export",
     f"{ACCOUNT}/config",
     f"{CONSOLE}/users/{{user}}/export",
+    f"{CONSOLE}/access-reviews/{{review}}/evidence.csv",
     "/me/{account}/export",
     *(f"{CONSOLE}/{page}" for page in ("export", "config", "users.csv", "check.csv", "audit/export", "audit/verify")),
     *(f"{CONSOLE}/{page}/users.csv" for page in ("applications/{client}", "groups/{group}", "roles/{role}")),
@@ -50,7 +51,8 @@ KNOWN = {
     "reads a limited number of audit records": re.compile(r"/audit\?|/activity$"),
     "previews for two seconds at most": re.compile(r"/delete$"),
 }
-DECLARATION = re.compile(r'\b(?:route|page|me|scim)!\(\s*GET\s+"([^"]+)"')
+# A test keeps this list complete.
+ROUTES = HERE / "tests/api/route_needs.golden"
 ID = re.compile(r"[0-9a-f-]{36}|[\w-]*\d{3}[\w.%-]*")
 
 
@@ -159,9 +161,9 @@ class Survey:
 
 
 def list_patterns(specification: Any) -> dict[str, list[str]]:
-    """The queries for each pattern. The specification lacks pages and protocols, so the source code is read too."""
-    sources = (file.read_text() for file in (HERE / "src" / "api").rglob("*.rs"))
-    patterns: dict[str, list[str]] = {pattern: [] for source in sources for pattern in DECLARATION.findall(source)}
+    """The queries for each pattern. The specification lacks pages and protocols, so ROUTES is read too."""
+    routes = re.findall(r"^GET (\S+):", ROUTES.read_text(), re.MULTILINE)
+    patterns: dict[str, list[str]] = {pattern: [] for pattern in routes}
     for pattern, methods in specification["paths"].items():
         if "get" in methods:
             patterns[pattern] = list(list_queries(methods["get"].get("parameters", [])))
