@@ -255,6 +255,30 @@ async fn z2_nothing_of_another_account_is_seen_or_changed_whatever_ids_are_named
     assert!(refused > sent / 2 && refused < sent, "{refused} of {sent}");
 }
 
+/// Reviews, networks and policies need no such test: their IDs mean something only within an account.
+#[tokio::test]
+async fn z2_an_access_request_of_another_account_is_not_found() {
+    let world = World::new();
+    let account = world.account().await;
+    let other = world.account().await;
+    let mut foreign = Things::make(&world, &other).await;
+
+    let mut routes = Api::routes();
+    routes.retain(|route| route.pattern.contains("{request}"));
+    // Only the other methods create a request.
+    routes.sort_by_key(|route| route.method == "GET");
+    assert!(routes.len() >= 4);
+
+    for (node, route) in routes.iter().enumerate() {
+        foreign.renew(&world, route).await;
+        let sample = foreign.sample(route);
+        let swapped = Sample { path: sample.path.replace(&other.id, &account.id), ..sample.clone() };
+
+        swapped.ask(&world, node).by(&account.token).await.is(404);
+        sample.ask(&world, node).by(&other.token).await.is(200);
+    }
+}
+
 /// The oracle of the fuzzing sees what it is there for.
 #[test]
 fn z2_what_is_told_is_seen() {

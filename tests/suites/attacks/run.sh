@@ -105,6 +105,9 @@ known() {
   expect 200 POST "${urls[0]}/api/role/staff" "$key" > /dev/null
   expect 200 POST "${urls[0]}/api/membership/known/staff" "$key" > /dev/null
   expect 201 POST "${urls[0]}/v1/accounts/$account/roles" "$token" '{"name":"staff","permissions":["read:*"]}' > /dev/null
+  local request review
+  request=$(create_request)
+  review=$(create_review)
   cat > "$work/schemathesis.toml" << END
 headers = { Authorization = "Bearer $token" }
 parameters = { "path.account" = "$account" }
@@ -121,7 +124,7 @@ headers = { Authorization = "Bearer $admin" }
 
 [[operations]]
 include-method = ["GET", "POST", "PATCH"]
-parameters = { "path.account" = "$account", "path.user" = "known", "path.role" = "staff" }
+parameters = { "path.account" = "$account", "path.user" = "known", "path.role" = "staff", "path.request" = "$request", "path.review" = "$review" }
 
 # With the root user, who is the example, the account ends.
 [[operations]]
@@ -129,6 +132,21 @@ include-path-regex = "/users/[{]user[}]$"
 include-method = "DELETE"
 enabled = false
 END
+}
+
+create_request() {
+  local api=${urls[0]}/v1/accounts/$account user
+  expect 201 POST "$api/groups" "$token" '{"name":"requested"}' > /dev/null
+  expect 200 PATCH "$api/groups/requested" "$token" '{"requests":{"eligible":"everyone","max_duration_s":3600}}' > /dev/null
+  user=$(expect 200 POST "$api/sign-in" '' '{"login":"known","password":"correct horse battery staple"}' | member access_token)
+  expect 201 POST "$api/access-requests" "$user" '{"group":"requested","reason":"Incident","duration_s":3600}' | jq -er .id
+}
+
+create_review() {
+  local api=${urls[0]}/v1/accounts/$account
+  expect 201 POST "$api/groups" "$token" '{"name":"reviewed"}' > /dev/null
+  expect 200 PUT "$api/groups/reviewed/members/users/known" "$token" > /dev/null
+  expect 201 POST "$api/access-reviews" "$token" '{"name":"Q1","groups":["reviewed"],"due_at":"2099-03-31"}' | jq -er .id
 }
 
 [ $# -gt 0 ] || set -- timing storm slow swaps races tokens
