@@ -155,6 +155,10 @@ async fn answers(api: &Api, call: &Call) -> Result<u64, Problem> {
         return Err(Problem::unavailable("not_ready", "This node is still starting.", 1));
     }
     let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
+    if api.app.awaits_bootstrap(&view)? {
+        let detail = "The bootstrap settings have not been applied yet. If this lasts, see the node's log.";
+        return Err(Problem::unavailable("not_ready", detail, 1));
+    }
     // A rolling replacement of nodes waits for this before it replaces the next node.
     if !api.app.has_place(&view)? {
         return Err(Problem::unavailable(

@@ -87,8 +87,11 @@ pub fn surfaces(api: &Api) -> Result<[Surface; 4], RouteConflict> {
     let create_surface = |prefix| routes.surface(api, prefix).shared(|_| false);
 
     Ok([
-        create_surface("/console").render(frame::of_problem).slow(conclave_api::native::reads_application),
-        create_surface("/me").render(me::error::render),
+        create_surface("/console")
+            .with_alias("/console/")
+            .render(frame::of_problem)
+            .slow(conclave_api::native::reads_application),
+        create_surface("/me").with_alias("/me/").render(me::error::render),
         create_surface("/").render(frame::of_problem),
         create_surface("/setup").render(frame::of_problem),
     ])

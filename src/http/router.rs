@@ -7,7 +7,7 @@ use futures_util::FutureExt;
 use http_body_util::Full;
 use tower_service::Service;
 use warp::filters::BoxedFilter;
-use warp::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use warp::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri};
 use warp::reject::{self, Rejection};
 use warp::reply::{Reply, Response};
 use warp::{Filter, http::Request};
@@ -42,6 +42,7 @@ pub type FindBodyLimit = Box<dyn Fn(&str, &HeaderMap) -> usize + Send + Sync>;
 /// All paths below one prefix: their filter and the format of their errors.
 pub struct Surface {
     prefix: &'static str,
+    alias: Option<&'static str>,
     gate: Option<Gate>,
     takes_upload: TakesUpload,
     body_limit: Option<FindBodyLimit>,
@@ -72,6 +73,7 @@ impl Surface {
     pub fn new(prefix: &'static str, filter: BoxedFilter<(Response,)>) -> Self {
         Self {
             prefix,
+            alias: None,
             gate: None,
             takes_upload: Box::new(|_, _| false),
             body_limit: None,
@@ -102,6 +104,23 @@ impl Surface {
     pub fn with_headers(mut self, headers: &'static [(&'static str, &'static str)]) -> Self {
         self.headers = headers;
         self
+    }
+
+    /// Serves this path like the prefix itself. A redirect could loop, because nginx redirects `/console` to `/console/`.
+    #[must_use]
+    pub fn with_alias(mut self, path: &'static str) -> Self {
+        self.alias = Some(path);
+        self
+    }
+
+    /// The URI with the prefix in place of its alias; `None` for other paths.
+    pub(super) fn resolve_alias(&self, uri: &Uri) -> Option<Uri> {
+        let alias = self.alias.filter(|alias| *alias == uri.path())?;
+        let resolved = uri.path_and_query()?.as_str().replacen(alias, self.prefix, 1);
+
+        let mut parts = uri.clone().into_parts();
+        parts.path_and_query = Some(resolved.parse().ok()?);
+        Uri::from_parts(parts).ok()
     }
 
     /// Requires every request to pass the gate, even with an unknown path or method.

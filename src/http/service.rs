@@ -221,9 +221,12 @@ impl Edge {
             context.deadline = Instant::now() + self.request_timeout.max(at_least);
             body
         };
-        surface.check_end(parts.uri.path())?;
         let deadline = context.deadline;
         let mut request = Request::from_parts(parts, Full::new(body));
+        if let Some(uri) = surface.resolve_alias(request.uri()) {
+            *request.uri_mut() = uri;
+        }
+        surface.check_end(request.uri().path())?;
         request.extensions_mut().insert(context);
         timeout_at(deadline, surface.call(request)).await.map_err(|_| {
             let detail = "The request timed out (`request_timeout`); its outcome is unknown.";

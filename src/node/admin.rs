@@ -104,7 +104,11 @@ pub(super) async fn make(app: &App, Bootstrap { person, organization }: &Bootstr
                 );
             }
             Err(failure @ Failure::Rejected(_)) => {
-                return tracing::error!(%failure, "cannot create the first administrator");
+                return tracing::error!(
+                    %failure,
+                    "cannot create the first administrator, so this node is not ready: correct or remove the \
+                     bootstrap settings, and restart it"
+                );
             }
             Err(failure) => {
                 tracing::debug!(%failure, "cannot create the first administrator yet");

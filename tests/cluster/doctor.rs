@@ -73,6 +73,11 @@ async fn it_says_what_is_well_and_what_is_not() {
     assert!(found(&findings, "keys").0 == "fail" && code == 1, "{findings}");
     fs::write(&key_file, own).unwrap();
 
+    // Data that cannot be checked still needs its key.
+    fs::remove_file(processes.data(0).join("identity.toml")).unwrap();
+    let (health, figure) = found(&doctor(processes.settings(0)).0, "keys");
+    assert!(health == "fail" && figure.contains("identity.toml"), "{figure}");
+
     // Settings that do not load.
     let settings = processes.data(0).with_file_name("wrong.toml");
     fs::write(&settings, "dta = 'x'\n").unwrap();

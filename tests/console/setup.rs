@@ -183,7 +183,7 @@ async fn a_slug_works_in_the_api_and_pages_redirect_it_to_the_id() {
             assert_eq!(moved.header("location"), Some(path.replace("{}", &account.id).as_str()));
         }
     }
-    for typed in ["/console".to_owned(), format!("/console/{}", new.to_uppercase())] {
+    for typed in ["/console".to_owned(), "/console/".to_owned(), format!("/console/{}", new.to_uppercase())] {
         assert_eq!(visitor.send("GET", &typed, &[]).await.path, format!("/console/{}", account.id));
     }
     let page = visitor.send("GET", &format!("/?account={}", new.to_uppercase()), &[]).await;

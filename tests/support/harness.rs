@@ -213,7 +213,8 @@ fn is_complete(node: &Node, voters: usize) -> bool {
 /// Whether the node accepts every command. A new cluster opens before its feature level rises.
 pub fn is_serving(node: &Node) -> bool {
     let has_level = node.app().level().is_ok_and(|level| level == LEVEL);
-    node.cluster().status().is_ready && node.app().is_open() && has_level
+    let is_bootstrapped = node.app().awaits_bootstrap(&node.cluster().view()) == Ok(false);
+    node.cluster().status().is_ready && node.app().is_open() && has_level && is_bootstrapped
 }
 
 /// A cluster with settings of its own, for one test.

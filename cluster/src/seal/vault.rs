@@ -93,7 +93,7 @@ impl Vault {
     ///
     /// # Errors
     /// When the folder cannot be read.
-    pub fn holds_anything(root: &Path) -> io::Result<bool> {
+    pub fn holds_anything(root: &Path) -> Result<bool, DataKeyError> {
         Ok(!files_below(root)?.is_empty())
     }
 
@@ -231,7 +231,7 @@ impl Vault {
     }
 
     fn files(&self) -> Result<Vec<PathBuf>, DataKeyError> {
-        files_below(&self.root).map_err(at(&self.root))
+        files_below(&self.root)
     }
 }
 
@@ -244,23 +244,25 @@ fn read(file: &Path) -> Result<Header, DataKeyError> {
 }
 
 /// The files of all data keys, except those of state databases that were set aside, and of the cluster before a
-/// recovery. Skips the folder that may hold very many files.
-fn files_below(root: &Path) -> io::Result<Vec<PathBuf>> {
+/// recovery. Skips the folder that may hold very many files, and `lost+found`, which only root can read.
+fn files_below(root: &Path) -> Result<Vec<PathBuf>, DataKeyError> {
     let mut found = Vec::new();
     let mut folders = vec![(root.to_owned(), 0)];
     while let Some((folder, depth)) = folders.pop() {
         let entries = match fs::read_dir(&folder) {
             // The folder was replaced meanwhile, or does not exist yet.
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-            other => other?,
+            other => other.map_err(at(&folder))?,
         };
         for entry in entries {
-            let entry = entry?;
+            let entry = entry.map_err(at(&folder))?;
             let name = entry.file_name();
             let name = name.to_string_lossy();
-            if entry.file_type()?.is_dir() {
-                let holds_none =
-                    name.starts_with(GIVEN_UP) || name.starts_with(BEFORE_RECOVERY) || name == HISTORY;
+            if entry.file_type().map_err(at(&entry.path()))?.is_dir() {
+                let holds_none = name.starts_with(GIVEN_UP)
+                    || name.starts_with(BEFORE_RECOVERY)
+                    || name == HISTORY
+                    || name == "lost+found";
                 if depth < DEEPEST && !holds_none {
                     folders.push((entry.path(), depth + 1));
                 }
@@ -286,3 +288,19 @@ pub(crate) const DATA_KEY_FILE: &str = "dek";
 pub(crate) const GIVEN_UP: &str = "bad-";
 /// `state/copy-<n>/dek`.
 const DEEPEST: usize = 2;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lost_and_found_is_not_searched() {
+        let root = tempfile::tempdir().unwrap();
+        for (name, is_searched) in [("lost+found", false), ("state", true)] {
+            let folder = root.path().join(name);
+            fs::create_dir(&folder).unwrap();
+            fs::write(folder.join(DATA_KEY_FILE), "").unwrap();
+            assert_eq!(Vault::holds_anything(root.path()).unwrap(), is_searched, "{name}");
+        }
+    }
+}

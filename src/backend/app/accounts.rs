@@ -50,6 +50,7 @@ impl App {
         {
             return Err(SIGN_UP_CLOSED);
         }
+        self.must_be_bootstrapped(request).await?;
         self.admit(Gate::Register, None, request).await?;
         match self.add_account(person, Actor::Anonymous, &Action::CreateAccount, request).await {
             Err(Failure::Rejected(Rejection::RegistrationClosed)) => Err(SIGN_UP_CLOSED),

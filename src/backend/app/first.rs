@@ -10,7 +10,7 @@ use crate::domain::role::NewRole;
 use crate::domain::rows::Ungated;
 use crate::domain::setup::SetupCommand;
 use crate::domain::{
-    AccountId, Action, Command, Expectation, Origin, Permission, Rejection, Reply, RoleName, UserId,
+    AccountId, Action, Command, Expectation, Origin, Permission, Read, Rejection, Reply, RoleName, UserId,
 };
 use crate::replica::Consistency;
 use tokio::time::{Duration, Instant};
@@ -56,6 +56,25 @@ impl App {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         let found = account::find(&view, AccountId::DEFAULT)?;
         Ok(found.is_some_and(|row| row.value.owner == Owner::Cluster { has_had_admin: false }))
+    }
+
+    /// Whether the settings of this node name a first administrator, and there has been none yet.
+    pub fn awaits_bootstrap(&self, rows: &dyn Read) -> Result<bool, Rejection> {
+        if self.settings().keystone.admin.is_none() {
+            return Ok(false);
+        }
+        let found = account::find(&Ungated(rows), AccountId::DEFAULT)?;
+        Ok(found.is_none_or(|row| row.value.owner == Owner::Cluster { has_had_admin: false }))
+    }
+
+    /// Keeps strangers out until the bootstrap is applied: it may close sign-up, and they could take the administrator's name.
+    pub(super) async fn must_be_bootstrapped(&self, request: &Request) -> Result<(), Failure> {
+        if !self.awaits_bootstrap(&self.cluster.view())? {
+            return Ok(());
+        }
+        // This node may only be behind.
+        let view = self.view(Consistency::Linearizable, request.deadline).await?;
+        if self.awaits_bootstrap(&view)? { Err(Failure::NotReady) } else { Ok(()) }
     }
 
     /// Creates the first administrator of the default account, if the resources are as expected; `None` if there has been one.

@@ -131,6 +131,7 @@ impl App {
         if !self.settings.sign_ups.key_accounts || !sign_up::of(&self.cluster.view())?.key_accounts {
             return Err(Rejection::RegistrationClosed.into());
         }
+        self.must_be_bootstrapped(request).await?;
         let request = request.step(OPENING + attempt);
         let mut mint = self.mint(&request)?;
         for step in 0..DRAWS {

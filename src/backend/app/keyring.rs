@@ -29,7 +29,10 @@ impl KeyRing {
     /// If there are no keys, or they cannot be used.
     pub fn open(source: KeySource, data: &Path, founds: bool) -> Result<Self, KekError> {
         if let Some(path) = source.missing()? {
-            let failed = |source: io::Error| KekError::Io { path: data.to_owned(), source };
+            let failed = |error| KekError::Io {
+                path: path.to_owned(),
+                source: io::Error::other(format!("it is missing, and the data cannot be checked: {error}")),
+            };
             let reason = if Vault::holds_anything(data).map_err(failed)? {
                 Some(
                     "the data directory was encrypted with it: restore it; a new key cannot decrypt the data",

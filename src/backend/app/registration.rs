@@ -46,6 +46,7 @@ impl App {
         if !self.settings().sign_ups.registration {
             return Err(Rejection::RegistrationClosed.into());
         }
+        self.must_be_bootstrapped(request).await?;
         self.admit(gate, None, request).await?;
         let view = self.rows_for(request).await?;
         if settings::of(&view, account)?.registration == Registration::Closed {

@@ -198,6 +198,23 @@ impl Kek {
     }
 }
 
+/// Checks that the directory for a new key file exists. It is not created, because its volume may not be mounted.
+///
+/// # Errors
+/// Names the missing directory.
+pub fn check_directory_of(path: &Path) -> io::Result<()> {
+    match path.parent().filter(|directory| !directory.as_os_str().is_empty()) {
+        Some(directory) if !directory.try_exists()? => {
+            let why = format!(
+                "the directory {} does not exist: create it, or mount its volume",
+                directory.display()
+            );
+            Err(io::Error::new(io::ErrorKind::NotFound, why))
+        }
+        _ => Ok(()),
+    }
+}
+
 /// Longer than any valid key file.
 const MAX_FILE_BYTES: u64 = 4096;
 
@@ -238,6 +255,7 @@ fn create(path: &Path) -> io::Result<()> {
 }
 
 fn link_beside(path: &Path, text: &str, must_be_new: bool) -> io::Result<()> {
+    check_directory_of(path)?;
     let beside = write_beside(path, text)?;
     // Unlike a rename, a link never replaces an existing key file.
     let linked = match fs::hard_link(&beside, path) {
@@ -473,5 +491,13 @@ mod tests {
         let full = fs::read(&path).unwrap();
         assert!(matches!(Kek::edit_file(&path, KeyEdit::Add), Err(KekError::Count { count: 9, .. })));
         assert_eq!(fs::read(&path).unwrap(), full);
+    }
+
+    #[test]
+    fn a_missing_directory_is_named() {
+        let folder = tempfile::tempdir().unwrap();
+        let error = create(&folder.path().join("new/data.kek")).unwrap_err().to_string();
+        assert!(error.contains("/new does not exist: create it"), "{error}");
+        check_directory_of(Path::new("kek")).unwrap();
     }
 }

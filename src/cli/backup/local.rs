@@ -22,7 +22,7 @@ use crate::auth::seal::{Sealer, key_of};
 use crate::config::Config;
 use crate::domain::audit::{Block, Trail};
 use crate::domain::restore::{self, Dropped, MovedTrail, Pending, Renewal};
-use crate::domain::{AccountId, Label, Read, Rejection, Timestamp, account, reseal};
+use crate::domain::{AccountId, Label, Read, Rejection, Timestamp, account, level, reseal};
 use crate::replica::Rules;
 
 /// Why a backup cannot be restored as a cluster.
@@ -40,6 +40,10 @@ pub(super) enum Unusable {
     TestUrl(String),
     #[error("{what} is encrypted with key {id}: add that key to the key file")]
     SealedOtherwise { what: String, id: String },
+    #[error(
+        "the backup is of a newer release (feature level {found}; this binary supports {known}): restore it with that release"
+    )]
+    NewerLevel { found: u32, known: u32 },
 }
 
 impl From<app::Failure> for Unusable {
@@ -157,6 +161,7 @@ pub(super) fn create_cluster(
         detail.push_str("; test copy");
     }
     let change = |at: LogTime, revision: u64, rows: &mut Transaction<'_>| {
+        check_level(rows, level::LEVEL)?;
         check_sealed(rows, &sealer)?;
         for trail in moving.take().into_values() {
             trail.finish(rows)?;
@@ -277,6 +282,12 @@ fn write_files(
     Ok(moving)
 }
 
+/// Rejects rows that a node of level `known` cannot start on. The header of a backup has no level.
+fn check_level(rows: &dyn Read, known: u32) -> Result<(), Unusable> {
+    let found = level::of(rows)?;
+    if found > known { Err(Unusable::NewerLevel { found, known }) } else { Ok(()) }
+}
+
 /// Checks whether the available keys decrypt the secrets in the rows. Otherwise the node would notice it only after its start.
 pub(super) fn check_sealed(rows: &dyn Read, sealer: &Sealer) -> Result<(), Unusable> {
     let at_hand: BTreeSet<_> = sealer.key_ids().collect();
@@ -336,6 +347,7 @@ mod tests {
     use super::*;
     use crate::domain::audit::block::{RECORDS, name_of};
     use crate::domain::audit::{AuditRecord, Chain};
+    use crate::domain::testing::MemoryRows;
     use crate::domain::{Actor, Origin};
 
     const CHAIN: Chain = Chain { account: AccountId::DEFAULT, trail: Trail::Acts };
@@ -392,5 +404,13 @@ mod tests {
             let written = write_files([Ok(file)].into_iter(), &files_in_memory(), Timestamp(1), Timestamp(1));
             assert!(matches!(written, Err(Unusable::Backup(ArchiveError::Damaged(_)))));
         }
+    }
+
+    #[test]
+    fn rows_of_a_later_level_are_rejected() {
+        let rows = MemoryRows::of_the_first_release();
+        check_level(&rows, level::FIRST).unwrap();
+        check_level(&rows, level::LEVEL).unwrap();
+        assert!(matches!(check_level(&rows, 0), Err(Unusable::NewerLevel { found: 1, known: 0 })));
     }
 }

@@ -1,21 +1,21 @@
 //! Checks this machine: files, the disk, limits, dates. Changes nothing, except for a temporary file that it removes.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::Write as _;
+use std::io::{ErrorKind, Write as _};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use conclave_cluster::pki::CertificateFacts;
-use conclave_cluster::seal::Vault;
+use conclave_cluster::seal::{DataKeyError, Vault};
 use conclave_cluster::{Clock, DataFolder, FolderError, LogTime, SystemClock};
 
 use super::{Check, Health};
 use crate::app::KeyRing;
 use crate::app::nodes::report::open_files;
 use crate::auth::breached::BreachedPasswords;
-use crate::auth::key_file::KeySource;
+use crate::auth::key_file::{KeySource, check_directory_of};
 use crate::clock::rfc3339;
 use crate::config::Config;
 use crate::http::OWN_FILES;
@@ -86,7 +86,42 @@ fn folder(data: &Path) -> Check {
 
 const RIGHTS: &str = "rights on it";
 
+const CHOWN: &str =
+    "run this as the node's user; if you did, give that user the data directory with `chown -R`";
+
+/// What a node reads in its data directory. Other entries, such as `lost+found`, may belong to anybody.
+const OWN_ENTRIES: [&str; 11] = [
+    "lock",
+    "node.key",
+    "node.dek",
+    "node.pem",
+    "ca.key",
+    "ca.pem",
+    "log.dek",
+    "log",
+    "state",
+    "history.dek",
+    "history",
+];
+
+/// Names the first entry that cannot be read, down to `depth` levels: deeper ones can be very many.
+fn find_unreadable(path: &Path, depth: usize) -> Option<String> {
+    let opened = if depth > 0 && path.is_dir() {
+        fs::read_dir(path)
+            .map(|entries| entries.flatten().find_map(|entry| find_unreadable(&entry.path(), depth - 1)))
+    } else {
+        File::open(path).map(|_| None)
+    };
+    opened.unwrap_or_else(|error| {
+        (error.kind() != ErrorKind::NotFound).then(|| format!("{}: {error}", path.display()))
+    })
+}
+
 fn rights(data: &Path) -> Check {
+    if let Some(figure) = OWN_ENTRIES.iter().find_map(|name| find_unreadable(&data.join(name), 2)) {
+        return Check::is(RIGHTS, Health::Fail, figure, CHOWN);
+    }
+
     match fs::metadata(data) {
         Ok(found) => {
             judge_rights(data, (found.uid(), found.mode() & 0o777), rustix::process::geteuid().as_raw())
@@ -199,13 +234,20 @@ fn keys(config: &Config) -> Check {
         KeySource::File(path) => path.display().to_string(),
         KeySource::Setting(_) => "the setting encryption_key".to_owned(),
     };
-    let owner = DataFolder::owner(&config.data_dir).ok().flatten();
-    let (Some(owner), Ok(true)) = (owner, Vault::holds_anything(&config.data_dir)) else {
+    let has_data = match Vault::holds_anything(&config.data_dir) {
+        Ok(has_data) => has_data,
+        Err(error) => return fail(error.to_string(), CHOWN),
+    };
+    if !has_data {
         return match source.missing() {
             Ok(Some(path)) => {
                 let figure =
                     format!("{} does not exist, and nothing is encrypted with it yet", path.display());
-                Check::is(NAME, Health::Unknown, figure, "the first start creates it")
+                match check_directory_of(path) {
+                    Ok(()) => Check::is(NAME, Health::Unknown, figure, "the first start creates it"),
+                    // Only a warning, because systemd creates its state directory at the start.
+                    Err(error) => Check::is(NAME, Health::Warn, figure, error.to_string()),
+                }
             }
             Ok(None) | Err(_) => match source.read() {
                 Ok(_) => {
@@ -214,6 +256,11 @@ fn keys(config: &Config) -> Check {
                 Err(error) => fail(error.to_string(), "see docs/operate/key-rotation.md"),
             },
         };
+    }
+
+    let Ok(Some(owner)) = DataFolder::owner(&config.data_dir) else {
+        let figure = format!("there is encrypted data, but no readable identity.toml to check {place} with");
+        return fail(figure, "keep the key, and restore that file or repeat the interrupted command");
     };
     let ring = match KeyRing::open(source, &config.data_dir, false) {
         Ok(ring) => ring,
@@ -222,6 +269,7 @@ fn keys(config: &Config) -> Check {
     let vault = Vault::new(&config.data_dir, owner, Arc::new(ring));
     match vault.check().and_then(|()| vault.status()) {
         Ok(keys) => Check::ok(NAME, format!("{place} decrypts all {} data keys", keys.len())),
+        Err(error @ DataKeyError::Io { .. }) => fail(error.to_string(), CHOWN),
         Err(error) => fail(error.to_string(), "restore the key file that the node was started with"),
     }
 }
@@ -286,10 +334,11 @@ pub(super) fn files(limit: Option<u64>, max_connections: usize, whose: &str) -> 
     let Some(limit) = limit else { return Check::ok(NAME, format!("no limit {whose}")) };
     let needs = u64::try_from(max_connections).unwrap_or(u64::MAX).saturating_add(OWN_FILES);
     let health = if limit >= needs { Health::Ok } else { Health::Warn };
-    let remedy = format!(
-        "allow {needs} (`ulimit -n`, LimitNOFILE= of systemd), or set max_connections to {} at most",
-        limit.saturating_sub(OWN_FILES)
-    );
+    let raise = format!("allow {needs} (`ulimit -n`, LimitNOFILE= of systemd)");
+    let remedy = match limit.saturating_sub(OWN_FILES) {
+        0 => raise,
+        left => format!("{raise}, or set max_connections to {left} at most"),
+    };
     Check::is(NAME, health, format!("{limit} {whose}, {needs} needed"), remedy)
 }
 
@@ -344,5 +393,30 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         assert_eq!(measure(folder.path()).unwrap().len(), SYNCS);
         assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn only_a_valid_max_connections_is_advised() {
+        let advise = |limit| files(Some(limit), 4096, "here").remedy.unwrap();
+        assert!(!advise(OWN_FILES).contains("max_connections"));
+        assert!(advise(OWN_FILES + 1).contains("max_connections to 1 "));
+    }
+
+    #[test]
+    fn an_unreadable_file_of_the_node_fails_by_name() {
+        for (name, fails) in [("lost+found", false), ("node.key", true), ("state/dek", true)] {
+            let data = tempfile::tempdir().unwrap();
+            let path = data.path().join(name);
+            fs::create_dir(data.path().join("state")).unwrap();
+            // Not even root can read a link to itself.
+            std::os::unix::fs::symlink(&path, &path).unwrap();
+
+            let check = rights(data.path());
+            assert_eq!(
+                (check.health == Health::Fail, check.figure.contains(name)),
+                (fails, fails),
+                "{check:?}"
+            );
+        }
     }
 }

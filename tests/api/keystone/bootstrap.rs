@@ -1,14 +1,20 @@
 //! The first administrator: by settings, once, whichever nodes propose it; and by the operator.
 
+use std::sync::Arc;
+
 use conclave::app::Request;
 use conclave::app::accounts::Person;
 use conclave::app::passwords::WantedPassword;
 use conclave::auth::kek::Kek;
+use conclave::config::FirstAdmin;
 use conclave::domain::policy::PasswordPolicy;
 use conclave::domain::{Origin, UserName};
+use conclave::telemetry::Metrics;
 use futures_util::future::join_all;
 use serde_json::json;
-use support::harness::{Own, PASSWORD, TEST_TIMEOUT, World, eventually, unique};
+use support::client::Client;
+use support::harness::{Own, PASSWORD, Prepared, TEST_TIMEOUT, World, eventually, is_serving, unique};
+use support::nodes::start_node;
 use support::tokens::claims;
 use tokio::time::Instant;
 
@@ -106,4 +112,41 @@ async fn an_operator_makes_administrators_and_nobody_else_does() {
     // It is one administrator among others: one deletes another.
     service.ask(1, "DELETE", &format!("/admin/users/{}", made.text("id"))).await.is(204);
     refused(world.get(0, format!("{AT}/admin/users")).by(&token).await, 401, "token_revoked");
+}
+
+#[tokio::test]
+async fn nobody_signs_up_before_the_bootstrap_is_applied() {
+    let folder = tempfile::tempdir().unwrap();
+    let prepared = Prepared::new(folder.path(), 1, "");
+    let start = async |admin: Option<&str>| {
+        let mut config = prepared.config(0);
+        config.keystone.admin = admin.map(|name| FirstAdmin {
+            username: name.to_owned(),
+            password: PASSWORD.to_owned().into(),
+            email: None,
+            organization: None,
+        });
+        let node = start_node(&config, Arc::new(Metrics::new())).await.unwrap();
+        (node, Client::new(prepared.http.clone()))
+    };
+    let person =
+        |name: &str| json!({"username": name, "email": format!("{name}@x.test"), "password": SECRET});
+
+    let (node, client) = start(None).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
+    client.post(0, format!("{AT}/users/register")).json(&person("grace")).await.is(201);
+    node.stop().await;
+
+    // The name is taken, so this bootstrap is never applied.
+    let (node, client) = start(Some("grace")).await;
+    eventually("open secrets", async || node.app().is_open().then_some(())).await;
+    client.get(0, "/ready").await.is(503);
+    client.post(0, format!("{AT}/users/register")).json(&person("mallory")).await.is(503);
+    client.post(0, "/v1/accounts").json(&json!({"email": "eve@x.test", "password": PASSWORD})).await.is(503);
+    node.stop().await;
+
+    let (node, client) = start(Some("maya")).await;
+    eventually("readiness", async || (client.get(0, "/ready").await.status == 200).then_some(())).await;
+    sign_in(&client, 0, "maya", PASSWORD).await.is(200);
+    node.stop().await;
 }
