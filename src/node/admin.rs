@@ -6,6 +6,7 @@
 //! deleted. So a forgotten setting gives no access.
 
 use std::io::{IsTerminal, Write as _};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use conclave_cluster::seal::Vault;
@@ -83,8 +84,14 @@ fn said(broken: &[Breach]) -> String {
     broken.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
 }
 
+/// Applies the bootstrap settings. Until then, the node is not ready, and accepts no sign-up.
+pub(super) async fn make(app: &App, bootstrap: &Bootstrap) {
+    propose(app, bootstrap).await;
+    app.is_bootstrap_decided.store(true, Ordering::Release);
+}
+
 /// Proposes the administrator until the cluster has decided.
-pub(super) async fn make(app: &App, Bootstrap { person, organization }: &Bootstrap) {
+async fn propose(app: &App, Bootstrap { person, organization }: &Bootstrap) {
     loop {
         match app.bootstrap_admin(person, organization.as_ref(), ATTEMPT_TIMEOUT).await {
             Ok(true) => return tracing::info!("created the first administrator from the bootstrap settings"),
@@ -104,11 +111,7 @@ pub(super) async fn make(app: &App, Bootstrap { person, organization }: &Bootstr
                 );
             }
             Err(failure @ Failure::Rejected(_)) => {
-                return tracing::error!(
-                    %failure,
-                    "cannot create the first administrator, so this node is not ready: correct or remove the \
-                     bootstrap settings, and restart it"
-                );
+                return tracing::error!(%failure, "cannot create the first administrator");
             }
             Err(failure) => {
                 tracing::debug!(%failure, "cannot create the first administrator yet");

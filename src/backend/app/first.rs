@@ -1,5 +1,7 @@
 //! Creates the default account of a cluster, its roles, and its first administrator.
 
+use std::sync::atomic::Ordering;
+
 use super::accounts::Person;
 use super::setup::NewOrganization;
 use super::system::by_system;
@@ -58,9 +60,9 @@ impl App {
         Ok(found.is_some_and(|row| row.value.owner == Owner::Cluster { has_had_admin: false }))
     }
 
-    /// Whether the settings of this node name a first administrator, and there has been none yet.
+    /// Whether the settings of this node name a first administrator who is still to be created.
     pub fn awaits_bootstrap(&self, rows: &dyn Read) -> Result<bool, Rejection> {
-        if self.settings().keystone.admin.is_none() {
+        if self.settings().keystone.admin.is_none() || self.is_bootstrap_decided.load(Ordering::Acquire) {
             return Ok(false);
         }
         let found = account::find(&Ungated(rows), AccountId::DEFAULT)?;

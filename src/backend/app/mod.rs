@@ -198,6 +198,8 @@ pub struct App {
     limited_sign_ins: admit::limited::LimitedSignIns,
     /// Whether the node is stopping. It then reports that it is not ready, but still answers requests.
     pub is_stopping: AtomicBool,
+    /// The cluster has applied or rejected the bootstrap settings. Rejected ones must not keep a node out of service.
+    pub is_bootstrap_decided: AtomicBool,
     /// Held by the leader while the membership changes.
     changing: tokio::sync::Mutex<()>,
     imports: imports::Imports,
@@ -288,6 +290,7 @@ impl App {
             observer: observer::Observer::default(),
             limited_sign_ins: admit::limited::LimitedSignIns::default(),
             is_stopping: AtomicBool::new(false),
+            is_bootstrap_decided: AtomicBool::new(false),
             changing: tokio::sync::Mutex::default(),
             imports: imports::Imports::default(),
             started: Instant::now(),

@@ -1,6 +1,7 @@
 //! The first administrator: by settings, once, whichever nodes propose it; and by the operator.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use conclave::app::Request;
 use conclave::app::accounts::Person;
@@ -137,9 +138,12 @@ async fn nobody_signs_up_before_the_bootstrap_is_applied() {
     client.post(0, format!("{AT}/users/register")).json(&person("grace")).await.is(201);
     node.stop().await;
 
-    // The name is taken, so this bootstrap is never applied.
+    // The name is taken, so this bootstrap is rejected. The node serves all the same.
     let (node, client) = start(Some("grace")).await;
-    eventually("open secrets", async || node.app().is_open().then_some(())).await;
+    eventually("readiness", async || (client.get(0, "/ready").await.status == 200).then_some(())).await;
+
+    // The moment before the decision.
+    node.app().is_bootstrap_decided.store(false, Ordering::Release);
     client.get(0, "/ready").await.is(503);
     client.post(0, format!("{AT}/users/register")).json(&person("mallory")).await.is(503);
     client.post(0, "/v1/accounts").json(&json!({"email": "eve@x.test", "password": PASSWORD})).await.is(503);
