@@ -116,8 +116,11 @@ fn dev_names_a_taken_port_and_starts_nothing() {
 #[tokio::test]
 async fn commands_find_the_cluster_of_dev_and_all_its_nodes_end_with_it() {
     let folder = tempfile::tempdir().unwrap();
-    // Below those that the system gives to other tests.
-    let port = free_address().port() % 10_000 + 20_000;
+    // `dev` takes several ports, so all must be below those that `free_address` gives to other tests.
+    let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
+    let port = (7000 + free_address().port() % 900..9900)
+        .find(|port| [0, 1, 20, 1000, 1001, 2000, 2001].iter().all(|offset| is_free(port + offset)))
+        .unwrap();
     let (mut said, writer) = std::io::pipe().unwrap();
     let mut command = program(folder.path());
     command.args(["dev", "--nodes", "2", "--port", &port.to_string()]).stdout(writer);
