@@ -14,6 +14,8 @@ llvm=$(rustc --version --verbose | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')
 merge=$(rustc --print sysroot)/lib/rustlib/$(rustc --print host-tuple)/bin/llvm-profdata
 [ -x "$merge" ] || merge=$(command -v "llvm-profdata-$llvm" || command -v llvm-profdata) ||
   die "llvm-profdata is missing: rustup component add llvm-tools"
+# Another version would reject the counts, but only after the build and the training.
+[[ $("$merge" merge --version) == *"version $llvm."* ]] || die "$merge is not of LLVM $llvm: rustup component add llvm-tools"
 
 into=$(scripts/image.sh record)
 work=$PWD/target/profile
