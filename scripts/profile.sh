@@ -3,7 +3,7 @@
 # goes. A record fits one version of the program, one of the compiler and one set of crates, as the names of functions do:
 # take a new one with each release. What was changed since, in between, is only built without it.
 #
-# Takes about 50 minutes on two cores. Needs what scripts/bench.sh needs, and llvm-profdata of the compiler's LLVM:
+# Takes about 70 minutes on two cores. Needs what scripts/bench.sh needs, and llvm-profdata of the compiler's LLVM:
 # `rustup component add llvm-tools`, or the package llvm-<version> of a distribution.
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -13,7 +13,7 @@
 # the line to the target's seeds, where the tests find it from then on.
 #
 # Needs a stable toolchain with a C++ compiler, and Python 3; installs cargo-fuzz where it is missing. Builds once,
-# 20 minutes or so. Coverage comes from flags that the stable compiler keeps for itself, hence RUSTC_BOOTSTRAP;
+# 40 minutes or so. Coverage comes from flags that the stable compiler keeps for itself, hence RUSTC_BOOTSTRAP;
 # without a sanitizer, because the targets run no unsafe code of ours. `--no-cfg-fuzzing`: some crates would
 # weaken their checks under it.
 set -euo pipefail
