@@ -48,7 +48,7 @@ EXPORTS = {
 KNOWN = {
     "counts all matches": re.compile(r"^/api/v1/admin/users(\?|$)"),
     "reads the index of names": re.compile(r"/(users|administrators|search)\?(q|search)="),
-    "reads a limited number of audit records": re.compile(r"/audit\?|/activity$"),
+    "reads a limited number of audit records": re.compile(r"/audit(/ocsf)?\?|/activity$"),
     "previews for two seconds at most": re.compile(r"/delete$"),
 }
 # A test keeps this list complete.
