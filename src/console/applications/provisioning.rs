@@ -117,11 +117,16 @@ pub(super) async fn describe_remaining(
     if !provisioning::is_provisioned(page.view, page.account, client) {
         return Ok(None);
     }
-    if !page.holds(permission::READ_USERS)? {
-        return Ok(Some("Provisioned users stay active in the application.".to_owned()));
-    }
 
-    let count = page.app.count_provisioned_users(page.view, page.account, client).await?.may_be_active;
+    let counts = if page.holds(permission::READ_USERS)? {
+        page.app.count_provisioned_users(page.view, page.account, client).await?
+    } else {
+        None
+    };
+    let Some(count) = counts.map(|counts| counts.may_be_active) else {
+        return Ok(Some("Provisioned users stay active in the application.".to_owned()));
+    };
+
     let verb = if count == 1 { "stays" } else { "stay" };
     let advice = "To deactivate everybody first, remove them from the access rule.";
     Ok((count > 0).then(|| format!("{} {verb} active in the application. {advice}", users(count))))

@@ -3,6 +3,7 @@
 //! A state compares the link with what is wanted now. So a change shows as pending at once, also while the client is paused.
 
 use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
 
 use conclave_cluster::state::View;
 
@@ -75,7 +76,7 @@ pub struct UserCounts {
 }
 
 /// A provisioned client in one view.
-struct Listing {
+pub(super) struct Listing {
     rows: View,
     account: AccountId,
     client: ClientId,
@@ -85,6 +86,8 @@ struct Listing {
 
 /// How many users, and how many links, are read at once.
 const PAGE: usize = 500;
+/// The pages that pause provisioning or disable its application must open in an account of any size.
+const COUNT_TIME_LIMIT: Duration = Duration::from_secs(2);
 
 impl LinkState {
     pub const ALL: [Self; 6] =
@@ -124,15 +127,15 @@ impl App {
         self.scans.run(account, move || listing.list_users(state, after, limit)).await?
     }
 
-    /// Reads all users of the account.
+    /// Reads all users of the account. `None` if that takes too long.
     pub async fn count_provisioned_users(
         &self,
         rows: &View,
         account: AccountId,
         client: &ClientId,
-    ) -> Result<UserCounts, Failure> {
+    ) -> Result<Option<UserCounts>, Failure> {
         let listing = Listing::new(rows, account, client)?;
-        self.scans.run(account, move || listing.count_users()).await?
+        self.scans.run(account, move || listing.count_users(COUNT_TIME_LIMIT)).await?
     }
 }
 
@@ -168,7 +171,7 @@ pub fn count_holds(rows: &View, account: AccountId, id: ProvisioningId) -> Resul
 }
 
 impl Listing {
-    fn new(rows: &View, account: AccountId, client: &ClientId) -> Result<Self, Rejection> {
+    pub(super) fn new(rows: &View, account: AccountId, client: &ClientId) -> Result<Self, Rejection> {
         let found = provisioning::find(rows, account, client)?;
         let settings = found.ok_or(Rejection::NotFound(Noun::Provisioning))?.value;
         let template = Template::new(account, client, &settings);
@@ -199,11 +202,16 @@ impl Listing {
         }
     }
 
-    fn count_users(&self) -> Result<UserCounts, Failure> {
+    pub(super) fn count_users(&self, time_limit: Duration) -> Result<Option<UserCounts>, Failure> {
+        let started = Instant::now();
         let mut counts = UserCounts::default();
         let mut ids = self.next_ids(None)?;
         while let Some(last) = ids.last().copied() {
             for id in ids {
+                if started.elapsed() >= time_limit {
+                    return Ok(None);
+                }
+
                 let link = self.find_link(id)?;
                 if let Some(link) = &link {
                     counts.may_be_active += usize::from(self.evidence_of(id)?.may_be_active(link));
@@ -220,7 +228,7 @@ impl Listing {
             }
             ids = self.next_ids(Some(last))?;
         }
-        Ok(counts)
+        Ok(Some(counts))
     }
 
     /// The next page of IDs that have a user or a link.

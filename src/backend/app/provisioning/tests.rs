@@ -3,6 +3,7 @@
 mod actors;
 mod attributes;
 mod caution;
+mod counts;
 mod creations;
 mod evidence;
 mod failures;

@@ -86,7 +86,10 @@ impl Links {
         let here = context.here();
         let list = url_of(&here, state);
         Ok(Self {
-            states: Filter::all(&here, counts, state),
+            states: match counts {
+                Some(counts) => Filter::all(&here, counts, state),
+                None => Filter::all_without_counts(&here, state),
+            },
             is_filtered: state.is_some(),
             once: context.once()?,
             users: user_rows(page, found)?,
@@ -94,7 +97,7 @@ impl Links {
             first: after.is_some().then_some(list),
             groups: group_rows(page, list_provisioned_groups(rows, page.account, &client.id)?)?,
             may_forget,
-            has_pending: counts.pending > 0,
+            has_pending: counts.is_some_and(|counts| counts.pending > 0),
             here,
         })
     }
@@ -111,11 +114,20 @@ impl Links {
 }
 
 impl Filter {
+    fn new(here: &str, state: Option<LinkState>, current: Option<LinkState>) -> Self {
+        let label = state.map_or("All", |state| texts_of(state).1).to_owned();
+        Self { label, to: url_of(here, state), is_current: state == current }
+    }
+
+    fn all_without_counts(here: &str, current: Option<LinkState>) -> Vec<Self> {
+        let states = std::iter::once(None).chain(LinkState::ALL.map(Some));
+        states.map(|state| Self::new(here, state, current)).collect()
+    }
+
     fn all(here: &str, counts: UserCounts, current: Option<LinkState>) -> Vec<Self> {
-        let filter = |state: Option<LinkState>, count: usize| Self {
-            label: format!("{} ({})", state.map_or("All", |state| texts_of(state).1), grouped(count as u64)),
-            to: url_of(here, state),
-            is_current: state == current,
+        let filter = |state: Option<LinkState>, count: usize| {
+            let plain = Self::new(here, state, current);
+            Self { label: format!("{} ({})", plain.label, grouped(count as u64)), ..plain }
         };
         let mut filters = vec![
             filter(
