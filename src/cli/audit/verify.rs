@@ -100,6 +100,8 @@ pub(crate) fn check(lines: impl BufRead, known_hash: Option<&str>) -> Result<Unb
                 let gap: LostLine = serde_json::from_str(&text).map_err(|_| no_record(error.to_string()))?;
                 last = last.without(gap.lost, found.head.sequence)?;
                 found.lose(gap.lost);
+                // The record of a restore may be among the lost ones.
+                step_back = None;
                 continue;
             }
         };
@@ -190,7 +192,7 @@ impl Last {
         if first != expected || !(first..=end).contains(&last) {
             return Err(Broken::NotLost { first, last, expected, end });
         }
-        Ok(Self { sequence: last, hash: None, at: self.at })
+        Ok(Self { sequence: last, hash: None, at: None })
     }
 }
 

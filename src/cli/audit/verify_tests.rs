@@ -290,29 +290,40 @@ fn time_runs_backwards_only_after_a_restore() {
     assert!(verdict_on(TrailName::Checks, "check.permission").is_ok());
 }
 
+/// Four records. The second goes back in revision; it and the third are by `actors`.
+fn lines_with_step_back(actors: [Actor; 2], last_action: &str) -> Vec<Value> {
+    let (mut head, mut records) = records(1, 4);
+    records[0].revision = 789;
+    for (record, by) in records[1..].iter_mut().zip(actors) {
+        record.by = by;
+    }
+    last_action.clone_into(&mut records[3].action);
+
+    let chain = Chain { account: account(), trail: Trail::Acts };
+    head.hash = head.anchor;
+    for record in &mut records {
+        record.previous = head.hash;
+        record.hash = chain.hash_of(record);
+        head.hash = record.hash;
+    }
+
+    let head = HeadView::new(account(), TrailName::Acts, &head);
+    let mut lines = vec![json!(FirstLine { format: FORMAT.to_owned(), head })];
+    lines.extend(records.into_iter().map(|record| json!(RecordView::whole(chain, record))));
+    lines
+}
+
+#[test]
+fn the_record_of_a_restore_may_be_lost() {
+    let lines = lines_with_step_back([Actor::System, Actor::System], "role.create");
+    for lost in [(2, 2), (3, 3), (3, 4)] {
+        assert!(!verdict(&without(&lines, &[lost]), None).unwrap().is_whole(), "{lost:?}");
+    }
+}
+
 #[test]
 fn only_records_of_the_system_may_precede_that_of_their_restore() {
-    let verdict_on = |actors: [Actor; 2], last_action: &str| {
-        let (mut head, mut records) = records(1, 4);
-        records[0].revision = 789;
-        for (record, by) in records[1..].iter_mut().zip(actors) {
-            record.by = by;
-        }
-        last_action.clone_into(&mut records[3].action);
-
-        let chain = Chain { account: account(), trail: Trail::Acts };
-        head.hash = head.anchor;
-        for record in &mut records {
-            record.previous = head.hash;
-            record.hash = chain.hash_of(record);
-            head.hash = record.hash;
-        }
-
-        let head = HeadView::new(account(), TrailName::Acts, &head);
-        let mut lines = vec![json!(FirstLine { format: FORMAT.to_owned(), head })];
-        lines.extend(records.into_iter().map(|record| json!(RecordView::whole(chain, record))));
-        verdict(&lines, None)
-    };
+    let verdict_on = |actors, last_action: &str| verdict(&lines_with_step_back(actors, last_action), None);
 
     assert!(verdict_on([Actor::System, Actor::System], "account.restore").is_ok());
     for (actors, last_action) in [

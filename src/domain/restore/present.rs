@@ -168,8 +168,9 @@ impl MovedTrail {
             return record;
         }
         self.back.time(&mut record.at);
-        // A record from before the clock error would otherwise be older than the record before it.
-        record.at = record.at.max(self.latest);
+        // A record from before the clock error would otherwise be older than the record before it. One that an
+        // account brought from another cluster can be further ahead than this cluster was.
+        record.at = record.at.clamp(self.latest, self.back.present);
         self.latest = record.at;
         record.previous = self.before.unwrap_or(record.previous);
         record.hash = self.chain.hash_of(&record);
@@ -510,6 +511,18 @@ mod tests {
         assert_eq!(Chain { account: account(1), trail: Trail::Acts }.first_break(0, [0; 32], &acts), None);
         assert_eq!(acts[..2], before.0[..2]);
         assert_eq!(list(&rows, Trail::Checks), before.1);
+    }
+
+    #[test]
+    fn no_record_stays_in_the_future_when_an_account_was_ahead_of_its_cluster() {
+        let mut rows = trails(Timestamp(PRESENT.0 + 365 * DAY));
+        move_back(&mut rows, Timestamp(PRESENT.0 + DAY), PRESENT).unwrap();
+        see(&mut rows, Trail::Acts, PRESENT.0 + 1);
+
+        let acts = list(&rows, Trail::Acts);
+        assert!(acts.is_sorted_by_key(|record| record.at));
+        assert_eq!(acts[4].at, PRESENT);
+        assert_eq!(Chain { account: account(1), trail: Trail::Acts }.first_break(0, [0; 32], &acts), None);
     }
 
     #[test]
