@@ -1,5 +1,7 @@
 //! The users and groups of a provisioned application.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -205,8 +207,12 @@ async fn list_users(
     let range = (query.after()?, limit + 1);
     let client = client_id(client)?;
 
-    let users = api.app.list_provisioned_users(rows, by.permit.account(), &client, state, range).await?;
-    let page = Page::new(users, limit, |user| user.id.to_string(), UserView::from);
+    // No time limit: clients may take a short page for the last one.
+    let found = api
+        .app
+        .list_provisioned_users(rows, by.permit.account(), &client, state, range, Duration::MAX)
+        .await?;
+    let page = Page::new(found.users, limit, |user| user.id.to_string(), UserView::from);
     Ok(Listed::new(rows.revision(), &page))
 }
 

@@ -62,6 +62,13 @@ pub struct ProvisionedGroup {
     pub may_hide_members: bool,
 }
 
+/// The result of a search for users.
+pub struct FoundUsers {
+    pub users: Vec<ProvisionedUser>,
+    /// The last user that was read, if the search ran out of time.
+    pub stopped_at: Option<UserId>,
+}
+
 /// The number of users in each state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct UserCounts {
@@ -122,9 +129,10 @@ impl App {
         client: &ClientId,
         state: Option<LinkState>,
         (after, limit): (Option<UserId>, usize),
-    ) -> Result<Vec<ProvisionedUser>, Failure> {
+        time_limit: Duration,
+    ) -> Result<FoundUsers, Failure> {
         let listing = Listing::new(rows, account, client)?;
-        self.scans.run(account, move || listing.list_users(state, after, limit)).await?
+        self.scans.run(account, move || listing.list_users(state, after, limit, time_limit)).await?
     }
 
     /// Reads all users of the account. `None` if that takes too long.
@@ -178,26 +186,32 @@ impl Listing {
         Ok(Self { rows: rows.clone(), account, client: client.clone(), settings, template })
     }
 
-    fn list_users(
+    pub(super) fn list_users(
         &self,
         state: Option<LinkState>,
         mut after: Option<UserId>,
         limit: usize,
-    ) -> Result<Vec<ProvisionedUser>, Failure> {
+        time_limit: Duration,
+    ) -> Result<FoundUsers, Failure> {
+        let started = Instant::now();
         let mut users = Vec::new();
         loop {
             let ids = self.next_ids(after)?;
             if ids.is_empty() {
-                return Ok(users);
+                return Ok(FoundUsers { users, stopped_at: None });
             }
 
             for id in ids {
                 if users.len() >= limit {
-                    return Ok(users);
+                    return Ok(FoundUsers { users, stopped_at: None });
                 }
+
                 let user = self.describe_user(id, self.find_link(id)?)?;
                 users.extend(user.filter(|user| state.is_none_or(|state| state == user.state)));
                 after = Some(id);
+                if started.elapsed() >= time_limit {
+                    return Ok(FoundUsers { users, stopped_at: after });
+                }
             }
         }
     }

@@ -3,7 +3,6 @@
 mod actors;
 mod attributes;
 mod caution;
-mod counts;
 mod creations;
 mod evidence;
 mod failures;
@@ -11,6 +10,7 @@ mod ownership;
 mod rate_limits;
 mod simulation;
 mod stories;
+mod time_limits;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};

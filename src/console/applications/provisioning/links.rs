@@ -1,5 +1,7 @@
 //! The users and groups of a provisioned application, and the form that forgets the link of a user.
 
+use std::time::Duration;
+
 use askama::Template;
 use askama::filters::HtmlSafe;
 use serde::Deserialize;
@@ -9,7 +11,7 @@ use super::holds::HeldAccount;
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::app::provisioning::listing::{
-    LinkState, ProvisionedGroup, ProvisionedUser, UserCounts, list_provisioned_groups,
+    FoundUsers, LinkState, ProvisionedGroup, ProvisionedUser, UserCounts, list_provisioned_groups,
 };
 use crate::applications::detail::Context;
 use crate::domain::provisioning::{self, Fault, ProvisioningCommand};
@@ -68,6 +70,8 @@ struct ListQuery {
 }
 
 const PAGE: usize = 50;
+/// In a large account, few users may match.
+const SEARCH_TIME_LIMIT: Duration = Duration::from_secs(1);
 
 impl Links {
     pub(super) async fn new(context: &Context<'_>, may_forget: bool) -> Result<Self, Problem> {
@@ -77,11 +81,14 @@ impl Links {
         let after = query.after.as_deref().and_then(|id| id.parse::<UserId>().ok());
 
         let counts = page.app.count_provisioned_users(rows, page.account, &client.id).await?;
-        let mut found =
-            page.app.list_provisioned_users(rows, page.account, &client.id, state, (after, PAGE + 1)).await?;
-        let has_more = found.len() > PAGE;
-        found.truncate(PAGE);
-        let last = found.last().filter(|_| has_more).map(|user| user.id);
+        let range = (after, PAGE + 1);
+        let FoundUsers { mut users, stopped_at } = page
+            .app
+            .list_provisioned_users(rows, page.account, &client.id, state, range, SEARCH_TIME_LIMIT)
+            .await?;
+        let has_more = users.len() > PAGE;
+        users.truncate(PAGE);
+        let last = if has_more { users.last().map(|user| user.id) } else { stopped_at };
 
         let here = context.here();
         let list = url_of(&here, state);
@@ -92,7 +99,7 @@ impl Links {
             },
             is_filtered: state.is_some(),
             once: context.once()?,
-            users: user_rows(page, found)?,
+            users: user_rows(page, users)?,
             next: last.map(|id| format!("{list}&after={id}")),
             first: after.is_some().then_some(list),
             groups: group_rows(page, list_provisioned_groups(rows, page.account, &client.id)?)?,
