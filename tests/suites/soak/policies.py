@@ -6,7 +6,7 @@ from functools import partial
 from checks import Checks, Probe
 from nodes import Node
 from oidc import CLIENT_ID
-from outcomes import require, retry
+from outcomes import Unknown, require, retry
 from people import Person, Session
 from personnel import Personnel
 from transport import OFFICE_IP, OUTSIDE_IP, bearer, send
@@ -30,24 +30,41 @@ class Policies:
 
         self.traveler = Person("traveler")
         personnel.create_by_api(self.traveler)
+        self.ended_session: Session | None = None
 
     def run(self, stop: threading.Event) -> None:
         while not stop.wait(PAUSE_S):
             self.travel()
 
     def travel(self) -> None:
-        """The end of the exemption ends the session from outside, on every node at once."""
-        self.personnel.add_to_group(self.traveler, EXEMPT)
+        """The end of the exemption ends the session from outside, on every node at once. A new one does not revive it."""
+        retry(self.exempt_traveler)
+        if self.ended_session:
+            self.check_token(self.ended_session, is_valid=False)
+
         session = retry(lambda: self.checks.oidc.sign_in(self.traveler, OUTSIDE_IP))
         self.check_access(session, is_exempt=True)
 
         self.personnel.remove_from_group(self.traveler, EXEMPT)
         self.check_access(session, is_exempt=False)
+        self.ended_session = session
+
+    def exempt_traveler(self) -> None:
+        """The traveler never signs out. From 500 sessions on, they are revoked in the background, and a new exemption must wait."""
+        response = self.account.submit("PUT", f"groups/{EXEMPT}/members/users/{self.traveler.id}", None)
+        if response.status == 409 and response.json["code"] == "revocation_pending":
+            raise Unknown("sessions are still being revoked")
+
+        response.expect(200, 201, 204)
+        self.traveler.groups.add(EXEMPT)
+
+    def check_token(self, session: Session, is_valid: bool) -> None:
+        attempt = partial(self.checks.oidc.try_introspection, person=self.traveler, session=session)
+        self.run_probes([Probe("policy, token", self.traveler, attempt, is_valid)])
 
     def check_access(self, session: Session, is_exempt: bool) -> None:
         person = self.traveler
-        token = Probe("policy, token", person, partial(self.checks.oidc.try_introspection, person=person, session=session), is_exempt)
-        self.run_probes([token])
+        self.check_token(session, is_valid=is_exempt)
 
         for source_ip in (OFFICE_IP, OUTSIDE_IP):
             is_inside = source_ip == OFFICE_IP
