@@ -25,8 +25,8 @@ from writes import check_writes
 MEMORY_CAP_MIB = 1024
 BURST = 8
 SLOW_SECONDS = 0.2
-# What a 503 may say.
-TEMPORARY_LIMITS = (b"request_timeout", b"large reads")
+# What a 503 may say. The first two report the same deadline, depending on who notices it first.
+TEMPORARY_LIMITS = (b"request_timeout", b"The plan took too long", b"large reads")
 
 SHAPES = {
     "quick": [Shape("wide", teams=100, depth=2, colleagues=10, bindings=10_000, roles=5, applications=2)],
