@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{World, account, client};
-use crate::app::provisioning::listing::Listing;
+use crate::app::provisioning::listing::{LinkState, Listing};
 use crate::app::provisioning::worker::Host;
 
 #[tokio::test(start_paused = true)]
@@ -20,10 +20,11 @@ async fn a_count_is_whole_or_missing() {
 async fn a_search_continues_where_it_ran_out_of_time() {
     let world = World::with_users(3).await;
     let listing = Listing::new(&world.node.view(), account(), &client()).unwrap();
-    let whole = listing.list_users(None, None, 10, Duration::MAX).unwrap();
+    let active = Some(LinkState::Active);
+    let whole = listing.list_users(active, None, 10, Duration::MAX).unwrap();
     assert_eq!((whole.users.len(), whole.stopped_at), (3, None));
 
-    let search_briefly = |after| listing.list_users(None, after, 10, Duration::ZERO).unwrap();
+    let search_briefly = |after| listing.list_users(active, after, 10, Duration::ZERO).unwrap();
     let parts: Vec<_> = std::iter::successors(Some(search_briefly(None)), |part| {
         part.stopped_at.map(|id| search_briefly(Some(id)))
     })
