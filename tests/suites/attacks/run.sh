@@ -63,11 +63,11 @@ storm() {
 
 slow() { prepare; attack slow "${urls[0]}" "${SPAN:-40}" "${CONNECTIONS:-1000}"; }
 
-swaps() { (cd "$here" && CONCLAVE_SWAPS=${SWAPS:-10000} cargo test --locked --test api security::swaps); }
+swaps() { (cd "$here" && CONCLAVE_SWAPS=${SWAPS:-10000} cargo test --workspace --locked --test api security::swaps); }
 
-races() { (cd "$here" && CONCLAVE_RACES=${RACES:-10000} cargo test --locked --test api races::a_rotating); }
+races() { (cd "$here" && CONCLAVE_RACES=${RACES:-10000} cargo test --workspace --locked --test api races::a_rotating); }
 
-tokens() { (cd "$here" && CONCLAVE_ALL_TOKENS=1 cargo test --locked --test api bad_input::proofs); }
+tokens() { (cd "$here" && CONCLAVE_ALL_TOKENS=1 cargo test --workspace --locked --test api bad_input::proofs); }
 
 schema() {
   use_binary
