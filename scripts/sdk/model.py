@@ -210,10 +210,7 @@ class _Schemas:
         if "$ref" in schema:
             return self._objects(self.components[_target(schema)], name)
         if choices := _choices(schema):
-            present = [choice for choice in choices if choice.get("type") != "null"]
-            objects = [one for choice in present for one in self._objects(choice, name)]
-            # `null` marks an optional flattened struct, whose fields may all be missing.
-            return objects if present == choices else [{**one, "required": []} for one in objects]
+            return [one for choice in choices for one in self._objects(choice, name)]
         if "allOf" in schema:
             return [
                 {
@@ -297,12 +294,14 @@ def _operation(schemas: _Schemas, method: str, path: str, operation: Json) -> Op
 def _body(schemas: _Schemas, message: Json, name: str) -> Body | None:
     if "content" not in message:
         return None
+    if "*/*" in message["content"]:
+        return Body("bytes", ANY)
     [(media_type, content)] = message["content"].items()
     if media_type.endswith("json") and content["schema"] != {"type": "string"}:
         return Body("json", schemas.type(content["schema"], name), message.get("required", True))
     if media_type == "text/event-stream":
         return Body("events", ANY)
-    return Body("bytes" if media_type in ("application/octet-stream", "*/*") else "text", ANY)
+    return Body("bytes" if media_type == "application/octet-stream" else "text", ANY)
 
 
 def _page_item(schemas: _Schemas, response: Body | None, items_field: str, next_field: str) -> Type | None:

@@ -40,7 +40,7 @@ class Schemas(unittest.TestCase):
 
     def test_flattened_variants_get_the_common_fields(self):
         kinds = {"oneOf": [record(kind={"enum": [kind]}) for kind in ("http", "twilio")]}
-        optional = {"oneOf": [{"type": "null"}, record(secret=TEXT)]}
+        optional = record(secret=TEXT) | {"required": []}
         definitions = api({"allOf": [ref("Kinds"), record(url=TEXT), optional]}, Kinds=kinds).definitions
         self.assertEqual(definitions["Body"].type, Union((Ref("BodyHttp"), Ref("BodyTwilio"))))
         required = {field.name: field.required for field in definitions["BodyTwilio"].fields}

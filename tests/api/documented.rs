@@ -86,8 +86,9 @@ impl Alone {
         let body = body.map(|body| body.to_string()).unwrap_or_default();
         let bearer =
             if token.is_empty() { String::new() } else { format!("authorization: Bearer {token}\r\n") };
+        // With HTTP/1.0, a streamed body is not chunked.
         let request = format!(
-            "{method} {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n{bearer}\
+            "{method} {path} HTTP/1.0\r\nhost: localhost\r\nconnection: close\r\n{bearer}\
              content-type: application/json\r\ncontent-length: {}\r\n\r\n{body}",
             body.len()
         );
@@ -126,12 +127,12 @@ impl Asker<'_> {
         {
             assert!(answer.header(&header.to_lowercase()).is_some(), "{route}: no {header}: {answer:?}");
         }
-        let Some((format, content)) = told["content"].as_object().and_then(|content| content.iter().next())
-        else {
+        let Some(formats) = told["content"].as_object() else {
             assert_eq!(answer.body, "", "{route}");
             return Value::Null;
         };
-        assert_eq!(answer.header("content-type"), Some(format.as_str()), "{route}");
+        let format = answer.header("content-type").unwrap_or_default();
+        let content = formats.get(format).unwrap_or_else(|| panic!("{route} does not document {format}"));
         let body = answer.json();
         fits(&self.document, &content["schema"], &body).unwrap_or_else(|fault| panic!("{route}: {fault}"));
         body
@@ -202,7 +203,6 @@ async fn a_node_answers_as_the_document_says() {
         [
             "GET /metrics",
             "GET /v1/accounts/{account}/events",
-            "GET /v1/accounts/{account}/export",
             "GET /v1/accounts/{account}/status-lists/{list}",
             "POST /v1/cluster/accounts/{account}/restore",
             "GET /v1/cluster/backup",

@@ -129,6 +129,17 @@ fn the_document_is_one_of_openapi_3_1() {
     });
 }
 
+/// utoipa describes a flattened `Option` as "its fields, or null", which an object without these fields does not match.
+#[test]
+fn no_flattened_part_of_an_object_is_nullable() {
+    walk(&document(), &mut |schema| {
+        for part in schema["allOf"].as_array().into_iter().flatten() {
+            let mut choices = part["oneOf"].as_array().into_iter().flatten();
+            assert!(choices.all(|choice| choice["type"] != "null"), "make each field optional: {part}");
+        }
+    });
+}
+
 fn check_parameters(document: &Value, place: &str, path: &str, operation: &Value) {
     let mut in_path = BTreeSet::new();
     let mut seen = BTreeSet::new();

@@ -109,6 +109,10 @@ impl Contract {
         self.set_response(StatusCode::OK, ResponseHeaders::Revision, vec![(JSON, page)]);
     }
 
+    pub(crate) fn add_json_file_response(&mut self) {
+        self.response.content.push((JSON, json!({})));
+    }
+
     pub(crate) fn add_csv_response(&mut self) {
         self.response.content.push(("text/csv", json!({"type": "string"})));
     }

@@ -133,6 +133,12 @@ impl Operation {
         self.gives_raw(media_type, json!({"type": "string", "format": "binary"}))
     }
 
+    /// After `gives_bytes`: the file can be JSON, which validators would otherwise expect to be a string.
+    pub(crate) fn or_json_file(mut self) -> Self {
+        self.declared.add_json_file_response();
+        self
+    }
+
     fn gives_raw(mut self, media_type: &'static str, schema: Value) -> Self {
         self.declared.set_response(StatusCode::OK, ResponseHeaders::Revision, vec![(media_type, schema)]);
         self

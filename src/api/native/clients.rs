@@ -128,8 +128,14 @@ impl<'s> NewSecretView<'s> {
 struct CreatedClient<'s> {
     #[serde(flatten)]
     client: ClientView,
-    #[serde(flatten)]
-    secret: Option<NewSecretView<'s>>,
+    /// The secret's ID, by which it is revoked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    secret_id: Option<UuidText>,
+    /// The client secret. It is shown only once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    client_secret: Option<&'s str>,
     /// The issuer URL for the application's OIDC library. Missing until an operator has set the cluster's URL.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -182,7 +188,8 @@ async fn create(
     let stored = client::find(&done.view, by.account(), &id)?.ok_or_else(bad_id)?;
     let body = CreatedClient {
         client: ClientView::new(&done.view, by.account(), &stored.value)?,
-        secret: minted.as_ref().map(NewSecretView::new),
+        secret_id: minted.as_ref().map(|minted| UuidText::new(minted.id)),
+        client_secret: minted.as_ref().map(|minted| minted.secret.expose().as_str()),
         issuer: by.app.openid_issuer(&done.view, by.account())?,
     };
     let location = location(by.account(), "clients", &id);

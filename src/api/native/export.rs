@@ -33,7 +33,8 @@ pub(super) fn operations() -> Vec<Operation> {
                  registered resources, so roles on their parents do not reach them after an import.",
             )
             .refuses(&[429])
-            .gives_bytes("*/*"),
+            .gives_bytes("*/*")
+            .or_json_file(),
     ]
 }
 

@@ -1,4 +1,4 @@
-//! Imports against the document.
+//! Imports and exports against the document.
 
 use serde_json::json;
 use support::harness::eventually;
@@ -8,6 +8,8 @@ use super::{Asker, IN};
 /// A dry run of a file from Cognito, whose user has a line in the report.
 pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     let at = |route: &str| route.replace("..", IN);
+    asker.ask(&at("GET ../export?format=keycloak"), &[], None, 200).await;
+
     asker.ask(&at("POST ../imports"), &[], None, 400).await;
     let file = json!({"Users": [{"Username": "no name", "Attributes": [], "Enabled": true, "UserStatus": "CONFIRMED"}]});
     let started = asker.ask(&at("POST ../imports?dry_run=true"), &[], Some(file), 202).await;

@@ -3777,10 +3777,10 @@ class NewClientWithSecret(TypedDict):
     """When it was last changed (RFC 3339)."""
     client_secret: NotRequired[str]
     """The client secret. It is shown only once."""
-    secret_id: NotRequired[str]
-    """The secret's ID, by which it is revoked."""
     issuer: NotRequired[str]
     """The issuer URL for the application's OIDC library. Missing until an operator has set the cluster's URL."""
+    secret_id: NotRequired[str]
+    """The secret's ID, by which it is revoked."""
 
 
 class NewDirectory(TypedDict):

@@ -3708,10 +3708,10 @@ export interface NewClientWithSecret {
   updated_at: string;
   /** The client secret. It is shown only once. */
   client_secret?: string;
-  /** The secret's ID, by which it is revoked. */
-  secret_id?: string;
   /** The issuer URL for the application's OIDC library. Missing until an operator has set the cluster's URL. */
   issuer?: string;
+  /** The secret's ID, by which it is revoked. */
+  secret_id?: string;
 }
 
 /** A new directory. */
