@@ -130,6 +130,11 @@ def api_document(cluster: Cluster, page: Page) -> None:
     found.click()
     page.locator("tr[data-param-name=account]", has_text=cluster.account).wait_for()
 
+    press(page, "Try it out")
+    press(page, "Execute")
+    url = found.locator(".request-url").inner_text()
+    expect(f"/accounts/{cluster.account}/" in url, f"the request went to {url}")
+
 
 with Cluster() as cluster, sync_playwright() as playwright:
     user = cluster.user("ada", PASSWORD, first_name="Ada", last_name="Lovelace")["id"]

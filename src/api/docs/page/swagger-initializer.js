@@ -22,6 +22,33 @@ const search = () => ({
   },
 });
 
+// The document with only the part at `path`, and the components that it refers to.
+function extractPart(api, path) {
+  const part = { ...api, paths: {}, components: {} };
+  const copy = ([section, group, name]) => {
+    const target = (part[section][group] ??= {});
+    for (const [key, value] of Object.entries(api[section][group] ?? {})) {
+      if (key in target || (name && key !== name)) continue;
+      target[key] = value;
+      followReferences(value);
+    }
+  };
+  const followReferences = value => {
+    if (typeof value !== "object" || value === null) return;
+    if (typeof value.$ref === "string") copy(value.$ref.split("#/")[1].split("/"));
+    Object.values(value).forEach(followReferences);
+  };
+
+  copy(path);
+  return part;
+}
+
+// To resolve any part of an OpenAPI 3.1 document, Swagger UI converts all of it, which blocks the page for many seconds.
+const partialResolver = system => {
+  const { resolveSubtree } = SwaggerUIBundle.plugins.SwaggerClient(system).fn;
+  return { fn: { resolveSubtree: (api, path, options) => resolveSubtree(extractPart(api, path), path, options) } };
+};
+
 // Gives every path parameter `account` this value as its default.
 function withAccount(api, value) {
   for (const operations of Object.values(api.paths)) {
@@ -29,6 +56,8 @@ function withAccount(api, value) {
       for (const parameter of operation.parameters ?? []) {
         if (parameter.in === "path" && parameter.name === "account") {
           parameter.schema = { ...parameter.schema, default: value || undefined };
+          // Swagger UI would fill the field with the example instead.
+          delete parameter.example;
         }
       }
     }
@@ -57,7 +86,7 @@ async function show() {
     // Tokens are not stored in the browser, and no external service checks the document.
     persistAuthorization: false,
     validatorUrl: "none",
-    plugins: [search],
+    plugins: [search, partialResolver],
   });
   const { layoutActions, specActions, specSelectors } = ui.getSystem();
   let opened = [];
