@@ -69,7 +69,7 @@
 # times, and lets a follower catch up ROUNDS times. It requires root, and so does leases, which uses the same links.
 #
 # keycloak runs the Keycloak of the migration suite, which Maven installs, on PostgreSQL from conda-forge. Before it is
-# measured, Keycloak gets the same loads for WARM_UP_S (600).
+# measured, Keycloak gets the same loads for WARM_UP_S (600). At the end, both restart with USERS (1000000).
 #
 # Users bring their hashes with them, so that some 10,000 are made in a second.
 set -euo pipefail

@@ -17,7 +17,7 @@ from urllib.parse import parse_qs, urlencode, urljoin, urlsplit
 import seed
 from credentials import signed_with
 from earlier import find_earlier
-from figures import Figures
+from figures import Figures, settle
 from forward_auth import target
 from keycloak_server import ALGORITHMS, REALM, SECRET, Keycloak
 from load import SPAN, Ask, Saw, ask_once, bearer, ratio, rounds, wrk
@@ -29,6 +29,8 @@ from cluster import LEASES, Cluster, expect, wait_for_leases
 
 # On two cores, Keycloak's rates rise for ten minutes, while Java compiles it.
 WARM_UP_S = float(os.environ.get("WARM_UP_S", "600"))
+USERS = int(os.environ.get("USERS", "1000000"))
+SETTLE_S = 60
 CONNECTIONS = 16
 LOGINS = [f"browser-{number}" for number in range(8)]
 
@@ -44,6 +46,8 @@ class Server:
     machine_clients: dict[str, dict[str, str]]
     web_client: dict[str, str]
     login_field: str
+    # So many users with an email address and a password, named u-0, u-1 and so on.
+    add_users: Callable[[int], None]
 
     def __post_init__(self) -> None:
         self.url = self.node.url
@@ -140,7 +144,7 @@ def start_keycloak(stack: ExitStack, bench: Any) -> Server:
     node.create(LOGINS)
 
     clients = {algorithm: {"client_id": algorithm, "client_secret": SECRET} for algorithm in ALGORITHMS}
-    return Server(node, node.list_pids, REALM, clients, clients["RS256"], "username")
+    return Server(node, node.list_pids, REALM, clients, clients["RS256"], "username", partial(node.copy_users, LOGINS[0]))
 
 
 def start_conclave(stack: ExitStack, bench: Any, port: int, **settings: str) -> Server:
@@ -156,7 +160,9 @@ def start_conclave(stack: ExitStack, bench: Any, port: int, **settings: str) -> 
         service = algorithm.lower()
         expect(201, node.url, "POST", f"{account.base}/service-accounts", account.root, {"name": service, "roles": ["deployer"]})
         clients[algorithm] = provider.client(service_account=service, algorithm=algorithm)
-    return Server(node, lambda: cluster.pids, provider.path, clients, provider.client(algorithm="RS256"), "login")
+
+    add_users = partial(seed.users, node.url, account.id, account.root, cost=HASH, domain="example.com")
+    return Server(node, lambda: cluster.pids, provider.path, clients, provider.client(algorithm="RS256"), "login", add_users)
 
 
 def warm_up(server: Server, seconds: float) -> None:
@@ -183,6 +189,16 @@ def time_start(node: Any) -> float:
     return monotonic() - begun
 
 
+def measure_with_many_users(figures: Figures, name: str, server: Server) -> None:
+    """Conclave loads all users when it starts, and Keycloak only those who sign in."""
+    server.add_users(USERS)
+    settle(server.list_pids()[:1], SETTLE_S)
+
+    figures.add(f"start with many users: {name}", time_start(server.node), "s")
+    server.sign_in(f"u-{USERS - 1}")
+    figures.add(f"memory with many users: {name}", measure_memory_mb(server), "MB")
+
+
 def keycloak(bench: Any) -> None:
     figures = Figures("keycloak", f"one node with a read lease against one of Keycloak on PostgreSQL, with {CONNECTIONS} connections")
     with ExitStack() as stack:
@@ -205,4 +221,7 @@ def keycloak(bench: Any) -> None:
                 figures.add(f"{label}: {name}", ratio(seen[name], seen["Keycloak"]), "x", seen[name], at_least=aim)
         for name, server in servers.items():
             figures.add(f"memory after the load: {name}", measure_memory_mb(server), "MB")
+
+        for name, server in servers.items():
+            measure_with_many_users(figures, name, server)
     figures.table.finish()

@@ -16,6 +16,19 @@ from cluster import ask
 REALM = "/realms/bench"
 ALGORITHMS = ("RS256", "ES256")
 SECRET = "a-secret-of-the-benchmark"
+# Copies the user :original with her password. The API would take a request for each.
+COPY_USERS = """
+INSERT INTO user_entity (id, username, email, email_constraint, first_name, last_name, enabled, realm_id, created_timestamp)
+SELECT gen_random_uuid(), 'u-' || n, 'u-' || n || '@example.com', 'u-' || n || '@example.com', first_name, last_name, true, realm_id, created_timestamp
+FROM user_entity, generate_series(0, :count - 1) AS n WHERE username = :'original';
+
+INSERT INTO credential (id, user_id, type, secret_data, credential_data, priority, created_date)
+SELECT gen_random_uuid(), copy.id, type, secret_data, credential_data, priority, created_date
+FROM credential JOIN user_entity AS original ON original.id = user_id, user_entity AS copy
+WHERE original.username = :'original' AND copy.username LIKE 'u-%';
+
+ANALYZE;
+"""
 
 
 def build_client(algorithm: str) -> dict[str, Any]:
@@ -82,6 +95,11 @@ class Keycloak:
         }
         command = [self.home / "bin" / "kc.sh", "start", "--optimized", *(f"--{name}={value}" for name, value in options.items())]
         self.process = start([*command, *flags], self.work / "keycloak.log")
+
+    def copy_users(self, original: str, count: int) -> None:
+        connection = f"postgresql://keycloak@127.0.0.1:{self.port + 1}/postgres"
+        variables = ("ON_ERROR_STOP=1", f"original={original}", f"count={count}")
+        run("psql", "--no-psqlrc", *(f"--set={variable}" for variable in variables), connection, input=COPY_USERS)
 
     def is_ready(self) -> bool:
         if self.process.poll() is not None:
