@@ -12,6 +12,8 @@ from company_account import FIRST_POSIX_NUMBER, Company
 from processes import Failed
 
 TIMES = 9
+# The first read may build an index. With three, that is not the median.
+LEAST_TIMES = 3
 # No further repetition of a read begins after so long.
 BUDGET_S = 0.5
 PERSON = "uid cn mail displayName entryUUID memberOf"
@@ -77,7 +79,7 @@ class Get:
 def time_median_ms(read: Callable[[], int], least: int, prepare: Callable[[], None] | None = None) -> float:
     """The median time of a read, which returns the number of its results."""
     times: list[float] = []
-    while len(times) < TIMES and sum(times) < BUDGET_S:
+    while len(times) < LEAST_TIMES or (len(times) < TIMES and sum(times) < BUDGET_S):
         if prepare:
             prepare()
         begun = time.perf_counter()

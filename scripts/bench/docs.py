@@ -1,6 +1,7 @@
-"""Puts the last figures into the table of docs/internals/performance.md."""
+"""Puts the last figures into the tables of docs/internals/performance.md."""
 
 import json
+from collections.abc import Sequence
 from typing import Any
 
 from processes import Failed
@@ -48,7 +49,7 @@ FIGURES = {
     "company": {
         "users of the large account": ("users", "{ratio}"),
         "LDAP login filter": ("LDAP login filter", VALUE),
-        "user search without a hit": ("user search, API, no hit", VALUE),
+        "user search without a hit": ("user search, console, no hit", VALUE),
         "longest list of `/api/v1/admin/users`": ("longest request that counts all matches", VALUE),
         "longest page of audit records": ("longest request that reads a limited number of audit records", VALUE),
         "other requests that grow, except previews and exports": ("other requests that grow", VALUE),
@@ -76,12 +77,43 @@ FIGURES = {
         "writes": ("writes with a target", "{ratio} × the rate without a target"),
         "restore of 1,000,000 users and 100,000 later changes": ("the same, until the node is ready", VALUE)},
 }
-HEAD = "| Benchmark | What | Result |\n|---|---|---|\n"
+HEAD = ("Benchmark", "What", "Result")
+
+PER_SECOND = "{throughput}/s"
+# benchmark: (its columns, its figures as above). The label of a cell is "LABEL: COLUMN", in any letter case.
+COMPARISONS = {
+    "keycloak": (("Conclave", "Keycloak"), {
+        "Browser sign-in with its code exchange": ("browser sign-in", PER_SECOND),
+        "Client credentials, RS256": ("client credentials, RS256", PER_SECOND),
+        "Client credentials, ES256": ("client credentials, ES256", PER_SECOND),
+        "Refresh, RS256": ("refresh, RS256", PER_SECOND),
+        "Introspection": ("introspection", PER_SECOND),
+        "Userinfo": ("userinfo", PER_SECOND),
+        "Restart": ("start", VALUE),
+        "Memory after it": ("memory after the start", VALUE),
+        "Memory after the load": ("memory after the load", VALUE),
+        "Restart with 1,000,000 users": ("start with many users", VALUE),
+        "Memory after that": ("memory with many users", VALUE)}),
+    "regions": (("Conclave", "etcd"), {
+        "Linearizable read on the leader": ("read on the leader", VALUE),
+        "Write on the leader": ("write on the leader", VALUE),
+        "Linearizable read on the farthest follower": ("read on the farthest follower", VALUE),
+        "Write on the farthest follower": ("write on the farthest follower", VALUE),
+        "Longest pause after a killed leader": ("pause after a killed leader, longest", VALUE),
+        "A restarted follower catches up by 4 MB over 20 Mbit/s": ("catching up", VALUE)}),
+    "leases": (("With leases", "Without leases"), {
+        "Permission check": ("check", VALUE),
+        "Introspection": ("introspection", VALUE),
+        "LDAP search": ("LDAP search", VALUE),
+        "Client credentials": ("client credentials", VALUE),
+        "Revocation": ("revocation", VALUE),
+        "Browser sign-in with its code exchange": ("browser sign-in", VALUE)}),
+}
 
 
 def read_results() -> dict[str, Any]:
     """The results of all benchmarks on the page. They must be of one binary."""
-    files = {name: FOLDER / f"{name}.json" for name in FIGURES}
+    files = {name: FOLDER / f"{name}.json" for name in (*FIGURES, *COMPARISONS)}
     missing = [name for name, file in files.items() if not file.exists()]
     if missing:
         raise Failed(f"run these benchmarks first: {' '.join(missing)}")
@@ -95,15 +127,34 @@ def read_results() -> dict[str, Any]:
     return results
 
 
-def publish() -> None:
-    """Replaces the whole table."""
-    table = HEAD
-    for name, result in read_results().items():
-        rows = {row["label"]: row for row in result["rows"]}
-        for text, (label, template) in FIGURES[name].items():
-            values = {key: shown(rows[label][key]) for key in ("throughput", "p99_ms", "ratio", "unit")}
-            table += f"| `{name}` | {text} | {template.format(**values)} |\n"
+def format_figure(result: dict[str, Any], label: str, template: str) -> str:
+    for row in result["rows"]:
+        if row["label"].lower() == label.lower():
+            return template.format(**{key: shown(row[key]) for key in ("throughput", "p99_ms", "ratio", "unit")})
+    raise Failed(f"the result of {result['name']} has no row {label!r}")
 
-    before, rest = PAGE.read_text().split(HEAD)
+
+def format_row(cells: Sequence[str]) -> str:
+    return f"| {' | '.join(cells)} |\n"
+
+
+def replace_table(page: str, head: Sequence[str], rows: list[list[str]]) -> str:
+    top = format_row(head) + "|---" * len(head) + "|\n"
+    before, rest = page.split(top)
     after = rest.partition("\n\n")[2]
-    PAGE.write_text(f"{before}{table}\n{after}")
+    return f"{before}{top}{''.join(map(format_row, rows))}\n{after}"
+
+
+def publish() -> None:
+    results = read_results()
+
+    rows = [[f"`{name}`", text, format_figure(results[name], *figure)]
+            for name, figures in FIGURES.items() for text, figure in figures.items()]
+    page = replace_table(PAGE.read_text(), HEAD, rows)
+
+    for name, (columns, figures) in COMPARISONS.items():
+        rows = [[text, *(format_figure(results[name], f"{label}: {column}", template) for column in columns)]
+                for text, (label, template) in figures.items()]
+        page = replace_table(page, ("What", *columns), rows)
+
+    PAGE.write_text(page)

@@ -161,7 +161,7 @@ def start_conclave(stack: ExitStack, bench: Any, port: int, **settings: str) -> 
         expect(201, node.url, "POST", f"{account.base}/service-accounts", account.root, {"name": service, "roles": ["deployer"]})
         clients[algorithm] = provider.client(service_account=service, algorithm=algorithm)
 
-    add_users = partial(seed.users, node.url, account.id, account.root, cost=HASH, domain="example.com")
+    add_users = partial(seed.users, node.url, account.id, account.root, domain="example.com")
     return Server(node, lambda: cluster.pids, provider.path, clients, provider.client(algorithm="RS256"), "login", add_users)
 
 

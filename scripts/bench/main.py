@@ -117,7 +117,7 @@ RUNS = {
     "large": (faults.large, "starts, a new node and a backup with USERS (100000) users"),
     "backup": (backup.backup, "continuous backup: lag, writes, memory; a restore of USERS (1000000) and CHANGES (100000)"),
     "training": (training.training, "nothing: the work for scripts/profile.sh"),
-    "plot": (plot, "nothing: puts the figures of target/bench into docs/internals/performance.md, as a table and a plot"),
+    "plot": (plot, "nothing: puts the figures of target/bench into docs/internals/performance.md, as tables and a plot"),
 }
 
 

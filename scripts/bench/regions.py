@@ -98,9 +98,7 @@ def report_failovers(figures: Figures, clusters: list[DistantCluster]) -> None:
 def report_catching_up(figures: Figures, clusters: list[DistantCluster], plain_ms: float) -> None:
     figures.add(f"4 MB over {NARROW_MBIT} Mbit/s and 100 ms: a plain download", plain_ms, "ms")
     ours, theirs = map(median, measure_in_turns(clusters, ROUNDS, time_catching_up))
-    figures.add("catching up by 4 MB, from the start of the process: etcd", theirs, "ms")
-    figures.add("catching up: Conclave", ours, "ms")
-    figures.add("catching up: Conclave to etcd", ours / theirs, "x")
+    add_comparison(figures, "catching up", ours, theirs)
     figures.add("catching up: Conclave to the download", ours / plain_ms, "x", at_most=1.5)
 
 
