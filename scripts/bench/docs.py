@@ -1,6 +1,7 @@
 """Puts the last figures into the tables of docs/internals/performance.md."""
 
 import json
+import re
 from collections.abc import Sequence
 from typing import Any
 
@@ -45,7 +46,7 @@ FIGURES = {
     "governance": {
         "opening a review of 50,000 items": ("until the review is open", VALUE),
         "closing it": ("until the review is closed", VALUE),
-        "longest write of others meanwhile": ("close: longest write of others", VALUE)},
+        "longest write of others while it closes": ("close: longest write of others", VALUE)},
     "company": {
         "users of the large account": ("users", "{ratio}"),
         "LDAP login filter": ("LDAP login filter", VALUE),
@@ -141,8 +142,8 @@ def format_row(cells: Sequence[str]) -> str:
 def replace_table(page: str, head: Sequence[str], rows: list[list[str]]) -> str:
     top = format_row(head) + "|---" * len(head) + "|\n"
     before, rest = page.split(top)
-    after = rest.partition("\n\n")[2]
-    return f"{before}{top}{''.join(map(format_row, rows))}\n{after}"
+    after = re.sub(r"\A(\|.*\n)*", "", rest)
+    return before + top + "".join(map(format_row, rows)) + after
 
 
 def publish() -> None:
