@@ -25,7 +25,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use conclave_import::{Client, File, Options, Problem};
+use conclave_import::{Client, File, Item, Options, Problem, Summary};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
@@ -93,14 +93,14 @@ impl App {
             let _turn = turn;
             let files: Vec<File<'_>> = new.files.iter().map(|(name, bytes)| File { name, bytes }).collect();
             let mut screen = Screen::new(&app, account, &new)?;
-            let mut summary = conclave_import::read(&files, &new.options, &mut |item| screen.take(item))?;
+            let mut summary = read_files(&files, &new.options, |item| screen.take(item))?;
             if screen.is_renumbered || screen.definitions.needs_source.get() {
                 // Such IDs would give one person's user to another, also in rows that show no sign of it.
                 let is_source_named = new.options.is_source_named && !screen.is_renumbered;
                 let options = Options { is_source_named, ..new.options.clone() };
                 screen = Screen::new(&app, account, &new)?;
                 screen.definitions.format = Some(summary.format);
-                summary = conclave_import::read(&files, &options, &mut |item| screen.take(item))?;
+                summary = read_files(&files, &options, |item| screen.take(item))?;
             }
 
             let screened = screen.finish(summary)?;
@@ -151,6 +151,43 @@ impl App {
     }
 }
 
+/// Gives each item of the files to `take`, and stops at its first error.
+fn read_files(
+    files: &[File<'_>],
+    options: &Options,
+    mut take: impl FnMut(Item) -> Result<(), NotStarted>,
+) -> Result<Summary, NotStarted> {
+    // The parsers report every error as the file's, and a client would not retry that.
+    let mut cause = None;
+    let summary = conclave_import::read(files, options, &mut |item| {
+        take(item).map_err(|error| conclave_import::Error(cause.insert(error).to_string()))
+    });
+
+    match cause {
+        Some(cause) => Err(cause),
+        None => Ok(summary?),
+    }
+}
+
 /// Of one command.
 const TIMEOUT: Duration = Duration::from_secs(10);
 const BETWEEN_ROUNDS: Duration = Duration::from_mins(5);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read_on_starting_node(text: &str) -> Result<Summary, NotStarted> {
+        let file = File { name: "users", bytes: text.as_bytes() };
+        read_files(&[file], &Options::default(), |_| Err(Failure::NotReady.into()))
+    }
+
+    #[test]
+    fn a_failure_of_the_node_is_not_reported_as_an_invalid_file() {
+        let result = read_on_starting_node("email,first name\nada@example.com,Ada\n");
+        assert!(matches!(result, Err(NotStarted::Failed(Failure::NotReady))), "{result:?}");
+
+        let result = read_on_starting_node("{\"realm\": ");
+        assert!(matches!(result, Err(NotStarted::File(_))), "{result:?}");
+    }
+}

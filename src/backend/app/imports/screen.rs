@@ -10,7 +10,7 @@ use super::inventory::Inventory;
 use super::repetitions::{Repeated, Repetitions};
 use super::revocations::Evidence;
 use super::supplements::Supplements;
-use super::{App, Failure, NewImport, notes};
+use super::{App, Failure, NewImport, NotStarted, notes};
 use crate::domain::federation::provider::{self, Provider};
 use crate::domain::import::report::{self, Reason};
 use crate::domain::import::{DetailedRecord, Entry, Plan, Record, Source};
@@ -100,8 +100,7 @@ impl<'s> Screen<'s> {
         })
     }
 
-    pub(super) fn take(&mut self, item: Item) -> Result<(), Error> {
-        let failed = |failure: Failure| Error(format!("This node cannot import now ({failure}). Try again."));
+    pub(super) fn take(&mut self, item: Item) -> Result<(), NotStarted> {
         if let Some(inventory) = &mut self.inventory {
             inventory.note(&item);
         }
@@ -113,27 +112,29 @@ impl<'s> Screen<'s> {
                 Item::User(_) | Item::Skipped(_) | Item::Group(_) | Item::Binding(_) | Item::HashKey(_),
                 Some(Only::Clients),
             ) => {}
-            (Item::User(user), _) => self.take_user_with_supplements(&user).map_err(failed)?,
-            (Item::Skipped(user), _) => self.take_skipped(&user).map_err(failed)?,
-            (Item::Group(group), _) => self.take_group_with_supplements(&group).map_err(failed)?,
+            (Item::User(user), _) => self.take_user_with_supplements(&user)?,
+            (Item::Skipped(user), _) => self.take_skipped(&user)?,
+            (Item::Group(group), _) => self.take_group_with_supplements(&group)?,
             (Item::Role(role), _) => self.take_role(&role),
             (Item::Binding(binding), _) => self.take_binding(&binding),
             (Item::HashKey(key), _) => {
-                let sealed = self.app.seal_hash_key(self.account, &key.id, &key.key.0).map_err(failed)?;
+                let sealed = self.app.seal_hash_key(self.account, &key.id, &key.key.0)?;
                 self.keys
                     .push(&record(Position::default(), Entry::HashKey { id: key.id, key: sealed }), None);
             }
             (Item::Client(mut client), _) => {
                 self.name_access_roles(&mut client);
-                self.review_usernames(&mut client).map_err(failed)?;
+                self.review_usernames(&mut client)?;
                 let roles = client.service_roles.as_ref().map(|roles| self.roles(client.position, roles));
                 self.clients.push((client, roles));
             }
         }
         if self.clients.len() > MAX_CLIENTS {
-            return Err(Error("The files have more than 10,000 clients. Import them in parts.".to_owned()));
+            return Err(
+                Error("The files have more than 10,000 clients. Import them in parts.".to_owned()).into()
+            );
         }
-        self.definitions.check_size()
+        Ok(self.definitions.check_size()?)
     }
 
     pub(super) fn finish(mut self, summary: Summary) -> Result<Screened, Failure> {
