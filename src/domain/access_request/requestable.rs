@@ -1,14 +1,17 @@
 //! The groups that a user may request, with the applications that they open.
 
+use std::collections::BTreeMap;
+
 use super::eligibility::all_standing_groups;
 use super::store::{self, OpenIndex};
 use super::{RequestSettings, settings};
+use crate::binding::{self, Grantee, Target};
 use crate::group::{self, Group, nested};
 use crate::openid::access::{self, Access};
 use crate::openid::client::{self, ClientId};
 use crate::openid::launcher;
 use crate::{
-    AccessRequestId, AccountId, GroupId, Label, Principal, Read, Rejection, Timestamp, UserId, effective,
+    AccessRequestId, AccountId, GroupId, Label, Principal, Read, Rejection, RoleName, Timestamp, UserId,
     end_date,
 };
 
@@ -42,13 +45,18 @@ pub fn list_requestable(
     }
     let member = Principal::User(user);
     let own = all_standing_groups(rows, account, user)?;
+    let mut eligible = settings::list(rows, account)?;
+    eligible.retain(|(_, one)| one.admits(&own));
+
     let restricted = list_restricted(rows, account, application)?;
+    let ids = eligible.iter().map(|(id, _)| *id).collect();
+    let mut admitting = map_admitting(rows, account, ids, &restricted)?;
 
     let mut found = Vec::new();
-    for (id, settings) in settings::list(rows, account)?.into_iter().filter(|(_, one)| one.admits(&own)) {
+    for (id, settings) in eligible {
         let member_until = end_date::of_member(rows, account, id, &member)?;
         let is_permanent = member_until.is_none() && group::is_member(rows, account, id, &member);
-        let applications = select_admitting(rows, account, id, &restricted)?;
+        let applications = admitting.remove(&id).unwrap_or_default();
         if is_permanent || (application.is_some() && applications.is_empty()) {
             continue;
         }
@@ -108,15 +116,38 @@ fn list_restricted(
     Ok(restricted)
 }
 
-fn select_admitting(
+/// The applications that admit the members of each group. The groups share one walk, because thousands of groups can be above
+/// all of them.
+fn map_admitting(
     rows: &dyn Read,
     account: AccountId,
-    group: GroupId,
+    groups: Vec<GroupId>,
     applications: &[RestrictedApplication],
-) -> Result<Vec<(ClientId, Label)>, Rejection> {
-    let groups = nested::above(rows, account, group)?;
-    let roles = effective::roles_of_groups(rows, account, &groups)?;
+) -> Result<BTreeMap<GroupId, Vec<(ClientId, Label)>>, Rejection> {
+    let mut admitting: BTreeMap<_, Vec<_>> = groups.iter().map(|group| (*group, Vec::new())).collect();
 
-    let admitting = applications.iter().filter(|one| one.rule.names_any(&groups, &roles));
-    Ok(admitting.map(|one| (one.id.clone(), one.name.clone())).collect())
+    let mut children = BTreeMap::<GroupId, Vec<GroupId>>::new();
+    let mut holders = BTreeMap::<RoleName, Vec<GroupId>>::new();
+    nested::walk(groups, |group| {
+        for (role, _) in binding::roles_on(rows, account, &Grantee::Group(group), &Target::all())? {
+            holders.entry(role).or_default().push(group);
+        }
+
+        let parents = nested::parents_of(rows, account, group)?;
+        for parent in &parents {
+            children.entry(*parent).or_default().push(group);
+        }
+        Ok(parents)
+    })?;
+
+    for RestrictedApplication { id, name, rule } in applications {
+        let by_role = rule.roles.iter().filter_map(|role| holders.get(role)).flatten();
+        let named = rule.groups.iter().chain(by_role).copied().collect();
+        let within = nested::walk(named, |group| Ok(children.get(&group).cloned().unwrap_or_default()))?;
+
+        for group in within.ids() {
+            admitting.entry(group).and_modify(|found| found.push((id.clone(), name.clone())));
+        }
+    }
+    Ok(admitting)
 }

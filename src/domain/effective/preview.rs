@@ -165,11 +165,10 @@ pub(crate) fn of_changes(
     let reached = reach::find_principals(sides, &written, has_time)?;
 
     let mut preview = Preview { differences: BTreeMap::new(), is_complete: reached.is_complete };
-    let mut comparison = Comparison::new(sides, &written);
+    let mut comparison = Comparison::new(sides, &written, has_time);
     let mut resource_roles = 0;
     for principal in reached.principals {
-        if !has_time() {
-            preview.is_complete = false;
+        if comparison.must_stop() {
             break;
         }
 
@@ -187,6 +186,8 @@ pub(crate) fn of_changes(
             preview.differences.entry(privilege).or_default().tally_of(outcome).add(principal);
         }
     }
+
+    preview.is_complete &= comparison.is_complete();
     Ok(preview)
 }
 

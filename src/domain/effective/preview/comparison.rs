@@ -3,6 +3,7 @@
 //! The groups and roles of the principal only select the applications and permissions that are at stake. Whether the principal
 //! has one is always answered by the function that decides it.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::holdings::{BoundRole, Holdings};
@@ -29,6 +30,8 @@ pub(super) struct Comparison<'c> {
     written: &'c Written,
     /// The outcomes for permissions, by the roles before and after. Many principals have the same roles.
     known: BTreeMap<[Vec<BoundRole>; 2], Outcomes>,
+    has_time: &'c dyn Fn() -> bool,
+    has_stopped: Cell<bool>,
 }
 
 /// One principal on both sides.
@@ -45,8 +48,19 @@ struct Case<'c> {
 const MAX_KNOWN: usize = 1_000;
 
 impl<'c> Comparison<'c> {
-    pub(super) const fn new(sides: Sides<'c>, written: &'c Written) -> Self {
-        Self { sides, written, known: BTreeMap::new() }
+    pub(super) const fn new(sides: Sides<'c>, written: &'c Written, has_time: &'c dyn Fn() -> bool) -> Self {
+        Self { sides, written, known: BTreeMap::new(), has_time, has_stopped: Cell::new(false) }
+    }
+
+    /// Whether the time is over. A single principal can have enough permissions and resources for minutes of work.
+    pub(super) fn must_stop(&self) -> bool {
+        self.has_stopped.set(self.has_stopped.get() || !(self.has_time)());
+        self.has_stopped.get()
+    }
+
+    /// Whether no outcome was left out for lack of time.
+    pub(super) const fn is_complete(&self) -> bool {
+        !self.has_stopped.get()
     }
 
     pub(super) fn compare(&mut self, principal: &Principal) -> Result<Outcomes, Rejection> {
@@ -57,10 +71,10 @@ impl<'c> Comparison<'c> {
         if let Principal::User(id) = principal {
             is_root =
                 user::find(self.sides.before, self.sides.account, *id)?.is_some_and(|row| row.value.is_root);
-            for application in &self.written.applications {
+            for application in self.written.applications.iter().take_while(|_| !self.must_stop()) {
                 outcomes.extend(self.compare_application(&case, application)?);
             }
-            for provisioned in &self.written.provisioned {
+            for provisioned in self.written.provisioned.iter().take_while(|_| !self.must_stop()) {
                 outcomes.extend(provisioned.compare(self.sides, *id)?);
             }
         }
@@ -81,10 +95,8 @@ impl<'c> Comparison<'c> {
         let mut left = group::groups_of(self.sides.before, account, principal)?;
         left.retain(|id| !group::is_member(self.sides.after, account, *id, principal));
         let unnested = self.written.unnested.iter().filter(|(_, inner)| before.groups.contains(*inner));
-        let mut cut_groups = BTreeSet::new();
-        for id in left.into_iter().chain(unnested.map(|(outer, _)| *outer)) {
-            cut_groups.extend(nested::above(self.sides.before, account, id)?.ids());
-        }
+        left.extend(unnested.map(|(outer, _)| *outer));
+        let cut_groups: BTreeSet<_> = nested::above_any(self.sides.before, account, left)?.ids().collect();
 
         let is_cut = |role: &BoundRole, grantee: &Grantee| {
             matches!(grantee, Grantee::Group(id) if cut_groups.contains(id))
@@ -168,7 +180,7 @@ impl<'c> Comparison<'c> {
         let offered = self.list_at_stake(after, &case.after, &case.before)?;
 
         let mut outcomes = Vec::new();
-        for permission in withdrawn.union(&offered) {
+        for permission in withdrawn.union(&offered).take_while(|_| !self.must_stop()) {
             let had = effective::give(before, account, case.principal, permission.as_str())?;
             let has = effective::give(after, account, case.principal, permission.as_str())?;
 
@@ -223,7 +235,8 @@ impl<'c> Comparison<'c> {
 
         let mut is_gained = false;
         let mut is_lost = false;
-        for on in &case.before.targets() | &case.after.targets() {
+        let targets = &case.before.targets() | &case.after.targets();
+        for on in targets.into_iter().take_while(|_| !self.must_stop()) {
             let had = has_on(before, on)?;
             let has = has_on(after, on)?;
             is_gained |= has && !had;

@@ -5,18 +5,24 @@ use std::ops::ControlFlow;
 use std::rc::Rc;
 
 use super::ballast::{self, Kind, WORLD, id, label};
+use crate::access_request::{self, AccessRequestCommand, Eligible, RequestSettings};
 use crate::apply::dispatch;
 use crate::authority::{self, Caller, Me};
 use crate::binding::{BindingCommand, BindingKey, Grantee, Target};
+use crate::effective::preview;
 use crate::group::{GroupCommand, NewGroup};
 use crate::openid::OpenIdCommand;
+use crate::openid::access::AccessChanges;
+use crate::openid::client::{ClientSetting, ClientType, NewClient};
+use crate::openid::options::ClientOption;
 use crate::openid::revocation::Sweep;
 use crate::role::{self, NewRole};
 use crate::rows::overlay::Changes;
 use crate::rows::{RawRow, tables};
 use crate::session::Method;
 use crate::{
-    Action, Context, GroupId, Permission, Principal, Read, Reply, RoleName, SessionId, UserId, membership,
+    Action, Context, GroupId, Lifetime, Permission, Principal, Read, Reply, RoleName, SessionId, UserId,
+    membership,
 };
 
 struct CountedLookups<'r>(&'r dyn Read, Cell<usize>);
@@ -146,4 +152,85 @@ fn a_sweep_has_shorter_pages_for_a_user_in_many_groups() {
         })
     });
     assert_eq!(pages, [1, 2]);
+}
+
+fn create_application(context: &mut Context<'_>, name: &str, rule: AccessChanges) {
+    let settings =
+        vec![ClientSetting::Name(label(name)), ClientSetting::Option(ClientOption::Access(Some(rule)))];
+    let new = NewClient {
+        id: ballast::client(name),
+        client_type: ClientType::Confidential,
+        settings,
+        secret: None,
+    };
+    dispatch(context, &Action::OpenId(OpenIdCommand::CreateClient(new))).unwrap();
+}
+
+#[test]
+fn requestable_groups_share_the_walk_to_their_applications() {
+    let [few, many] = [100, 200].map(|size| {
+        ballast::write(&WORLD.stage, &mut Changes::default(), |context| {
+            add_company(context, size);
+            let top_role = vec![RoleName::parse("nested-0").unwrap()];
+            create_application(
+                context,
+                "for-all",
+                AccessChanges { roles: Some(top_role), ..AccessChanges::default() },
+            );
+            create_application(
+                context,
+                "for-one",
+                AccessChanges { groups: Some(vec![group(size)]), ..AccessChanges::default() },
+            );
+
+            let max_duration = Lifetime::from_secs(3_600);
+            let settings =
+                RequestSettings { eligible: Eligible::Everyone, needs_approval: true, max_duration };
+            for team in size..2 * size {
+                let configure =
+                    AccessRequestCommand::Configure { group: group(team), settings: Some(settings.clone()) };
+                dispatch(context, &Action::AccessRequest(configure)).unwrap();
+            }
+
+            let rows = CountedLookups(context.rows, Cell::new(0));
+            let applicant = UserId::new(id(Kind::User, 2));
+            let found = access_request::list_requestable(&rows, context.account, applicant, None, context.at)
+                .unwrap();
+
+            let list_teams = |name| {
+                let application = (ballast::client(name), label(name));
+                let admitted = found.iter().filter(|one| one.applications.contains(&application));
+                admitted.map(|one| one.group.id).collect::<Vec<_>>()
+            };
+            assert_eq!(list_teams("for-all").len(), size);
+            assert_eq!(list_teams("for-one"), [group(size)]);
+            rows.1.get()
+        })
+    });
+    assert!(many < few * 5 / 2, "{few} and {many} lookups");
+}
+
+#[test]
+fn a_preview_checks_its_time_also_within_one_user() {
+    let [few, many] = [40, 80].map(|size| {
+        ballast::write(&WORLD.stage, &mut Changes::default(), |context| {
+            add_company(context, size);
+            let leave =
+                |team| Action::Group(GroupCommand::RemoveMember { group: group(team), member: user(0) });
+            let actions: Vec<_> = (size..2 * size).map(leave).collect();
+
+            let rows = CountedLookups(context.rows, Cell::new(0));
+            let longest = Cell::new(0);
+            let has_time = || {
+                longest.set(longest.get().max(rows.1.take()));
+                true
+            };
+            let by = (context.account, &Caller::System, None);
+            let preview = preview::of_actions(&rows, by, context.at, &actions, &has_time).unwrap();
+
+            assert!(preview.is_complete && preview.differences.len() >= 2 * size);
+            longest.get().max(rows.1.get())
+        })
+    });
+    assert!(many < few * 5 / 2, "{few} and {many} lookups without a check of the time");
 }

@@ -249,7 +249,7 @@ fn a_preview_that_runs_out_of_time_is_never_complete() {
     let whole = preview_of(&world, &actions).unwrap();
 
     let mut cut = 0;
-    for steps in 0..20_u32 {
+    for steps in 0..100_u32 {
         let left = Cell::new(steps);
         let has_time = || left.replace(left.get().saturating_sub(1)) > 0;
         let preview = preview::of_actions(
@@ -264,7 +264,7 @@ fn a_preview_that_runs_out_of_time_is_never_complete() {
         assert!(preview == whole || (!preview.is_complete && preview.changes_access()));
         cut += usize::from(!preview.is_complete);
     }
-    assert!((1..20).contains(&cut));
+    assert!((1..100).contains(&cut));
 }
 
 #[test]
