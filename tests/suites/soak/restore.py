@@ -17,6 +17,8 @@ TARGET = f"s3://{buckets.BUCKET}/soak"
 STORED_WITHIN_S = 10
 # Fewer than the target keeps, so that `backup verify` replays the whole run.
 FULL_BACKUPS = 4
+# The default of `retention.checks`.
+KEPT_CHECKS = 10_000
 
 
 @dataclass(frozen=True, repr=False)
@@ -86,8 +88,7 @@ def check_restored(company: Company, lost: LostCluster) -> None:
         person.end_sessions()
 
     for trail, before in lost.audit_logs.items():
-        after = cluster.verify_audit_log(cluster.survivor, account.id, trail)
-        require(after[: len(before)] == before, f"the restored audit log `{trail}` does not begin with the lost one")
+        compare_audit_logs(trail, before, cluster.verify_audit_log(cluster.survivor, account.id, trail))
 
     require(try_api_key(account, lost.valid_api_key), "the restore has lost an API key")
     require(not try_api_key(account, lost.revoked_api_key), "the restore has revived an API key")
@@ -102,6 +103,16 @@ def check_restored(company: Company, lost: LostCluster) -> None:
     # The digests cover the other nodes.
     company.check_state([cluster.survivor])
     print(f"ok     restored: every person, the API keys, the policies, and {sum(map(len, lost.audit_logs.values())):,} audit records")
+
+
+def compare_audit_logs(trail: str, before: list[str], after: list[str]) -> None:
+    """A leader deletes expired records once an hour, and a new leader at once."""
+    deleted = json.loads(after[0])["sequence"] - json.loads(before[0])["sequence"]
+    have_expired = trail == "checks" and len(after) >= KEPT_CHECKS and 0 < deleted < len(before)
+    require(deleted == 0 or have_expired, f"the restored audit log `{trail}` begins {deleted} records after the lost one")
+
+    kept = before[deleted:]
+    require(after[: len(kept)] == kept, f"the restored audit log `{trail}` does not begin with the lost one")
 
 
 def try_api_key(account: Account, key: str) -> bool:
