@@ -41,6 +41,23 @@ impl Reached {
         path.reverse();
         path
     }
+
+    /// The first group of each [path](Self::path). No part of a path is followed twice.
+    pub(crate) fn map_starts(&self) -> BTreeMap<GroupId, GroupId> {
+        let mut starts = BTreeMap::new();
+        for group in self.ids() {
+            let mut passed = Vec::new();
+            let mut current = group;
+            while let Some(Some(previous)) = self.0.get(&current).filter(|_| !starts.contains_key(&current)) {
+                passed.push(current);
+                current = *previous;
+            }
+
+            let start = *starts.entry(current).or_insert(current);
+            starts.extend(passed.into_iter().map(|one| (one, start)));
+        }
+        starts
+    }
 }
 
 /// The groups of a principal, and all groups that contain them.
@@ -269,6 +286,10 @@ mod tests {
             let marked: BTreeSet<_> = marked.into_iter().map(id).collect();
 
             let selected = select_within(&rows, account, &asked, |one| Ok(marked.contains(&one))).unwrap();
+
+            let shared = above_any(&rows, account, asked.iter().copied().collect()).unwrap();
+            let starts: BTreeMap<_, _> = shared.ids().map(|one| (one, shared.path(one)[0])).collect();
+            prop_assert_eq!(shared.map_starts(), starts);
 
             prop_assert!(selected.is_subset(&asked));
             for inner in asked {

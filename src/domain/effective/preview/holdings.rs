@@ -1,5 +1,6 @@
 //! The groups and roles that a principal has on one side of a change.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Way;
@@ -15,6 +16,8 @@ pub(super) struct Holdings {
     pub(super) groups: Reached,
     /// Each role, with those who have its bindings: the principal first, then its groups.
     pub(super) roles: BTreeMap<BoundRole, Vec<Grantee>>,
+    /// For each group, the principal's own group that leads to it.
+    starts: OnceCell<BTreeMap<GroupId, GroupId>>,
 }
 
 impl Holdings {
@@ -31,7 +34,7 @@ impl Holdings {
                 roles.entry((key.on, key.role)).or_default().push(key.grantee);
             }
         }
-        Ok(Self { groups: nested::all_groups_of(rows, account, principal)?, roles })
+        Ok(Self { groups: nested::all_groups_of(rows, account, principal)?, roles, starts: OnceCell::new() })
     }
 
     /// The way to a role that the principal has.
@@ -53,7 +56,8 @@ impl Holdings {
     }
 
     fn way_into(&self, group: GroupId) -> Way {
-        Way::Group(self.groups.path(group).first().copied().unwrap_or(group))
+        let starts = self.starts.get_or_init(|| self.groups.map_starts());
+        Way::Group(starts.get(&group).copied().unwrap_or(group))
     }
 
     /// The types and resources on which the principal has a role.
