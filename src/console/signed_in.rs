@@ -37,8 +37,7 @@ pub(super) struct SignedIn {
     pub(super) issuer: IssuerUrls,
     pub(super) browser: Browser,
     pub(super) caller: Caller,
-    /// The sealed time of this request, for a cookie. `None` if a page refreshes itself, and while this node does not have the
-    /// key.
+    /// The sealed time of this request, for a cookie. `None` if a page refreshes itself.
     used: Option<String>,
 }
 
@@ -95,16 +94,15 @@ impl SignedIn {
         };
         let now = api.app.now(&view);
         let used = cookie(call, &cookie_name(is_secure(&issuer), &used_name(account))).unwrap_or_default();
-        let browser = browser.filter(|browser| {
-            is_new(browser, now) && now < api.app.last_use(&view, account, browser, used).plus(UNUSED)
-        });
-        let Some(browser) = browser else {
-            return Err(sign_in_first(call, &issuer, account, "You are signed out.", false));
-        };
+        let signed_out = || sign_in_first(call, &issuer, account, "You are signed out.", false);
+        let browser = browser.filter(|browser| is_new(browser, now)).ok_or_else(signed_out)?;
+        if now >= api.app.last_use(&view, account, &browser, used)?.plus(UNUSED) {
+            return Err(signed_out());
+        }
         count(api, call, secret.unwrap_or_default())?;
         let caller = api.app.browser_caller(&view, account, browser.session.id, call.address())?;
         call.comes_from_caller(&caller);
-        let used = if is_refresh(call) { None } else { api.app.seal_use(&view, account, &browser)? };
+        let used = if is_refresh(call) { None } else { Some(api.app.seal_use(&view, account, &browser)?) };
 
         let signed = Self { view, account, issuer, browser, caller, used };
         withheld::check(call, &signed)?;

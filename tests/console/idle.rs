@@ -3,12 +3,18 @@
 use std::sync::Arc;
 
 use conclave::auth::kek::Kek;
+use conclave::clock::Clock;
+use conclave::config::{Config, Flags};
+use conclave::telemetry::Metrics;
 use serde_json::json;
 use support::browser::hidden;
 use support::clock::Forward;
 use support::console::Visitor;
 use support::harness::{Account, OPENID_BASE, Own, PASSWORD};
+use support::nodes::start_node_by;
 use tokio::time::Duration;
+
+use crate::cluster::{admin, enter, token};
 
 #[tokio::test]
 async fn whoever_opens_no_page_for_an_hour_signs_in_again() {
@@ -45,4 +51,28 @@ async fn whoever_opens_no_page_for_an_hour_signs_in_again() {
     let typed = [("login", account.email.as_str()), ("password", PASSWORD)];
     let form: Vec<(&str, &str)> = fields.chain(typed).collect();
     ada.post(&format!("/oidc/{}/sign-in", account.id), &form).await.says("My account");
+}
+
+#[tokio::test]
+async fn the_hour_also_counts_on_a_node_that_has_had_no_leader_since_its_start() {
+    let clock = Arc::new(Forward::default());
+    let mut own = Own::start_by(3, &clock).await;
+    let account = admin(&own, &token(&own.data(0).with_file_name("conclave.kek"))).await;
+    let (mut operator, _) = enter(&own, &account, None).await;
+    let forgotten = operator.browser.cookies();
+    own.pass(&clock, Duration::from_mins(50)).await;
+    operator.get("/me").await.says("My account");
+    own.pass(&clock, Duration::from_mins(11)).await;
+
+    while let Some(node) = own.nodes.pop() {
+        node.stop().await;
+    }
+    let settings = own.data(0).with_extension("toml");
+    let config = Config::load(Flags::default(), Some(&settings), Vec::new()).unwrap();
+    let alone = start_node_by(&config, Arc::new(Metrics::new()), clock as Arc<dyn Clock>).await.unwrap();
+
+    let open_page = |cookies: &str| own.get(0, "/console/cluster").header("cookie", cookies);
+    open_page(&operator.browser.cookies()).await.is(200);
+    open_page(&forgotten).await.is(303);
+    assert!(!alone.app().is_open());
 }

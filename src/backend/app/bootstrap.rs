@@ -1,5 +1,6 @@
 //! The cluster's own secrets: the first node that needs them creates them, and every node opens them at its start.
 
+use conclave_cluster::state::View;
 use tokio::time::{Duration, Instant};
 
 use super::{App, Failure, Request};
@@ -36,19 +37,32 @@ impl App {
         }
         let request = Request::once(Instant::now() + timeout, Origin::default());
         let sealed = self.stored_mint_key(&request).await.map_err(NotOpened::NotYet)?;
-        let opened = self.keyring.sealer().open(&MINT_KEY, sealed.as_bytes()).map_err(NotOpened::WrongKey)?;
-        let key: [u8; 32] =
-            opened.expose().as_slice().try_into().map_err(|_| NotOpened::WrongKey(SealError::Damaged))?;
+        let key = self.unseal_mint_key(&sealed).map_err(NotOpened::WrongKey)?;
         // A node that lacks a key would fail for one account and serve the others. It must not serve at all.
         let view = self.view(Consistency::Linearizable, request.deadline).await.map_err(NotOpened::NotYet)?;
         if let Some(id) = self.missing_key(view).await.map_err(NotOpened::NotYet)? {
             return Err(NotOpened::WrongKey(SealError::UnknownKey(id)));
         }
         // If the value is set already, an earlier call has opened the same secrets. This is also true below.
-        let _ = self.mint_key.set(MintKey::new(Secret::new(key)));
+        let _ = self.mint_key.set(key);
         self.open_default_account(&request.step(1)).await.map_err(NotOpened::NotYet)?;
         let _ = self.opened.set(());
         Ok(())
+    }
+
+    /// The mint key, from these rows if this node has had no leader since its start.
+    pub(super) fn read_mint_key(&self, view: &View) -> Result<MintKey, Failure> {
+        if let Some(key) = self.mint_key.get() {
+            return Ok(key.clone());
+        }
+        let stored = cluster::secrets(view)?.ok_or(Failure::NotReady)?;
+        self.unseal_mint_key(&stored.value.mint_key).map_err(|_| Failure::NotReady)
+    }
+
+    fn unseal_mint_key(&self, sealed: &Sealed) -> Result<MintKey, SealError> {
+        let opened = self.keyring.sealer().open(&MINT_KEY, sealed.as_bytes())?;
+        let key: [u8; 32] = opened.expose().as_slice().try_into().map_err(|_| SealError::Damaged)?;
+        Ok(MintKey::new(Secret::new(key)))
     }
 
     async fn stored_mint_key(&self, request: &Request) -> Result<Sealed, Failure> {

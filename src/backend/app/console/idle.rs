@@ -12,28 +12,30 @@ use crate::auth::sealed_value::{self, Purpose};
 use crate::domain::{AccountId, SessionId, Timestamp};
 
 impl App {
-    /// Seals the current time for the cookie of a browser in which a user works with the console. `None` while this node does not
-    /// have the cluster's secrets yet.
+    /// Seals the current time for the cookie of a browser in which a user works with the console.
     ///
     /// # Errors
-    /// If there is no randomness.
-    pub fn seal_use(
+    /// If this node cannot decrypt the cluster's secrets, or there is no randomness.
+    pub fn seal_use(&self, view: &View, account: AccountId, browser: &Browser) -> Result<String, Failure> {
+        let key = self.read_mint_key(view)?;
+        Ok(seal(&key, account, browser.session.id, self.now(view))?)
+    }
+
+    /// The last time at which the user of a browser used the console, by this cookie, or signed in.
+    ///
+    /// # Errors
+    /// If this node cannot decrypt the cluster's secrets.
+    pub fn last_use(
         &self,
         view: &View,
         account: AccountId,
         browser: &Browser,
-    ) -> Result<Option<String>, Failure> {
-        let Some(key) = self.mint_key.get() else { return Ok(None) };
-        Ok(Some(seal(key, account, browser.session.id, self.now(view))?))
-    }
-
-    /// The last time at which the user of a browser used the console, by this cookie, or signed in.
-    pub fn last_use(&self, view: &View, account: AccountId, browser: &Browser, cookie: &str) -> Timestamp {
-        // A node that has had no leader since its start has no key. Operators can still see what it knows.
-        let Some(key) = self.mint_key.get() else { return self.now(view) };
+        cookie: &str,
+    ) -> Result<Timestamp, Failure> {
+        let key = self.read_mint_key(view)?;
         // After a sign-in through an identity provider, `authenticated_at` is the provider's, and may be hours older.
         let signed_in_at = browser.session.used_at.max(browser.authenticated_at);
-        open(key, account, browser.session.id, cookie).unwrap_or_default().max(signed_in_at)
+        Ok(open(&key, account, browser.session.id, cookie).unwrap_or_default().max(signed_in_at))
     }
 }
 
