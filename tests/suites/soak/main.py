@@ -38,6 +38,9 @@ from steady import SteadyLoad
 Task = Callable[[threading.Event], None]
 
 MIN_MINUTES = 10
+MAX_CHANGES_S = 1800
+# The shortest run that tells whether memory levels off.
+FULL_MINUTES = (MAX_CHANGES_S + plateau.MIN_STEADY_S) // 60
 LAST_CHANGES_S = 20
 
 
@@ -53,7 +56,7 @@ def run_soak(network: Network, cluster: Cluster, application: ScimApplication, o
     # The final checks are thousands of reads in a row.
     network.set_links("")
     company.check_state(cluster.nodes)
-    failures += report.print_verdicts(report.judge_counts(report.FINAL_FLOORS, options.minutes / 2, round_trip_ms))
+    failures += report.print_verdicts(report.judge_counts(report.FINAL_FLOORS, options.changes_s / 60, round_trip_ms))
 
     # The restore must replay changes of every kind from the log.
     network.set_links(options.links)
@@ -70,29 +73,30 @@ def run_soak(network: Network, cluster: Cluster, application: ScimApplication, o
 def run_under_faults(company: Company, options: argparse.Namespace, round_trip_ms: int) -> list[str]:
     """Returns the counts and sizes that are out of bounds, which need not keep the other checks from running."""
     minutes = options.minutes
-    half_s = minutes * 30
+    changes_s = options.changes_s
+    steady_s = minutes * 60 - changes_s
     faults = Faults(company.cluster, Random(options.seed), pause_s=min(30, minutes))
     resources = Resources(company.cluster, options.output / "resources.csv")
 
     with run_side_by_side([faults.run, resources.run, resources.count_rows, partial(report.print_progress, resources)]) as background:
         with run_side_by_side(company.list_tasks()) as changes:
-            watch_tasks(background + changes, half_s)
-        failures = report.print_verdicts(report.judge_counts(report.CHANGE_FLOORS, minutes / 2, round_trip_ms))
+            watch_tasks(background + changes, changes_s)
+        failures = report.print_verdicts(report.judge_counts(report.CHANGE_FLOORS, changes_s / 60, round_trip_ms))
 
         steady_from_s = resources.seconds
         with run_side_by_side([SteadyLoad(company, Random(options.seed)).run]) as steady:
-            watch_tasks(background + steady, half_s)
+            watch_tasks(background + steady, steady_s)
         end_s = resources.seconds
 
     failures += report.print_verdicts(report.judge_counts(report.RUN_FLOORS, minutes, round_trip_ms))
-    failures += report.print_verdicts(resources.judge_growth("first half", half_s))
+    failures += report.print_verdicts(resources.judge_growth("changes", changes_s))
     failures += report.print_verdicts(resources.judge_growth("whole run", end_s))
     report.print_resources(resources, steady_from_s, end_s)
 
     samples = resources.list_samples(steady_from_s + plateau.SETTLE_S, end_s)
-    verdict = plateau.judge_memory(half_s, [sample.usage for sample in samples])
+    verdict = plateau.judge_memory(steady_s, [sample.usage for sample in samples])
     if not verdict:
-        print(f"NOT CHECKED: cannot tell whether memory levels off, which requires a run of {2 * plateau.MIN_STEADY_S // 60} minutes")
+        print(f"NOT CHECKED: cannot tell whether memory levels off, which requires a run of {FULL_MINUTES} minutes")
         return failures
     return failures + report.print_verdicts([verdict])
 
@@ -121,7 +125,7 @@ def watch_tasks(futures: list[Future[None]], seconds: float) -> None:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser()
     parser.add_argument("output", type=Path)
-    parser.add_argument("minutes", type=int, nargs="?", default=60)
+    parser.add_argument("minutes", type=int, nargs="?", default=FULL_MINUTES)
     parser.add_argument("seed", type=int, nargs="?", default=secrets.randbelow(1_000_000))
     parser.add_argument("--links", default="regions", metavar="PROFILE")
     parser.add_argument("--leases", action=argparse.BooleanOptionalAction, default=True)
@@ -129,6 +133,7 @@ def parse_options() -> argparse.Namespace:
 
     if options.minutes < MIN_MINUTES:
         parser.error(f"all faults must fit into the first half, which requires {MIN_MINUTES} minutes")
+    options.changes_s = min(options.minutes * 30, MAX_CHANGES_S)
     return options
 
 

@@ -12,12 +12,12 @@ from typing import TypeVar
 T = TypeVar("T")
 
 MB = 1_000_000
-# A node remembers each write of audit records for 10 minutes, so their number grows for that long.
-SETTLE_S = 600
+# A node keeps replaced rows for an hour, such as the heads of the audit log. Only then is the data level.
+SETTLE_S = 3600
 MIN_STEADY_S = SETTLE_S + 1200
 # Audit records leave the rows when a log has more than this.
 ROWS_SLACK = 2048
-# For fragmentation, and for the replaced heads of the audit log, which stay for an hour.
+# For fragmentation, and for the index of the open log file.
 HEAP_SLACK = 4 * MB
 TREND_S = 900
 # Closer samples differ mostly by noise.

@@ -15,7 +15,7 @@ from plateau import MB, split_evenly
 from resources import Resources, Sample
 from team import LOCAL_DEPARTURES, SCIM_DEPARTURES, Source
 
-# In each half of the run.
+# Under each of the two loads.
 INTERVALS = 6
 
 # For each minute; far below what a busy machine does.

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# An hour of a company's life on three nodes in three regions, which are killed, cut off and replaced meanwhile.
-# In the first half, people join, move, leave, request and review access, and sign in by OIDC, SAML and LDAP. In the second,
+# 110 minutes of a company's life on three nodes in three regions, which are killed, cut off and replaced meanwhile.
+# For half an hour, people join, move, leave, request and review access, and sign in by OIDC, SAML and LDAP. After that,
 # applications only check access. Then all nodes are destroyed, and restored from MinIO. main.py lists what must hold.
 #
-#   tests/run soak -- MINUTES [SEED]    another length, of at least 10 minutes. Below 60, it cannot tell whether memory levels off
+#   tests/run soak -- MINUTES [SEED]    another length, of at least 10 minutes. Below 110, it cannot tell whether memory levels off
 #   tests/run soak -- --links PROFILE   other links than `regions`: far, lossy, narrow, other values of
 #                                       scripts/faults/profiles.py, or '' for no distance
 #   tests/run soak -- --no-leases       without read leases
