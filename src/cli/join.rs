@@ -98,12 +98,11 @@ pub(super) async fn tell(config: Config) {
                 let summary: Vec<String> = [all.summary()].into_iter().chain(all.describe_zones()).collect();
                 return say_aside(format!("node {} is {role}: {}", own.node, summary.join("; "))).await;
             }
-            Some(own) => match own.lag {
-                Some(lag) if lag > 0 => format!("catching up: {lag} entries behind"),
-                Some(_) | None => {
-                    "caught up; it becomes a voter once it has applied the log and stays up to date"
-                        .to_owned()
-                }
+            Some(own) => match (own.lag, own.missing_files) {
+                (Some(lag @ 1..), _) => format!("catching up: {lag} entries behind"),
+                (_, Some(files @ 1..)) => format!("still copying {}", members::old_files(files)),
+                (_, _) => "caught up; it becomes a voter once it has applied the log and stays up to date"
+                    .to_owned(),
             },
         };
         if now != last {

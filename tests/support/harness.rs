@@ -49,6 +49,8 @@ pub const OPENID_BASE: &str = "https://id.stories.test";
 /// Longer than anything takes that does not hang.
 pub const TEST_TIMEOUT: Duration = Duration::from_mins(1);
 
+const KEY_FILE: &str = "conclave.kek";
+
 /// Asks again until there is an answer.
 pub async fn eventually<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
     let started = Instant::now();
@@ -96,7 +98,7 @@ impl Prepared {
         let first = folder.join("node-1");
         fs::create_dir_all(&first).unwrap();
         authority.save(&first).unwrap();
-        let key_file = folder.join("conclave.kek");
+        let key_file = folder.join(KEY_FILE);
         drop(Kek::read_or_create_file(&key_file).unwrap());
         let peers: Vec<SocketAddr> = (0..nodes).map(|_| free_address()).collect();
         let http: Vec<SocketAddr> = (0..nodes).map(|_| free_address()).collect();
@@ -235,7 +237,17 @@ impl Deref for Own {
 impl Own {
     /// Starts so many nodes with these further lines of settings.
     pub async fn start(nodes: u16, more: &str) -> Self {
+        Self::start_in(tempfile::tempdir().unwrap(), nodes, more).await
+    }
+
+    /// Starts an unrelated cluster that can read the backups of this one.
+    pub async fn start_with_same_key(&self, nodes: u16) -> Self {
         let folder = tempfile::tempdir().unwrap();
+        fs::copy(self.folder.path().join(KEY_FILE), folder.path().join(KEY_FILE)).unwrap();
+        Self::start_in(folder, nodes, "").await
+    }
+
+    async fn start_in(folder: TempDir, nodes: u16, more: &str) -> Self {
         let prepared = Prepared::new(folder.path(), nodes, &format!("{ELECTION_TIMING}{more}"));
         let nodes = start(&prepared).await;
         Self { nodes, client: Client::new(prepared.http.clone()), folder }

@@ -212,7 +212,9 @@ fn not_restored(error: NotRestored) -> Problem {
         NotRestored::Absent => Problem::bad_request("account_not_in_backup", detail),
         NotRestored::TooLarge => Problem::bad_request("account_too_large", detail),
         NotRestored::SealedOtherwise { .. } => Problem::conflict("backup_sealed_with_another_key", detail),
-        NotRestored::NotStored => Problem::unavailable("records_not_stored", detail, 5),
+        NotRestored::NotStored | NotRestored::VotersChanged => {
+            Problem::unavailable("records_not_stored", detail, 5)
+        }
         NotRestored::Failed(failure) => failure.into(),
     }
 }

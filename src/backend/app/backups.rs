@@ -119,6 +119,9 @@ pub enum NotRestored {
          nodes, then try again"
     )]
     NotStored,
+    /// The files with old audit records were stored for other voters.
+    #[error("the voters changed while the account's archived audit records were stored: try again")]
+    VotersChanged,
     /// This node cannot decrypt a signing key of the account.
     #[error(
         "signing key {kid} of the account is encrypted with key {id}: add that key to the key file of each node"
@@ -325,9 +328,13 @@ impl App {
     ) -> Result<u32, NotRestored> {
         let mut parts = 0;
         let mut staged = 0;
+        let mut voters_with_files = None;
         while let Some(chunk) = chunks.recv().await {
             match chunk {
-                Chunk::File(file) => self.keep_file(file).await?,
+                Chunk::File(file) => {
+                    voters_with_files.get_or_insert_with(|| self.voters());
+                    self.keep_file(file).await?;
+                }
                 Chunk::Rows(rows) => {
                     staged += rows.len() as u64;
                     let part = NewPart { id, number: parts, rows };
@@ -340,6 +347,11 @@ impl App {
                     parts += 1;
                 }
             }
+        }
+
+        // No row names the files yet, so a change of the voters has not waited for copies of them.
+        if voters_with_files.is_some_and(|voters| voters != self.voters()) {
+            return Err(NotRestored::VotersChanged);
         }
         Ok(parts)
     }

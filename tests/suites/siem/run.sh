@@ -15,12 +15,5 @@ export CONCLAVE_RATE_LIMIT_{LOGIN,API}=off
 dev_pid=$!
 until_ok 300 grep -q 'Ctrl-C' "$work/dev.log" || { cat "$work/dev.log"; die "the cluster did not start"; }
 
-# Node 1 has archived the sample's history alone, and the others vote before they have copied it. The test kills node 1.
-list_archive() { (cd "$work/dev/node-$1/history" && find . -type f | sort); }
-has_archive() { [ "$(list_archive "$1")" = "$(list_archive 1)" ]; }
-for node in 2 3; do
-  until_ok 120 has_archive "$node" || die "node $node has not copied the archived audit records"
-done
-
 WORK=$work PORT=$first_port NODE_PIDS="$(pid_of 1) $(pid_of 2) $(pid_of 3)" PATH=$PATH:/usr/sbin \
   PYTHONDONTWRITEBYTECODE=1 "$venv/bin/python3" -m unittest discover --verbose --start-directory "$suite" "$@"

@@ -314,7 +314,9 @@ impl App {
     }
 
     /// Raft knows only which entries a learner has stored. After a snapshot, applying them can take minutes, in which the node
-    /// accepts new entries slowly, and could not serve as the leader.
+    /// accepts new entries slowly, and could not serve as the leader. Raft does not know the archived audit records either.
+    ///
+    /// The caller holds `changing` until the promotion, so that no more records are archived meanwhile.
     pub(super) async fn check_promotion(&self, node: u64, deadline: Instant) -> Result<(), Failure> {
         self.cluster.preview(MembershipChange::Promote(NodeId(node))).await?;
         if self.is_voter(node) {
@@ -324,7 +326,9 @@ impl App {
         let applied_here = self.cluster.status().applied.map_or(0, |position| position.index);
         let response = self.ask_node(Some(NodeId(node)), &NodeRequest::Report, deadline).await?;
         let NodeResponse::Report(report) = response else { return Err(super::requests::refusal(response)) };
-        check_backlog(node, applied_here.saturating_sub(report.applied))
+        check_backlog(node, applied_here.saturating_sub(report.applied))?;
+
+        self.check_copies_for_promotion(node, deadline).await
     }
 
     /// Removes a node permanently: records the removal, and then changes the membership. Each node then fences the removed one.

@@ -26,6 +26,8 @@ struct Memory {
     fit: BTreeMap<NodeId, Instant>,
     /// Since when each member has been silent.
     silent: BTreeMap<NodeId, Instant>,
+    /// When to check a refused promotion again.
+    retry_at: BTreeMap<NodeId, Instant>,
     /// When this node last tried to renew its certificate.
     renewal: Option<Instant>,
     /// When it last succeeded.
@@ -124,7 +126,7 @@ impl App {
         member: &MemberStatus,
         status: &Status,
         rows: &BTreeMap<u64, Node>,
-        memory: &Memory,
+        memory: &mut Memory,
     ) -> Result<bool, Failure> {
         let request = Self::own_request(STEP_TIMEOUT);
         let Some(row) = rows.get(&member.node.0) else {
@@ -158,16 +160,29 @@ impl App {
     }
 
     /// Promotes or demotes a member if the rows and the membership differ, and returns whether it did.
-    async fn set_vote(&self, member: &MemberStatus, row: &Node, memory: &Memory) -> Result<bool, Failure> {
+    async fn set_vote(
+        &self,
+        member: &MemberStatus,
+        row: &Node,
+        memory: &mut Memory,
+    ) -> Result<bool, Failure> {
         match (row.role, member.is_voter) {
             (MemberRole::Voter, false) => {
-                let fit = memory.fit.get(&member.node);
-                if fit.is_none_or(|since| since.elapsed() < self.settings.nodes.promote_after) {
+                let Some(fit_since) = memory.fit.get(&member.node).copied() else { return Ok(false) };
+                let is_paused = memory.retry_at.get(&member.node).is_some_and(|at| Instant::now() < *at);
+                if is_paused || fit_since.elapsed() < self.settings.nodes.promote_after {
                     return Ok(false);
                 }
-                self.check_promotion(member.node.0, Instant::now() + STEP_TIMEOUT).await?;
 
                 let _only_one = self.changing.lock().await;
+                if let Err(failure) = self.check_promotion(member.node.0, Instant::now() + STEP_TIMEOUT).await
+                {
+                    // The check asks every member, and no audit records are archived meanwhile. So a long wait has few checks.
+                    let pause = (fit_since.elapsed() / 4).min(MAX_PROMOTION_PAUSE);
+                    memory.retry_at.insert(member.node, Instant::now() + pause);
+                    return Err(failure);
+                }
+
                 let after = self.cluster.promote(member.node).await?;
                 let (voters, tolerance) = (after.voters.len(), after.tolerance);
                 tracing::info!(
@@ -227,6 +242,7 @@ impl Memory {
         let members: BTreeSet<NodeId> = status.members.iter().map(|member| member.node).collect();
         self.fit.retain(|node, _| members.contains(node));
         self.silent.retain(|node, _| members.contains(node));
+        self.retry_at.retain(|node, _| members.contains(node));
         for member in &status.members {
             if is_fit(member.node) {
                 self.fit.entry(member.node).or_insert(now);
@@ -248,6 +264,8 @@ const ROUND: Duration = Duration::from_millis(500);
 const PAUSE: Duration = Duration::from_millis(100);
 /// The timeout of one step.
 const STEP_TIMEOUT: Duration = Duration::from_secs(5);
+/// The longest pause after a refused promotion.
+const MAX_PROMOTION_PAUSE: Duration = Duration::from_secs(5);
 /// A replaced node that has been silent for this time will not return with its files.
 const GONE_AFTER: Duration = Duration::from_hours(1);
 /// The pause between two tries to renew a certificate: short enough for one that is valid for a minute.

@@ -24,7 +24,7 @@ use tokio::time::{Instant, sleep};
 use super::files::{Extent, Proof, Stored};
 use super::{App, COPY_TIMEOUT, Failure, ROUND, Trails, on_disk};
 use crate::app::nodes::messages::{NodeRequest, NodeResponse};
-use crate::domain::audit::block::RECORDS;
+use crate::domain::audit::block::{RECORDS, number_of};
 use crate::domain::audit::{Chain, MAX_TEXT, Released};
 use crate::domain::rows::Ungated;
 use crate::domain::{AccountId, restore};
@@ -111,14 +111,21 @@ impl App {
         on_disk(move || Ok(trails.look_at_all(&cluster))).await
     }
 
-    /// Reads the next file: one in each round, so that all are read in about a month. A file that is damaged, or does not lead
-    /// to the next one, is copied again; while no member has a better one, it is used as it is.
+    /// Reads the next file: one in each round, so that all are read in about a month.
     async fn read_next(&self) -> Result<(), Failure> {
         let Some((chain, number)) = self.trails.next_to_read() else { return Ok(()) };
-        let extent = Extent::of(&self.cluster.view(), chain)?;
-        if !extent.has_files() {
+        self.verify_block(chain, number).await
+    }
+
+    /// A file that is damaged, or does not lead to the next one, is copied again; while no member has a better one, it is used
+    /// as it is.
+    async fn verify_block(&self, chain: Chain, number: u64) -> Result<(), Failure> {
+        let extent = Extent::of(&Ungated(&self.cluster.view()), chain)?;
+        let archived = number_of(extent.head.first)..=number_of(extent.released.sequence);
+        if !extent.has_files() || !archived.contains(&number) {
             return Ok(());
         }
+
         let files = self.files_of(chain);
         if !on_disk(move || files.is_whole(number, &extent)).await? {
             self.trails.lacks(chain, number);
@@ -219,7 +226,18 @@ impl App {
         sequence: u64,
     ) -> Result<Option<Bytes>, Failure> {
         let files = self.files_of(chain);
-        on_disk(move || Ok(files.bytes_with(sequence)?.map(Bytes::from))).await
+        let bytes = on_disk(move || {
+            files.bytes_with(sequence).inspect_err(|error| {
+                tracing::warn!(%error, account = %chain.account, "cannot read an audit archive file for another node");
+            })
+        })
+        .await?;
+
+        // A promotion waits for the blocks that this node claims to have, and `read_next` may take weeks to get here.
+        if let Err(failure) = self.verify_block(chain, number_of(sequence)).await {
+            tracing::debug!(%failure, "cannot verify an audit archive file");
+        }
+        Ok(bytes.map(Bytes::from))
     }
 
     /// Writes the records up to `upto` into files, from the rows of this node.

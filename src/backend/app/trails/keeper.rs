@@ -223,7 +223,7 @@ impl App {
         self.execute_as_system(chain.account, Action::Trail(trail_command)).await.map(drop)
     }
 
-    pub(super) fn voters(&self) -> BTreeSet<NodeId> {
+    pub(in crate::app) fn voters(&self) -> BTreeSet<NodeId> {
         let members = self.cluster.status().members;
         members.iter().filter(|member| member.is_voter).map(|member| member.node).collect()
     }

@@ -2,7 +2,7 @@
 //!
 //! `keeper` runs on the leader: it makes all members store records, and removes these from the rows once a majority of the
 //! voters has them. `copies` maintains the files of every node, `files` defines their layout on the disk, `known` tracks which
-//! are missing or lost, `reader` reads records from rows and files, `leaving` determines which node cannot be removed yet,
+//! are missing or lost, `reader` reads records from rows and files, `membership` delays changes of the voters for copies,
 //! `carried` copies records into backups and out of them, `offline` counts what a stopped node lacks.
 //!
 //! # Why errors lose no records
@@ -15,7 +15,7 @@ mod copies;
 mod files;
 mod keeper;
 mod known;
-mod leaving;
+mod membership;
 pub mod offline;
 mod reader;
 
@@ -39,7 +39,7 @@ use crate::domain::level::HISTORY;
 use files::TrailFiles;
 use known::{Key, KnownTrails};
 
-pub use leaving::LackedBlocks;
+pub use membership::LackedBlocks;
 
 /// The state of a node's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

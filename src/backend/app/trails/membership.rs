@@ -1,4 +1,5 @@
-//! Determines which node cannot be removed yet, because others still copy files that it has.
+//! Delays a change of the voters while nodes still copy files: a node cannot be removed while others need its files, and
+//! cannot vote while that would promise a fault tolerance which the files do not have.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
@@ -13,6 +14,7 @@ use super::{ANSWER, App, Failure};
 use crate::app::nodes::messages::{NodeRequest, NodeResponse};
 use crate::domain::AccountId;
 use crate::domain::audit::{Chain, Trail};
+use crate::domain::level::HISTORY;
 use crate::replica::Consistency;
 
 /// A range of consecutive blocks that a node lacks.
@@ -73,7 +75,7 @@ impl App {
         may_return: bool,
         deadline: Instant,
     ) -> Result<(), Failure> {
-        if !self.has_history() {
+        if self.level()? < HISTORY {
             return Ok(());
         }
         // A node that responds to Raft is available, however slowly it responds here.
@@ -83,20 +85,8 @@ impl App {
         let voters = self.voters();
         let voters = voters.iter().map(|node| node.0).chain(joining);
         let staying: BTreeSet<u64> = voters.filter(|node| *node != leaving).collect();
-        let members = members.iter().map(|member| member.node).collect();
-        let limit = |time: Duration| deadline.min(Instant::now() + time + self.cluster.network_delay());
-        let known = self.lacked_by(members, false, limit(ANSWER)).await;
-        let mut needing = in_need(leaving, may_return, &staying, &known);
-        if needing.is_none() {
-            // More blocks may be missing since the last check. A new check costs the nodes some work, so it comes second.
-            let there = known.keys().copied().map(NodeId).collect();
-            let mut said: BTreeMap<u64, Said> = known.into_keys().map(|node| (node, None)).collect();
-            said.extend(self.lacked_by(there, true, limit(LOOK_TIMEOUT)).await);
-            needing = in_need(leaving, may_return, &staying, &said);
-        }
-        match needing {
-            // The nodes had too little time, so their silence says nothing.
-            _ if Instant::now() >= deadline => Err(Unavailable::Timeout { outcome_unknown: false }.into()),
+
+        match self.find_lacking_node(|said| in_need(leaving, may_return, &staying, said), deadline).await? {
             None => Ok(()),
             Some(other) => Err(Failure::Endangers(format!(
                 "node {leaving} has archived audit records that node {other} still lacks; try again when \
@@ -104,6 +94,88 @@ impl App {
             ))),
         }
     }
+
+    /// Refuses the promotion of a node that lacks a block of which the voters would have too few copies.
+    pub(in crate::app) async fn check_copies_for_promotion(
+        &self,
+        joining: u64,
+        deadline: Instant,
+    ) -> Result<(), Failure> {
+        if self.level()? < HISTORY {
+            return Ok(());
+        }
+
+        let members = self.cluster.status().members;
+        let voters = members.iter().filter(|member| member.is_voter);
+        let copies = count_required_copies(voters.clone().count() + 1);
+        let available = voters.filter(|member| member.is_healthy != Some(false));
+        let available: BTreeSet<u64> = available.map(|member| member.node.0).collect();
+
+        let find = |said: &BTreeMap<u64, Said>| {
+            must_copy_first(joining, &available, copies, said).then_some(joining)
+        };
+        match self.find_lacking_node(find, deadline).await? {
+            None => Ok(()),
+            Some(node) => Err(Failure::Endangers(format!(
+                "node {node} still lacks archived audit records that too few voters have; try again when \
+                 `conclave members` no longer reports that it is copying files"
+            ))),
+        }
+    }
+
+    /// Asks all members which blocks they lack, and returns the node that `find` finds by their responses.
+    async fn find_lacking_node(
+        &self,
+        find: impl Fn(&BTreeMap<u64, Said>) -> Option<u64>,
+        deadline: Instant,
+    ) -> Result<Option<u64>, Failure> {
+        let members = self.cluster.status().members.iter().map(|member| member.node).collect();
+        let limit = |time: Duration| deadline.min(Instant::now() + time + self.cluster.network_delay());
+        let known = self.lacked_by(members, false, limit(ANSWER)).await;
+        let mut lacking = find(&known);
+        if lacking.is_none() {
+            // More blocks may be missing since the last check. A new check costs the nodes some work, so it comes second.
+            let there = known.keys().copied().map(NodeId).collect();
+            let mut said: BTreeMap<u64, Said> = known.into_keys().map(|node| (node, None)).collect();
+            said.extend(self.lacked_by(there, true, limit(LOOK_TIMEOUT)).await);
+            lacking = find(&said);
+        }
+
+        if Instant::now() >= deadline {
+            // The nodes had too little time, so their silence says nothing.
+            return Err(Unavailable::Timeout { outcome_unknown: false }.into());
+        }
+        Ok(lacking)
+    }
+}
+
+/// One copy more than the voters that may fail. The second voter needs its copy too, or the third would wait for it, and
+/// meanwhile the loss of either node would stop the cluster.
+fn count_required_copies(voters: usize) -> usize {
+    voters.div_ceil(2).max(2)
+}
+
+/// Whether the joining node lacks a block that it can get from an available voter, and that fewer than `copies` of these have.
+fn must_copy_first(
+    joining: u64,
+    available: &BTreeSet<u64>,
+    copies: usize,
+    said: &BTreeMap<u64, Said>,
+) -> bool {
+    // As for a removal, a node that does not say what it lacks has everything that others need, and counts as no copy.
+    let lacked_by = |node: &u64| said.get(node).and_then(Option::as_deref);
+    let lacks = |node: &u64, block: Place| lacked_by(node).is_none_or(|lacked| is_in(lacked, block));
+    let may_have = |node: &u64, block: Place| lacked_by(node).is_none_or(|lacked| !is_in(lacked, block));
+    let is_needed = |block: Place| {
+        let have = available.iter().filter(|node| !lacks(node, block)).count();
+        lacks(&joining, block) && have < copies && available.iter().any(|node| may_have(node, block))
+    };
+
+    // Within a trail, this changes only where a range begins or ends.
+    let ranges = available.iter().chain([&joining]).filter_map(lacked_by).flatten();
+    let edges = ranges
+        .flat_map(|range| [range.first, range.last.saturating_add(1)].map(|number| (range.key(), number)));
+    edges.chain([ANY]).any(is_needed)
 }
 
 /// A remaining node that lacks a block which the leaving node could still provide, while no majority of the remaining nodes has
@@ -159,8 +231,17 @@ mod tests {
         needs_if(false, leaving, staying, nodes)
     }
 
-    /// Nodes 1 to 4 lack these blocks, as in `2-5 7`; `-` is a node that does not respond, `?` one that does not know.
     fn needs_if(may_return: bool, leaving: u64, staying: &[u64], nodes: [&str; 4]) -> Option<u64> {
+        in_need(leaving, may_return, &staying.iter().copied().collect(), &parse_responses(nodes))
+    }
+
+    /// Whether node 4 must copy files before it votes beside these available voters.
+    fn waits(available: &[u64], copies: usize, nodes: [&str; 4]) -> bool {
+        must_copy_first(4, &available.iter().copied().collect(), copies, &parse_responses(nodes))
+    }
+
+    /// Nodes 1 to 4 lack these blocks, as in `2-5 7`; `-` is a node that does not respond, `?` one that does not know.
+    fn parse_responses(nodes: [&str; 4]) -> BTreeMap<u64, Said> {
         let range = |text: &str| {
             let (first, last) = text.split_once('-').unwrap_or((text, text));
             let (first, last) = (first.parse().unwrap(), last.parse().unwrap());
@@ -168,8 +249,40 @@ mod tests {
         };
         let lacked = |text: &str| (text != "?").then(|| text.split_whitespace().map(range).collect());
         let answers = (1..).zip(nodes).filter(|(_, text)| *text != "-");
-        let said: BTreeMap<u64, Said> = answers.map(|(node, text)| (node, lacked(text))).collect();
-        in_need(leaving, may_return, &staying.iter().copied().collect(), &said)
+        answers.map(|(node, text)| (node, lacked(text))).collect()
+    }
+
+    #[test]
+    fn files_outlive_as_many_voters_as_may_fail() {
+        assert_eq!([2, 3, 4, 5, 6, 7].map(count_required_copies), [2, 2, 2, 3, 3, 4]);
+    }
+
+    #[test]
+    fn a_node_votes_only_when_enough_voters_have_each_block() {
+        assert!(!waits(&[1], 2, ["", "-", "-", ""]));
+        assert!(waits(&[1], 2, ["", "", "", "3"]), "learners do not count");
+        assert!(!waits(&[1, 2], 2, ["", "", "-", "0-6"]), "it can copy them as a voter");
+        assert!(waits(&[1, 2], 2, ["", "4-9", "-", "0-6"]));
+        assert!(!waits(&[1, 2], 2, ["", "7-9", "-", "0-6"]), "waiting would add no copy of these");
+        assert!(waits(&[1, 2, 3], 3, ["", "", "6", "0-6"]));
+    }
+
+    #[test]
+    fn a_block_that_no_voter_can_provide_stops_no_promotion() {
+        assert!(!waits(&[1], 2, ["2-8", "-", "-", "2-8"]));
+        assert!(waits(&[1], 2, ["2-7", "-", "-", "2-8"]));
+        assert!(waits(&[1, 2], 2, ["2-8", "2-7", "-", "2-8"]));
+    }
+
+    #[test]
+    fn a_promotion_assumes_the_worst_of_nodes_that_do_not_report() {
+        for silence in ["?", "-"] {
+            assert!(waits(&[1], 2, ["", "-", "-", silence]));
+            assert!(waits(&[1], 2, [silence, "-", "-", "3"]));
+            assert!(waits(&[1, 2], 2, ["", silence, "-", "3"]));
+            assert!(!waits(&[1], 2, [silence, "-", "-", ""]));
+            assert!(!waits(&[1, 2], 2, ["", "", "-", silence]));
+        }
     }
 
     #[test]
