@@ -50,7 +50,9 @@ pub(super) fn json(data: &[u8]) {
 fn is_refusal(problem: &Problem, data: &[u8]) {
     assert!([400, 413].contains(&problem.status().as_u16()), "{problem:?}");
     // The longest message lists the fields of a client. A long value is quoted only in part.
-    assert!(problem.detail().len() < 800 + data.len().min(300), "a long story: {problem:?}");
+    // Not bytes: a control character is quoted as U+FFFD, which has three.
+    let characters = problem.detail().chars().count();
+    assert!(characters < 800 + data.len().min(300), "a long story: {problem:?}");
 }
 
 /// A query, read as that of each operation; and a cursor.
