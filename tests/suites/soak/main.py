@@ -38,9 +38,8 @@ from steady import SteadyLoad
 Task = Callable[[threading.Event], None]
 
 MIN_MINUTES = 10
-MAX_CHANGES_S = 1800
-# The shortest run that tells whether memory levels off.
-FULL_MINUTES = (MAX_CHANGES_S + plateau.MIN_STEADY_S) // 60
+CHANGES_MINUTES = 30
+STEADY_MINUTES = plateau.MIN_STEADY_S // 60
 LAST_CHANGES_S = 20
 
 
@@ -96,7 +95,7 @@ def run_under_faults(company: Company, options: argparse.Namespace, round_trip_m
     samples = resources.list_samples(steady_from_s + plateau.SETTLE_S, end_s)
     verdict = plateau.judge_memory(steady_s, [sample.usage for sample in samples])
     if not verdict:
-        print(f"NOT CHECKED: cannot tell whether memory levels off, which requires a run of {FULL_MINUTES} minutes")
+        print(f"NOT CHECKED: cannot tell whether memory levels off, which requires {STEADY_MINUTES} minutes of steady load")
         return failures
     return failures + report.print_verdicts([verdict])
 
@@ -125,15 +124,18 @@ def watch_tasks(futures: list[Future[None]], seconds: float) -> None:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser()
     parser.add_argument("output", type=Path)
-    parser.add_argument("minutes", type=int, nargs="?", default=FULL_MINUTES)
+    parser.add_argument("minutes", type=int, nargs="?", default=CHANGES_MINUTES + STEADY_MINUTES)
     parser.add_argument("seed", type=int, nargs="?", default=secrets.randbelow(1_000_000))
+    parser.add_argument("--changes", type=int, default=CHANGES_MINUTES, metavar="MINUTES")
     parser.add_argument("--links", default="regions", metavar="PROFILE")
     parser.add_argument("--leases", action=argparse.BooleanOptionalAction, default=True)
     options = parser.parse_intermixed_args()
 
     if options.minutes < MIN_MINUTES:
         parser.error(f"all faults must fit into the first half, which requires {MIN_MINUTES} minutes")
-    options.changes_s = min(options.minutes * 30, MAX_CHANGES_S)
+    if options.changes < MIN_MINUTES / 2:
+        parser.error(f"all faults must fit into the changes, which requires {MIN_MINUTES // 2} minutes")
+    options.changes_s = min(options.minutes * 30, options.changes * 60)
     return options
 
 

@@ -3,7 +3,9 @@
 # For half an hour, people join, move, leave, request and review access, and sign in by OIDC, SAML and LDAP. After that,
 # applications only check access. Then all nodes are destroyed, and restored from MinIO. main.py lists what must hold.
 #
-#   tests/run soak -- MINUTES [SEED]    another length, of at least 10 minutes. Below 110, it cannot tell whether memory levels off
+#   tests/run soak -- MINUTES [SEED]    another length, of at least 10 minutes. To tell whether memory levels off, it needs 80
+#                                       after the changes
+#   tests/run soak -- 95 --changes 15   fewer minutes of changes than 30. They take at most half of the run
 #   tests/run soak -- --links PROFILE   other links than `regions`: far, lossy, narrow, other values of
 #                                       scripts/faults/profiles.py, or '' for no distance
 #   tests/run soak -- --no-leases       without read leases
