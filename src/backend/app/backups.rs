@@ -349,7 +349,8 @@ impl App {
             }
         }
 
-        // No row names the files yet, so a change of the voters has not waited for copies of them.
+        // No row names the files yet, so a change of the voters has not waited for copies of them. After the commit, changes
+        // wait for the restore. A single change between the two still leaves one copy more than the voters that may fail.
         if voters_with_files.is_some_and(|voters| voters != self.voters()) {
             return Err(NotRestored::VotersChanged);
         }

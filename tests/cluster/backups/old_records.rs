@@ -1,11 +1,11 @@
 //! Old audit records, which are in files, come back with a backup: in a new cluster, and in one that gets the account.
 
 use bytes::Bytes;
-use conclave::app::backups::NotRestored;
+use conclave::app::backups::{NotRestored, RestoreLimits};
 use conclave::app::nodes::messages::Change;
 use conclave::domain::audit::block::name_of;
 use conclave::domain::audit::{self, Trail};
-use conclave::domain::{AccountId, Origin, level};
+use conclave::domain::{AccountId, Origin, level, restore};
 use conclave::node::Node;
 use support::harness::{Own, TEST_TIMEOUT};
 use support::nodes::start_node;
@@ -85,9 +85,12 @@ async fn old_records_come_back_in_a_new_cluster_and_in_one_that_gets_the_account
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restore_fails_if_its_files_were_stored_for_other_voters() {
-    let deadline = || tokio::time::Instant::now() + TEST_TIMEOUT;
+fn deadline() -> tokio::time::Instant {
+    tokio::time::Instant::now() + TEST_TIMEOUT
+}
+
+/// An account with an audit archive, its backup, and a cluster of three nodes that does not have it.
+async fn prepare_move() -> (AccountId, Bytes, Own) {
     let source = Own::start(1, "").await;
     let id = AccountId::parse(&Account::open(&source).await.id).unwrap();
     fill(&source.nodes[0], id).await;
@@ -98,15 +101,62 @@ async fn a_restore_fails_if_its_files_were_stored_for_other_voters() {
     while let Some(part) = saving.recv().await {
         backup.extend(part.unwrap());
     }
-    let backup = Bytes::from(backup);
 
     let target = source.start_with_same_key(3).await;
     let leader = target.leader().await;
-    let app = target.nodes[leader].app();
     eventually("the cluster archives records", async || {
         (level::of(&view(&target.nodes[leader]).await).unwrap() >= level::HISTORY).then_some(())
     })
     .await;
+    (id, Bytes::from(backup), target)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_voters_stay_while_a_restore_in_steps_brings_an_archive() {
+    let (id, backup, target) = prepare_move().await;
+    let leader = target.leader().await;
+    let app = target.nodes[leader].app();
+    let [voter, learner] = [1, 2].map(|next| (leader as u64 + next) % 3 + 1);
+    eventually("one node is a learner", async || {
+        app.change_members(Change::Demote { node: learner }, deadline()).await.ok()
+    })
+    .await;
+
+    let (to, upload) = mpsc::channel(1);
+    to.send(Ok(backup)).await.unwrap();
+    drop(to);
+    let limits = RestoreLimits { rows_at_once: 0, rows_per_step: 4 };
+    let restoring = app.restore_account_within(id, upload, Origin::default(), limits);
+    let change_meanwhile = async {
+        eventually("the restore is committed", async || {
+            restore::find_running(&view(&target.nodes[leader]).await, id).unwrap()
+        })
+        .await;
+
+        for change in [Change::Remove { node: voter }, Change::Promote { node: learner }] {
+            // A learner that lags is rejected for that reason first.
+            eventually("the restore is the reason", async || {
+                let changed = app.change_members(change, deadline()).await;
+                let failure = changed.map(drop).unwrap_err();
+                format!("{failure:?}").contains("is being restored").then_some(())
+            })
+            .await;
+        }
+    };
+    let (restored, ()) = tokio::join!(restoring, change_meanwhile);
+    restored.unwrap();
+
+    eventually("the learner votes again", async || {
+        app.change_members(Change::Promote { node: learner }, deadline()).await.ok()
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restore_fails_if_its_files_were_stored_for_other_voters() {
+    let (id, backup, target) = prepare_move().await;
+    let leader = target.leader().await;
+    let app = target.nodes[leader].app();
 
     let (to, upload) = mpsc::channel(1);
     let demote_meanwhile = async {

@@ -7,10 +7,11 @@ use conclave_cluster::Unavailable;
 use conclave_cluster::state::View;
 use tokio::time::{Duration, Instant, sleep};
 
-use super::{App, Failure, PAUSE, TRIES};
+use super::{App, Failure, PAUSE, Request, TRIES};
 use crate::domain::leader_work::{self, Work};
 use crate::domain::restore::{self, RestoreCommand};
 use crate::domain::{AccountId, Action, Origin, Rejection, RestoreId};
+use crate::replica::Consistency;
 
 /// The time between two searches for restores.
 const IDLE: Duration = Duration::from_secs(1);
@@ -49,6 +50,40 @@ impl App {
             Err(failure) => Err(failure),
             Ok(_) => Err(Failure::Restoring),
         }
+    }
+
+    /// Refuses a change of the voters while a restore brings an account's audit archive into the cluster. No row may name its
+    /// files yet, so no node reports that it lacks them. A failing restore does not count: its replacement stores them again.
+    pub(in crate::app) async fn check_no_archive_is_restored(
+        &self,
+        deadline: Instant,
+    ) -> Result<(), Failure> {
+        let view = self.view(Consistency::Linearizable, deadline).await?;
+        let mut new_accounts = Vec::new();
+        for account in leader_work::accounts_with(&view, Work::Restore)? {
+            let is_running = restore::find_running(&view, account)?.is_some_and(|running| !running.is_halted);
+            if is_running && !restore::keeps_trails(&view, account)? {
+                new_accounts.push(account);
+            }
+        }
+        drop(view);
+
+        for account in new_accounts {
+            // Only a step shows whether a restore is failing.
+            let step = Action::Restore(RestoreCommand::Continue);
+            let request = Request::once(deadline, Origin::default());
+            match self.execute_as_system_for(account, step, &request).await {
+                Ok(_) => {
+                    return Err(Failure::Endangers(format!(
+                        "account {account} is being restored with its audit records; try again when the \
+                         restore is finished"
+                    )));
+                }
+                Err(Failure::Rejected(_)) => {}
+                Err(failure) => return Err(failure),
+            }
+        }
+        Ok(())
     }
 
     /// Waits for the end of a restore whose commit this node has applied. Returns a view in which the account is restored.

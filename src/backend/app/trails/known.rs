@@ -89,7 +89,7 @@ impl Trails {
         keys.extend(changed.take(&cluster.view()).into_iter().flat_map(chains_of).map(key));
         for chain in keys.into_iter().map(chain_of) {
             let files = TrailFiles::new(cluster.blobs(), chain, Arc::clone(&self.writing));
-            // A restore does not change the files that the rows name, and must not keep nodes from being replaced.
+            // A restore of a known account leaves its files as they are, and must not keep nodes from being replaced.
             match self.look(&files, &Ungated(&cluster.view())) {
                 Ok(first) => over.extend(first.map(|first| (chain, first))),
                 Err(error) => {

@@ -78,6 +78,10 @@ impl App {
         if self.level()? < HISTORY {
             return Ok(());
         }
+        if self.voters().contains(&NodeId(leaving)) {
+            self.check_no_archive_is_restored(deadline).await?;
+        }
+
         // A node that responds to Raft is available, however slowly it responds here.
         let members = self.cluster.status().members;
         let is_there = members.iter().any(|one| one.node.0 == leaving && one.is_healthy == Some(true));
@@ -104,6 +108,7 @@ impl App {
         if self.level()? < HISTORY {
             return Ok(());
         }
+        self.check_no_archive_is_restored(deadline).await?;
 
         let members = self.cluster.status().members;
         let voters = members.iter().filter(|member| member.is_voter);
