@@ -25,7 +25,7 @@ import sys
 import jwt
 
 account, token, issuer = sys.argv[1:]
-key = jwt.PyJWKClient(account + "/jwks.json").get_signing_key_from_jwt(token).key
+key = jwt.PyJWKClient(account + "/jwks.json").get_signing_key_from_jwt(token)
 assert jwt.decode_complete(token, key, algorithms=["EdDSA"], issuer=issuer, audience="conclave")["header"]["typ"] == "at+jwt"
 EOF
 }
