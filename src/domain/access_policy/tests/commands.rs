@@ -255,4 +255,9 @@ fn whoever_manages_only_applications_lifts_no_policy() {
         let released = world.execute(&ann, update(vec![ClientSetting::Resources(Vec::new())]));
         assert_eq!(released == forbidden, is_listed);
     }
+
+    // A policy for other applications does not restrict her.
+    let applications = Applications::Listed([app("wiki")].into());
+    world.change(SetPolicy(AccessPolicy { applications, ..office_only() })).unwrap();
+    world.execute(&ann, set(ClientOption::Proxy(None))).unwrap();
 }
