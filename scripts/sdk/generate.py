@@ -12,6 +12,7 @@ import sys
 from pathlib import Path
 
 import model
+import released
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -25,6 +26,9 @@ def main() -> None:
     files: dict[str, str] = {}
     for sdk in sorted(ROOT.glob("src/sdk/*/")):
         files |= importlib.import_module(sdk.name).emit(api)
+    if breaks := list(released.find_breaks(released.load(), files)):
+        sys.exit("\n".join(["This breaks programs of a release. Keep what it had, and add an optional field or a new operation:", *breaks]))
+
     stale = [name for name, text in files.items() if not (ROOT / name).exists() or (ROOT / name).read_text("utf-8") != text]
     if arguments.check and stale:
         sys.exit(f"out of date: {', '.join(stale)}\nRun `scripts/sdk.sh generate`, and commit the result.")

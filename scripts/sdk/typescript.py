@@ -6,13 +6,15 @@ import textwrap
 from collections.abc import Iterable
 
 import model
+import released
 
 DIRECTORY = "src/sdk/typescript/src/generated"
 HEAD = "// Generated from openapi.json by `scripts/sdk.sh generate`. Do not edit.\n"
 OPERATIONS_HEAD = """\
+import { queryAndOptions } from "../arguments.js";
 import type * as c from "../call.js";
 import { path } from "../encoding.js";
-import type { EventOptions, EventStream } from "../events.js";
+import type { EventOptions, EventStream, RecordStream } from "../events.js";
 import type * as t from "./types.js";
 
 export abstract class Operations {
@@ -24,8 +26,6 @@ export abstract class Operations {
 """
 # The first header that an operation has selects the type of its options.
 OPTIONS = {"If-Match": "ConditionalOptions", "Idempotency-Key": "WriteOptions", "Conclave-Consistency": "ReadOptions"}
-# These were released without a query, so their options keep their position.
-QUERY_LAST = {"restoreAccount"}
 RESERVED = {"import", "export", "default", "package", "path", "body", "query", "options"}
 
 
@@ -88,23 +88,53 @@ def _methods(operation: model.Operation) -> Iterable[str]:
         case model.Body(format_, type_):
             body = {"text": "string", "bytes": "Blob"}.get(format_, _type(type_, "t."))
             runner, result = "call", f"c.Call<{body}>"
-    declared = list(_parameters(operation))
-    declared.insert(len(declared) - (operation.id in QUERY_LAST), f"options?: {options}")
-    parameters = ", ".join(declared)
-    arguments = f"{{ {', '.join(_properties(operation))} }}, options"
+    declared = {re.split("[?:]", one)[0]: one for one in [*_parameters(operation), f"options?: {options}"]}
 
-    def method(name: str, runner: str, result: str) -> str:
-        return f"{name}({parameters}): {result} {{\n  return this.{runner}({arguments});\n}}\n"
+    def method(comment: str, name: str, runner: str, result: str) -> str:
+        return _method(operation, _in_released_order(name, declared), comment, name, runner, result)
 
-    yield _comment(operation.summary, operation.description) + method(operation.id, runner, result)
+    yield method(_comment(operation.summary, operation.description), operation.id, runner, result)
     if operation.page_item:
         name = "iter" + model.pascal_case(re.sub("^(list|get)", "", operation.id))
         comment = _comment(f"Yields the items of all pages of `{operation.id}`. `limit` is the page size.")
-        yield comment + method(name, "items", f"AsyncGenerator<{_type(operation.page_item, 't.')}, void, undefined>")
+        yield method(comment, name, "items", f"AsyncGenerator<{_type(operation.page_item, 't.')}, void, undefined>")
     if operation.search_result:
         comment = _comment(f"Yields the results of all pages of `{operation.id}`. `page.limit` is the page size.")
         results = f"AsyncGenerator<{_type(operation.search_result, 't.')}, void, undefined>"
-        yield comment + method(f"iter{model.pascal_case(operation.id)}", "results", results)
+        yield method(comment, f"iter{model.pascal_case(operation.id)}", "results", results)
+
+
+def _in_released_order(method: str, declared: dict[str, str]) -> dict[str, str]:
+    """Released parameters keep their positions, so a new query or body comes after the options."""
+    longest = max(released.list_typescript_orders(method), key=len, default=[])
+    return {name: declared[name] for name in [*longest, *declared] if name in declared}
+
+
+def _method(operation: model.Operation, declared: dict[str, str], comment: str, name: str, runner: str, result: str) -> str:
+    order = list(declared)
+    properties = ", ".join(_properties(operation, is_query_last="query" in order[order.index("options") :]))
+    statement = f"  return this.{runner}({{ {properties} }}, options);\n"
+
+    def signature(parameters: dict[str, str], returns: str = result) -> str:
+        return f"{name}({', '.join(parameters.values())}): {returns}"
+
+    # These methods were released both with and without a query in front of their options.
+    if order[-2:] == ["query", "options"] and [*order[:-2], "options"] in released.list_typescript_orders(name):
+        without_query = {key: one for key, one in declared.items() if key != "query"}
+        overloads = [signature(without_query), signature(declared)]
+        implementation = signature(declared | {"query": "queryOrOptions?: object", "options": "last?: object"})
+        statement = f"  const [query, options] = queryAndOptions(queryOrOptions, last, {_query_keys(operation)});\n{statement}"
+    elif runner == "follow" and any(field.name == "format" for field in operation.query):
+        records_only = declared | {"query": declared["query"] + ' & { format?: "conclave" }'}
+        overloads = [signature(records_only, "RecordStream"), signature(declared)]
+        implementation = signature(declared)
+    else:
+        return f"{comment}{signature(declared)} {{\n{statement}}}\n"
+    return "".join(f"{comment}{overload};\n" for overload in overloads) + f"{implementation} {{\n{statement}}}\n"
+
+
+def _query_keys(operation: model.Operation) -> str:
+    return json.dumps([field.name for field in operation.query])
 
 
 def _parameters(operation: model.Operation) -> Iterable[str]:
@@ -118,7 +148,7 @@ def _parameters(operation: model.Operation) -> Iterable[str]:
         yield _declare("query", f"t.{_query(operation).name}", requires_query)
 
 
-def _properties(operation: model.Operation) -> Iterable[str]:
+def _properties(operation: model.Operation, *, is_query_last: bool) -> Iterable[str]:
     """Those of `Operation` in call.ts."""
     path = re.sub(r"{(\w+)}", lambda match: "${" + _variable(match[1]) + "}", operation.path)
     if operation.in_account:
@@ -126,7 +156,9 @@ def _properties(operation: model.Operation) -> Iterable[str]:
     yield f'method: "{operation.method}"'
     yield f"path: () => path`{path}`"
     if operation.query:
-        yield "query"
+        yield f"query, queryKeys: {_query_keys(operation)}"
+    if is_query_last:
+        yield "queryLast: true"
     if operation.request:
         yield "json: body" if operation.request.format == "json" else "upload: body"
     if operation.response and operation.response.format != "events":

@@ -24,7 +24,8 @@ check() {
   install_tools
   "$venv/bin/ruff" check
   "$venv/bin/ruff" format --check
-  "$venv/bin/mypy" --cache-dir "$venv/mypy-cache"
+  python3 -B "$here/scripts/sdk/released.py" calls python > "$work/released.py"
+  "$venv/bin/mypy" --cache-dir "$venv/mypy-cache" conclave_iam sample "$work/released.py"
   PYTHONPATH=$PWD "$venv/bin/pytest" "${pytest_options[@]}" "$@"
 }
 

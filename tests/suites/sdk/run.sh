@@ -14,6 +14,7 @@ cd "$here"
 export PORT=${PORT:-18880}
 
 python3 -B scripts/sdk/test_model.py
+python3 -B scripts/sdk/test_released.py
 scripts/sdk.sh generate --check
 tests/suites/sdk/python.sh "$@"
 
@@ -21,6 +22,8 @@ install_npm_project src/sdk/typescript
 cd "$npm_project"
 npm run lint
 npm run typecheck
+python3 -B "$here/scripts/sdk/released.py" calls typescript > released.ts
+npx tsc --ignoreConfig --strict --noEmit --module Node16 --lib ES2020,DOM --types '' released.ts
 npm test
 [ "$*" = quick ] || CERTIFICATES=$here/scripts/sdk/certificates.sh npm run test:cluster
 

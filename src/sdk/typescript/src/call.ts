@@ -54,6 +54,10 @@ export interface Operation {
   /** A function, so that an invalid name rejects the promise like every other error. */
   path(): string;
   query?: object | undefined;
+  /** The keys that `query` may have. */
+  queryKeys?: readonly string[];
+  /** The method has its query after its options. */
+  queryLast?: true;
   json?: unknown;
   upload?: Upload | undefined;
   response?: "json" | "text" | "bytes";

@@ -1,3 +1,4 @@
+import { checkQuery } from "./arguments.js";
 import type { ApiResponse, Call, ConditionalOptions, Operation, ReadOptions } from "./call.js";
 import { toCall } from "./call.js";
 import { type Credentials, type TokenSource, tokenSource } from "./credentials.js";
@@ -52,7 +53,8 @@ export class Client extends Operations {
       // With a filter, even an empty page can have `next`.
       if (!page.next) return;
       // The audit log's `after` only selects the first page.
-      query = { ...query, after: undefined, cursor: page.next };
+      const { after: _, ...filter }: { after?: unknown } = query ?? {};
+      query = { ...filter, cursor: page.next };
     }
   }
 
@@ -83,6 +85,7 @@ export class Client extends Operations {
   }
 
   private async send<T>(operation: Operation, options: AnyOptions): Promise<ApiResponse<T>> {
+    checkQuery(operation, options);
     const timeoutMs = options.timeoutMs ?? this.transport.timeoutMs;
     if (!(timeoutMs > 0)) throw new TypeError("A timeout must be above 0.");
     const deadline = Date.now() + timeoutMs;

@@ -7,15 +7,21 @@ import { type Socket, sleep, TIMED_OUT, throwIfAborted, type WebSocketClass, wit
 import type { Transport } from "./transport.js";
 
 /** To resume after a restart, pass the last `id` as `after`. After `reset` and `gap`, reload what you have copied. */
-export type StreamEvent =
+export type RecordEvent =
   | { event: "message"; id: string; data: AuditRecord }
-  | { event: "ocsf"; id: string; data: Record<string, unknown> }
   | { event: "heartbeat"; id: string; data: null }
   | { event: "reset"; id: string; data: { newest: string } }
   | { event: "gap"; id: null; data: { after: number; oldest: number } };
 
+/** An event of a stream in any format. Only `format: "ocsf"` yields `ocsf`, in place of `message`. */
+// biome-ignore lint/suspicious/noExplicitAny: released programs skip the other events, and use `data` as an audit record.
+export type StreamEvent = RecordEvent | { event: "ocsf"; id: string; data: any };
+
 /** Connects when the loop begins, and disconnects when it ends. */
 export type EventStream = AsyncGenerator<StreamEvent, void>;
+
+/** A stream in the default format. */
+export type RecordStream = AsyncGenerator<RecordEvent, void>;
 
 export interface EventOptions {
   signal?: AbortSignal | undefined;

@@ -15,6 +15,6 @@ export type {
 export { Client, type ClientOptions } from "./client.js";
 export type { TokenSource } from "./credentials.js";
 export { ApiError, ConclaveError, InvalidTokenError, RevokedTokenError, UnavailableError } from "./errors.js";
-export type { EventOptions, EventStream, StreamEvent } from "./events.js";
+export type { EventOptions, EventStream, RecordEvent, RecordStream, StreamEvent } from "./events.js";
 export type { Fetch, WebSocketClass } from "./platform.js";
 export type { types };

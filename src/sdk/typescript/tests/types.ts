@@ -1,6 +1,6 @@
 // Compiled against the packaged declarations, and never run.
 
-import { Client, type types } from "conclave-iam";
+import { Client, type StreamEvent, type types } from "conclave-iam";
 
 export async function typed(conclave = new Client({ url: "", fetch, WebSocket })): Promise<string[]> {
   const role: types.Role = await conclave.getRole("editor", { consistency: "at-least=7" });
@@ -21,4 +21,20 @@ export async function typed(conclave = new Client({ url: "", fetch, WebSocket })
   // @ts-expect-error: there is no such order.
   await conclave.listAudit({ order: "random" });
   return names;
+}
+
+export async function events(conclave: Client, query: types.FollowEventsQuery): Promise<unknown> {
+  for await (const { event, data } of conclave.followEvents()) {
+    if (event === "heartbeat" || event === "reset" || event === "gap") continue;
+    // @ts-expect-error: it is an audit record, which has no such field.
+    return [data.action, data.class_uid];
+  }
+  for await (const { event, data } of conclave.followEvents({ format: "ocsf" })) {
+    if (event === "ocsf") return data.class_uid;
+  }
+  for await (const item of conclave.followEvents(query)) return toRecord(item);
+}
+
+function toRecord(item: StreamEvent): types.AuditRecord | undefined {
+  return item.event === "heartbeat" || item.event === "reset" || item.event === "gap" ? undefined : item.data;
 }

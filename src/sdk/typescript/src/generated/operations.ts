@@ -1,8 +1,9 @@
 // Generated from openapi.json by `scripts/sdk.sh generate`. Do not edit.
 
+import { queryAndOptions } from "../arguments.js";
 import type * as c from "../call.js";
 import { path } from "../encoding.js";
-import type { EventOptions, EventStream } from "../events.js";
+import type { EventOptions, EventStream, RecordStream } from "../events.js";
 import type * as t from "./types.js";
 
 export abstract class Operations {
@@ -57,7 +58,7 @@ export abstract class Operations {
    * Permission: `iam:settings:read`.
    */
   getAdministrationAccess(query?: t.GetAdministrationAccessQuery, options?: c.ReadOptions): c.Call<t.ClientAccessDecision> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administration/access`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administration/access`, query, queryKeys: ["user", "service_account", "address", "assurance", "age_s"], response: "json" }, options);
   }
 
   /**
@@ -157,7 +158,7 @@ export abstract class Operations {
    * You get your own, and those for groups to which you may add members. With `iam:audit:read`, you get all.
    */
   exportAccessRequests(query: t.ExportAccessRequestsQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, queryKeys: ["format", "state", "group", "user", "decidable"], response: "bytes" }, options);
   }
 
   /**
@@ -175,12 +176,12 @@ export abstract class Operations {
    * You get your own, and those for groups to which you may add members. With `iam:audit:read`, you get all.
    */
   listAccessRequests(query?: t.ListAccessRequestsQuery, options?: c.ReadOptions): c.Call<t.AccessRequestPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, queryKeys: ["state", "group", "user", "decidable", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listAccessRequests`. `limit` is the page size. */
   iterAccessRequests(query?: t.ListAccessRequestsQuery, options?: c.ReadOptions): AsyncGenerator<t.AccessRequest, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, queryKeys: ["state", "group", "user", "decidable", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -189,7 +190,7 @@ export abstract class Operations {
    * They are ordered by name. Groups that you are in without an end date are left out.
    */
   listRequestableGroups(query?: t.ListRequestableGroupsQuery, options?: c.ReadOptions): c.Call<t.RequestableGroupPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/me/requestable-groups`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/me/requestable-groups`, query, queryKeys: ["application"], response: "json" }, options);
   }
 
   /**
@@ -232,7 +233,7 @@ export abstract class Operations {
    * CSV file of all items, without `logins`, has the review's `sha256`.
    */
   exportAccessReviewItems(review: string, query: t.ExportAccessReviewItemsQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/items`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/items`, query, queryKeys: ["format", "state", "mine", "logins"], response: "bytes" }, options);
   }
 
   /**
@@ -252,12 +253,12 @@ export abstract class Operations {
    * CSV file of all items, without `logins`, has the review's `sha256`.
    */
   listAccessReviewItems(review: string, query?: t.ListAccessReviewItemsQuery, options?: c.ReadOptions): c.Call<t.AccessReviewItemPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/items`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/items`, query, queryKeys: ["state", "mine", "logins", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listAccessReviewItems`. `limit` is the page size. */
   iterAccessReviewItems(review: string, query?: t.ListAccessReviewItemsQuery, options?: c.ReadOptions): AsyncGenerator<t.AccessReviewItem, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/items`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/items`, query, queryKeys: ["state", "mine", "logins", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -267,12 +268,12 @@ export abstract class Operations {
    * reviews in which they have items.
    */
   listAccessReviews(query?: t.ListAccessReviewsQuery, options?: c.ReadOptions): c.Call<t.AccessReviewPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews`, query, queryKeys: ["mine", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listAccessReviews`. `limit` is the page size. */
   iterAccessReviews(query?: t.ListAccessReviewsQuery, options?: c.ReadOptions): AsyncGenerator<t.AccessReview, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-reviews`, query, queryKeys: ["mine", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -339,8 +340,15 @@ export abstract class Operations {
    *
    * For events that belong to no account. Otherwise like the events of an account.
    */
+  followClusterEvents(query?: t.FollowClusterEventsQuery & { format?: "conclave" }, options?: EventOptions): RecordStream;
+  /**
+   * Streams the cluster's own audit log, as an operator
+   *
+   * For events that belong to no account. Otherwise like the events of an account.
+   */
+  followClusterEvents(query?: t.FollowClusterEventsQuery, options?: EventOptions): EventStream;
   followClusterEvents(query?: t.FollowClusterEventsQuery, options?: EventOptions): EventStream {
-    return this.follow({ method: "GET", path: () => path`/v1/cluster/events`, query }, options);
+    return this.follow({ method: "GET", path: () => path`/v1/cluster/events`, query, queryKeys: ["action", "target", "by", "success", "about", "address", "after", "until", "trail", "format", "describe"] }, options);
   }
 
   /**
@@ -356,8 +364,23 @@ export abstract class Operations {
    * send their token as a second subprotocol, `bearer.TOKEN`. Each message is JSON with `id`, `event` (`message`,
    * `heartbeat` or one of the names above) and `data`. Permission: `iam:audit:read`.
    */
+  followEvents(query?: t.FollowEventsQuery & { format?: "conclave" }, options?: EventOptions): RecordStream;
+  /**
+   * Streams the audit log of changes and sign-ins
+   *
+   * The response does not end: each new record arrives as a server-sent event (SSE), with the record as JSON in
+   * `data`. None is skipped or repeated. If the connection ends, reconnect to any node with the last `id` in the
+   * header `Last-Event-ID` (browsers do that) or in `after`. Other events have names. `reset`: the cluster was
+   * restored from a backup and does not know that ID; the feed continues after `newest`, so reload what you need.
+   * `gap`: the records between the sequence numbers `after` and `oldest` were deleted in the meantime. `end`: do
+   * not reconnect; `reason` says why. Every 15 s, an `id` without `data` serves as a keep-alive. Each caller can
+   * have 20 feeds on a node. The same URL upgrades to a WebSocket with the subprotocol `conclave.events`; browsers
+   * send their token as a second subprotocol, `bearer.TOKEN`. Each message is JSON with `id`, `event` (`message`,
+   * `heartbeat` or one of the names above) and `data`. Permission: `iam:audit:read`.
+   */
+  followEvents(query?: t.FollowEventsQuery, options?: EventOptions): EventStream;
   followEvents(query?: t.FollowEventsQuery, options?: EventOptions): EventStream {
-    return this.follow({ method: "GET", path: () => path`/v1/accounts/${this.account}/events`, query }, options);
+    return this.follow({ method: "GET", path: () => path`/v1/accounts/${this.account}/events`, query, queryKeys: ["action", "target", "by", "success", "about", "address", "after", "until", "trail", "format", "describe"] }, options);
   }
 
   /**
@@ -366,7 +389,7 @@ export abstract class Operations {
    * Permission: `iam:audit:read`.
    */
   getAuditHead(query?: t.GetAuditHeadQuery, options?: c.ReadOptions): c.Call<t.AuditHead> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit/head`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit/head`, query, queryKeys: ["trail"], response: "json" }, options);
   }
 
   /**
@@ -375,7 +398,7 @@ export abstract class Operations {
    * Keep the `hash` elsewhere to prove later that the log was not rewritten.
    */
   getClusterAuditHead(query?: t.GetClusterAuditHeadQuery, options?: c.ReadOptions): c.Call<t.AuditHead> {
-    return this.call({ method: "GET", path: () => path`/v1/cluster/audit/head`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/cluster/audit/head`, query, queryKeys: ["account", "trail"], response: "json" }, options);
   }
 
   /**
@@ -386,7 +409,7 @@ export abstract class Operations {
    * Permission: `iam:audit:read`.
    */
   getStatistics(query?: t.GetStatisticsQuery, options?: c.ReadOptions): c.Call<t.Statistics> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/statistics`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/statistics`, query, queryKeys: ["period"], response: "json" }, options);
   }
 
   /**
@@ -409,12 +432,12 @@ export abstract class Operations {
    * `last` are the sequence numbers of the lost records. Continue with `after`. Permission: `iam:audit:read`.
    */
   listAudit(query?: t.ListAuditQuery, options?: c.ReadOptions): c.Call<t.AuditRecordPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit`, query, queryKeys: ["trail", "action", "target", "by", "user", "success", "since", "until", "order", "about", "address", "raw", "describe", "limit", "cursor", "after"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listAudit`. `limit` is the page size. */
   iterAudit(query?: t.ListAuditQuery, options?: c.ReadOptions): AsyncGenerator<t.AuditRecord, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit`, query, queryKeys: ["trail", "action", "target", "by", "user", "success", "since", "until", "order", "about", "address", "raw", "describe", "limit", "cursor", "after"], response: "json" }, options);
   }
 
   /**
@@ -423,12 +446,12 @@ export abstract class Operations {
    * The log of an account, or the cluster's own log, for events that belong to no account.
    */
   listClusterAudit(query?: t.ListClusterAuditQuery, options?: c.ReadOptions): c.Call<t.AuditRecordPage> {
-    return this.call({ method: "GET", path: () => path`/v1/cluster/audit`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/cluster/audit`, query, queryKeys: ["account", "trail", "action", "target", "by", "success", "since", "until", "order", "about", "address", "raw", "limit", "cursor", "after"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listClusterAudit`. `limit` is the page size. */
   iterClusterAudit(query?: t.ListClusterAuditQuery, options?: c.ReadOptions): AsyncGenerator<t.AuditRecord, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/cluster/audit`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/cluster/audit`, query, queryKeys: ["account", "trail", "action", "target", "by", "success", "since", "until", "order", "about", "address", "raw", "limit", "cursor", "after"], response: "json" }, options);
   }
 
   /**
@@ -437,12 +460,12 @@ export abstract class Operations {
    * The events of an account have IDs in place of names. `raw` has no effect.
    */
   listClusterOcsfEvents(query?: t.ListClusterOcsfEventsQuery, options?: c.ReadOptions): c.Call<t.OcsfEventPage> {
-    return this.call({ method: "GET", path: () => path`/v1/cluster/audit/ocsf`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/cluster/audit/ocsf`, query, queryKeys: ["account", "trail", "action", "target", "by", "success", "since", "until", "order", "about", "address", "raw", "limit", "cursor", "after"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listClusterOcsfEvents`. `limit` is the page size. */
   iterClusterOcsfEvents(query?: t.ListClusterOcsfEventsQuery, options?: c.ReadOptions): AsyncGenerator<t.OcsfEvent, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/cluster/audit/ocsf`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/cluster/audit/ocsf`, query, queryKeys: ["account", "trail", "action", "target", "by", "success", "since", "until", "order", "about", "address", "raw", "limit", "cursor", "after"], response: "json" }, options);
   }
 
   /**
@@ -452,12 +475,12 @@ export abstract class Operations {
    * as `after`. `raw` and `describe` have no effect. Permission: `iam:audit:read`.
    */
   listOcsfEvents(query?: t.ListOcsfEventsQuery, options?: c.ReadOptions): c.Call<t.OcsfEventPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit/ocsf`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit/ocsf`, query, queryKeys: ["trail", "action", "target", "by", "user", "success", "since", "until", "order", "about", "address", "raw", "describe", "limit", "cursor", "after"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listOcsfEvents`. `limit` is the page size. */
   iterOcsfEvents(query?: t.ListOcsfEventsQuery, options?: c.ReadOptions): AsyncGenerator<t.OcsfEvent, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit/ocsf`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit/ocsf`, query, queryKeys: ["trail", "action", "target", "by", "user", "success", "since", "until", "order", "about", "address", "raw", "describe", "limit", "cursor", "after"], response: "json" }, options);
   }
 
   /**
@@ -547,12 +570,12 @@ export abstract class Operations {
    * manager of named roles must pass one of them as `role`. Permission: `iam:roles:read`.
    */
   listBindings(query?: t.ListBindingsQuery, options?: c.ReadOptions): c.Call<t.BindingPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/bindings`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/bindings`, query, queryKeys: ["principal", "role", "on", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listBindings`. `limit` is the page size. */
   iterBindings(query?: t.ListBindingsQuery, options?: c.ReadOptions): AsyncGenerator<t.Binding, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/bindings`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/bindings`, query, queryKeys: ["principal", "role", "on", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -561,7 +584,7 @@ export abstract class Operations {
    * By default, the check is about the caller. Permission: `iam:checks:read`, except for requests about yourself.
    */
   check(query: t.CheckQuery, options?: c.ReadOptions): c.Call<t.Verdict> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/check`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/check`, query, queryKeys: ["user", "service_account", "permission"], response: "json" }, options);
   }
 
   /**
@@ -600,7 +623,7 @@ export abstract class Operations {
    * Permission: `iam:checks:read`.
    */
   whoCan(query: t.WhoCanQuery, options?: c.ReadOptions): c.Call<t.Holders> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/who-can`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/who-can`, query, queryKeys: ["permission"], response: "json" }, options);
   }
 
   /**
@@ -698,7 +721,7 @@ export abstract class Operations {
    * the permission to read the user or service account. Permission: `iam:clients:read`.
    */
   getClientAccess(client: string, query?: t.GetClientAccessQuery, options?: c.ReadOptions): c.Call<t.ClientAccessDecision> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/access`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/access`, query, queryKeys: ["user", "service_account", "address", "assurance", "age_s"], response: "json" }, options);
   }
 
   /**
@@ -745,12 +768,12 @@ export abstract class Operations {
    * Permission: `iam:clients:read`.
    */
   listClients(query?: t.ListClientsQuery, options?: c.ReadOptions): c.Call<t.ClientPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listClients`. `limit` is the page size. */
   iterClients(query?: t.ListClientsQuery, options?: c.ReadOptions): AsyncGenerator<t.Client, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -789,7 +812,7 @@ export abstract class Operations {
    * client's access rule admits the user. Nothing is signed. Permission: `iam:clients:read`.
    */
   previewSamlAssertion(client: string, query?: t.PreviewSamlAssertionQuery, options?: c.ReadOptions): c.Call<t.SamlPreview> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/saml/preview`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/saml/preview`, query, queryKeys: ["user"], response: "json" }, options);
   }
 
   /**
@@ -973,12 +996,12 @@ export abstract class Operations {
    * The list is paginated. A closed account can be reopened for 30 days.
    */
   listAccounts(query?: t.ListAccountsQuery, options?: c.ReadOptions): c.Call<t.ListedAccountPage> {
-    return this.call({ method: "GET", path: () => path`/v1/cluster/accounts`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/cluster/accounts`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listAccounts`. `limit` is the page size. */
   iterAccounts(query?: t.ListAccountsQuery, options?: c.ReadOptions): AsyncGenerator<t.ListedAccount, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/cluster/accounts`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/cluster/accounts`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -1145,7 +1168,7 @@ export abstract class Operations {
    * `changes` lists them, and `dry_run` shows that beforehand.
    */
   restoreAccount(account: string, body: c.Upload, options?: c.CallOptions, query?: t.RestoreAccountQuery): c.Call<t.RestoredAccount> {
-    return this.call({ method: "POST", path: () => path`/v1/cluster/accounts/${account}/restore`, query, upload: body, response: "json", repeatable: false }, options);
+    return this.call({ method: "POST", path: () => path`/v1/cluster/accounts/${account}/restore`, query, queryKeys: ["dry_run", "keep_disabled", "keep_api_keys", "providers"], queryLast: true, upload: body, response: "json", repeatable: false }, options);
   }
 
   /**
@@ -1192,7 +1215,7 @@ export abstract class Operations {
    * audit records from other nodes responds with status 409.
    */
   saveBackup(query?: t.SaveBackupQuery, options?: c.CallOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/cluster/backup`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/cluster/backup`, query, queryKeys: ["account"], response: "bytes" }, options);
   }
 
   /**
@@ -1301,7 +1324,7 @@ export abstract class Operations {
    * roles, groups, service accounts, clients and webhooks. Permission: `iam:settings:read`.
    */
   exportConfig(query?: t.ExportConfigQuery, options?: c.ReadOptions): c.Call<{ [key: string]: unknown }> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/config`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/config`, query, queryKeys: ["name", "all_settings"], response: "json" }, options);
   }
 
   /**
@@ -1423,7 +1446,7 @@ export abstract class Operations {
    * permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
    */
   exportAdministrators(query: t.ExportAdministratorsQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days"], response: "bytes" }, options);
   }
 
   /**
@@ -1433,7 +1456,7 @@ export abstract class Operations {
    * machine-to-machine client has none. It also requires `iam:users:read`. Permission: `iam:clients:read`.
    */
   exportClientUsers(client: string, query: t.ExportClientUsersQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days"], response: "bytes" }, options);
   }
 
   /**
@@ -1442,7 +1465,7 @@ export abstract class Operations {
    * It also requires `iam:users:read`. Permission: `iam:groups:read`.
    */
   exportGroupUsers(group: string, query: t.ExportGroupUsersQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days"], response: "bytes" }, options);
   }
 
   /**
@@ -1452,7 +1475,7 @@ export abstract class Operations {
    * `iam:roles:read`.
    */
   exportRoleUsers(role: string, query: t.ExportRoleUsersQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days"], response: "bytes" }, options);
   }
 
   /**
@@ -1462,7 +1485,7 @@ export abstract class Operations {
    * their names and paths. Permission: `iam:users:read`.
    */
   exportUserAccess(user: string, query: t.ExportUserAccessQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/access`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/access`, query, queryKeys: ["format"], response: "bytes" }, options);
   }
 
   /**
@@ -1482,12 +1505,12 @@ export abstract class Operations {
    * permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
    */
   listAdministrators(query?: t.ListAdministratorsQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listAdministrators`. `limit` is the page size. */
   iterAdministrators(query?: t.ListAdministratorsQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -1497,12 +1520,12 @@ export abstract class Operations {
    * machine-to-machine client has none. It also requires `iam:users:read`. Permission: `iam:clients:read`.
    */
   listClientUsers(client: string, query?: t.ListClientUsersQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listClientUsers`. `limit` is the page size. */
   iterClientUsers(client: string, query?: t.ListClientUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -1511,12 +1534,12 @@ export abstract class Operations {
    * It also requires `iam:users:read`. Permission: `iam:groups:read`.
    */
   listGroupUsers(group: string, query?: t.ListGroupUsersQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listGroupUsers`. `limit` is the page size. */
   iterGroupUsers(group: string, query?: t.ListGroupUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -1526,12 +1549,12 @@ export abstract class Operations {
    * `iam:roles:read`.
    */
   listRoleUsers(role: string, query?: t.ListRoleUsersQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listRoleUsers`. `limit` is the page size. */
   iterRoleUsers(role: string, query?: t.ListRoleUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -1681,12 +1704,12 @@ export abstract class Operations {
    * Sent emails are listed for at least a day, failed and expired ones for a week. Permission: `iam:users:read`.
    */
   listMails(query?: t.ListMailsQuery, options?: c.ReadOptions): c.Call<t.MailPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/mail`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/mail`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listMails`. `limit` is the page size. */
   iterMails(query?: t.ListMailsQuery, options?: c.ReadOptions): AsyncGenerator<t.Mail, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/mail`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/mail`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -1769,7 +1792,7 @@ export abstract class Operations {
    * them after an import. Permission: `iam:users:read`.
    */
   exportAccount(query?: t.ExportAccountQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/export`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/export`, query, queryKeys: ["format", "passwords", "ldap_domain", "realm", "changes_since_import"], response: "bytes" }, options);
   }
 
   /**
@@ -1846,12 +1869,12 @@ export abstract class Operations {
    * Permission: `iam:groups:read`.
    */
   listGroupMembers(group: string, query?: t.ListGroupMembersQuery, options?: c.ReadOptions): c.Call<t.PrincipalPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/members`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/members`, query, queryKeys: ["transitive", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listGroupMembers`. `limit` is the page size. */
   iterGroupMembers(group: string, query?: t.ListGroupMembersQuery, options?: c.ReadOptions): AsyncGenerator<t.Principal, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/members`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/members`, query, queryKeys: ["transitive", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -1860,12 +1883,12 @@ export abstract class Operations {
    * Without the permission, a manager of named groups gets those groups. Permission: `iam:groups:read`.
    */
   listGroups(query?: t.ListGroupsQuery, options?: c.ReadOptions): c.Call<t.GroupPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups`, query, queryKeys: ["name", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listGroups`. `limit` is the page size. */
   iterGroups(query?: t.ListGroupsQuery, options?: c.ReadOptions): AsyncGenerator<t.Group, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups`, query, queryKeys: ["name", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -1874,12 +1897,12 @@ export abstract class Operations {
    * Permission: `iam:groups:read`.
    */
   listGroupsInGroup(group: string, query?: t.ListGroupsInGroupQuery, options?: c.ReadOptions): c.Call<t.GroupPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/members/groups`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/members/groups`, query, queryKeys: ["transitive", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listGroupsInGroup`. `limit` is the page size. */
   iterGroupsInGroup(group: string, query?: t.ListGroupsInGroupQuery, options?: c.ReadOptions): AsyncGenerator<t.Group, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/members/groups`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/members/groups`, query, queryKeys: ["transitive", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -1888,7 +1911,7 @@ export abstract class Operations {
    * Permission: `iam:groups:read`, except for requests about yourself.
    */
   listServiceAccountGroups(service: string, query?: t.ListServiceAccountGroupsQuery, options?: c.ReadOptions): c.Call<t.GroupPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/service-accounts/${service}/groups`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/service-accounts/${service}/groups`, query, queryKeys: ["transitive"], response: "json" }, options);
   }
 
   /**
@@ -1897,7 +1920,7 @@ export abstract class Operations {
    * Permission: `iam:groups:read`, except for requests about yourself.
    */
   listUserGroups(user: string, query?: t.ListUserGroupsQuery, options?: c.ReadOptions): c.Call<t.GroupPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/groups`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/groups`, query, queryKeys: ["transitive"], response: "json" }, options);
   }
 
   /**
@@ -2110,12 +2133,12 @@ export abstract class Operations {
    * clients, and the first 10,000 other warnings. Permission: `iam:imports:write`.
    */
   getImportReport(importId: string, query?: t.GetImportReportQuery, options?: c.ReadOptions): c.Call<t.ImportReportLinePage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/imports/${importId}/report`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/imports/${importId}/report`, query, queryKeys: ["format", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `getImportReport`. `limit` is the page size. */
   iterImportReport(importId: string, query?: t.GetImportReportQuery, options?: c.ReadOptions): AsyncGenerator<t.ImportReportLine, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/imports/${importId}/report`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/imports/${importId}/report`, query, queryKeys: ["format", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -2137,7 +2160,7 @@ export abstract class Operations {
    * import of an account at a time. Permission: `iam:imports:write`.
    */
   startImport(body: c.Upload, query?: t.StartImportQuery, options?: c.WriteOptions): c.Call<t.Import> {
-    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/imports`, query, upload: body, response: "json", keyed: true, repeatable: false }, options);
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/imports`, query, queryKeys: ["dry_run", "file_name", "format", "source", "match", "update", "prune", "only", "only_connection", "plain_passwords", "trust_emails", "lazy", "invite"], upload: body, response: "json", keyed: true, repeatable: false }, options);
   }
 
   /**
@@ -2181,12 +2204,12 @@ export abstract class Operations {
    * With only `iam:users:invite`, you get your own. Permission: `iam:users:read`.
    */
   listInvitations(query?: t.ListInvitationsQuery, options?: c.ReadOptions): c.Call<t.InvitationPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/invitations`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/invitations`, query, queryKeys: ["status", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listInvitations`. `limit` is the page size. */
   iterInvitations(query?: t.ListInvitationsQuery, options?: c.ReadOptions): AsyncGenerator<t.Invitation, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/invitations`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/invitations`, query, queryKeys: ["status", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -2206,7 +2229,7 @@ export abstract class Operations {
    * `iam:users:read`, except for requests about yourself.
    */
   exportSignInFailures(user: string, query: t.ExportSignInFailuresQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/sign-in-failures`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/sign-in-failures`, query, queryKeys: ["format"], response: "bytes" }, options);
   }
 
   /**
@@ -2406,12 +2429,12 @@ export abstract class Operations {
    * Permission: `iam:roles:read`.
    */
   listRoleMembers(role: string, query?: t.ListRoleMembersQuery, options?: c.ReadOptions): c.Call<t.PrincipalPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/members`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/members`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listRoleMembers`. `limit` is the page size. */
   iterRoleMembers(role: string, query?: t.ListRoleMembersQuery, options?: c.ReadOptions): AsyncGenerator<t.Principal, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/members`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/members`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -2430,7 +2453,7 @@ export abstract class Operations {
    * Permission: `iam:users:read`, except for requests about yourself.
    */
   listServiceAccountRoles(service: string, query?: t.ListServiceAccountRolesQuery, options?: c.ReadOptions): c.Call<t.ListServiceAccountRolesResponse> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/service-accounts/${service}/roles`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/service-accounts/${service}/roles`, query, queryKeys: ["transitive"], response: "json" }, options);
   }
 
   /**
@@ -2449,7 +2472,7 @@ export abstract class Operations {
    * Permission: `iam:users:read`, except for requests about yourself.
    */
   listUserRoles(user: string, query?: t.ListUserRolesQuery, options?: c.ReadOptions): c.Call<t.ListUserRolesResponse> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/roles`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/roles`, query, queryKeys: ["transitive"], response: "json" }, options);
   }
 
   /**
@@ -2489,7 +2512,7 @@ export abstract class Operations {
    * `iam:users:read`.
    */
   exportOffboarding(user: string, query: t.ExportOffboardingQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/offboarding`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/offboarding`, query, queryKeys: ["format", "strict"], response: "bytes" }, options);
   }
 
   /**
@@ -2499,8 +2522,18 @@ export abstract class Operations {
    * were allowed but never opened. It works by ID for 90 days after the user was deleted. Permission:
    * `iam:users:read`.
    */
-  getOffboarding(user: string, query?: t.GetOffboardingQuery, options?: c.ReadOptions): c.Call<t.Offboarding> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/offboarding`, query, response: "json" }, options);
+  getOffboarding(user: string, options?: c.ReadOptions): c.Call<t.Offboarding>;
+  /**
+   * Shows whether a user's access has ended in each application
+   *
+   * It lists each application that the user has used or was provisioned to, once for each channel, and those that
+   * were allowed but never opened. It works by ID for 90 days after the user was deleted. Permission:
+   * `iam:users:read`.
+   */
+  getOffboarding(user: string, query?: t.GetOffboardingQuery, options?: c.ReadOptions): c.Call<t.Offboarding>;
+  getOffboarding(user: string, queryOrOptions?: object, last?: object): c.Call<t.Offboarding> {
+    const [query, options] = queryAndOptions(queryOrOptions, last, ["strict"]);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/offboarding`, query, queryKeys: ["strict"], response: "json" }, options);
   }
 
   /**
@@ -2509,12 +2542,12 @@ export abstract class Operations {
    * They are ordered by user ID. Permission: `iam:users:read`.
    */
   listOffboardings(query?: t.ListOffboardingsQuery, options?: c.ReadOptions): c.Call<t.OffboardingPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listOffboardings`. `limit` is the page size. */
   iterOffboardings(query?: t.ListOffboardingsQuery, options?: c.ReadOptions): AsyncGenerator<t.Offboarding, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -2601,7 +2634,7 @@ export abstract class Operations {
    * Follow `next`, and check `complete` in the last part. Permission: `iam:clients:read`.
    */
   exportOrphanedAccounts(client: string, query: t.ExportOrphanedAccountsQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/orphans`, query, response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/orphans`, query, queryKeys: ["format"], response: "bytes" }, options);
   }
 
   /**
@@ -2621,7 +2654,7 @@ export abstract class Operations {
    * Follow `next`, and check `complete` in the last part. Permission: `iam:clients:read`.
    */
   getOrphanedAccounts(client: string, query?: t.GetOrphanedAccountsQuery, options?: c.ReadOptions): c.Call<t.OrphanPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/orphans`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/orphans`, query, queryKeys: ["cursor"], response: "json" }, options);
   }
 
   /**
@@ -2639,12 +2672,12 @@ export abstract class Operations {
    * The caller also needs `iam:users:read`. Permission: `iam:clients:read`.
    */
   listOrphanDeactivations(client: string, query?: t.ListOrphanDeactivationsQuery, options?: c.ReadOptions): c.Call<t.OrphanDeactivationPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/deactivations`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/deactivations`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listOrphanDeactivations`. `limit` is the page size. */
   iterOrphanDeactivations(client: string, query?: t.ListOrphanDeactivationsQuery, options?: c.ReadOptions): AsyncGenerator<t.OrphanDeactivation, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/deactivations`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/deactivations`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -2653,12 +2686,12 @@ export abstract class Operations {
    * The caller also needs `iam:users:read`. Permission: `iam:clients:read`.
    */
   listProvisionedGroups(client: string, query?: t.ListProvisionedGroupsQuery, options?: c.ReadOptions): c.Call<t.ProvisionedGroupPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/groups`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/groups`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listProvisionedGroups`. `limit` is the page size. */
   iterProvisionedGroups(client: string, query?: t.ListProvisionedGroupsQuery, options?: c.ReadOptions): AsyncGenerator<t.ProvisionedGroup, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/groups`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/groups`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -2668,12 +2701,12 @@ export abstract class Operations {
    * `iam:clients:read`.
    */
   listProvisionedUsers(client: string, query?: t.ListProvisionedUsersQuery, options?: c.ReadOptions): c.Call<t.ProvisionedUserPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/users`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/users`, query, queryKeys: ["state", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listProvisionedUsers`. `limit` is the page size. */
   iterProvisionedUsers(client: string, query?: t.ListProvisionedUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.ProvisionedUser, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/users`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/provisioning/users`, query, queryKeys: ["state", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -2736,8 +2769,19 @@ export abstract class Operations {
    * `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`), use the
    * action `delete_resource` of a transaction. Permission: `iam:resources:write`.
    */
-  deleteResource(type: string, id: string, query?: t.DeleteResourceQuery, options?: c.ConditionalOptions): c.Call<void> {
-    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/resources/${type}/${id}`, query, keyed: true }, options);
+  deleteResource(type: string, id: string, options?: c.ConditionalOptions): c.Call<void>;
+  /**
+   * Deletes a registered resource
+   *
+   * It also requires all permissions of its type, such as `record:*`. Its role bindings stay, unless
+   * `delete_bindings` is set, which also works for an unregistered resource with bindings. The status is 409 with
+   * `resource_has_children` while it is a parent. For an ID that no path carries (see `setResource`), use the
+   * action `delete_resource` of a transaction. Permission: `iam:resources:write`.
+   */
+  deleteResource(type: string, id: string, query?: t.DeleteResourceQuery, options?: c.ConditionalOptions): c.Call<void>;
+  deleteResource(type: string, id: string, queryOrOptions?: object, last?: object): c.Call<void> {
+    const [query, options] = queryAndOptions(queryOrOptions, last, ["delete_bindings"]);
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/resources/${type}/${id}`, query, queryKeys: ["delete_bindings"], keyed: true }, options);
   }
 
   /**
@@ -2756,12 +2800,12 @@ export abstract class Operations {
    * They are ordered by ID. Permission: `iam:resources:read`.
    */
   listResources(type: string, query?: t.ListResourcesQuery, options?: c.ReadOptions): c.Call<t.ResourcePage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/resources/${type}`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/resources/${type}`, query, queryKeys: ["id", "parent", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listResources`. `limit` is the page size. */
   iterResources(type: string, query?: t.ListResourcesQuery, options?: c.ReadOptions): AsyncGenerator<t.Resource, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/resources/${type}`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/resources/${type}`, query, queryKeys: ["id", "parent", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -2803,7 +2847,7 @@ export abstract class Operations {
    * For the names `.` and `..`, which earlier releases allowed. Permission: `iam:roles:write`.
    */
   deleteRoleByName(query: t.DeleteRoleByNameQuery, options?: c.ConditionalOptions): c.Call<void> {
-    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/roles`, query, keyed: true }, options);
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/roles`, query, queryKeys: ["name"], keyed: true }, options);
   }
 
   /**
@@ -2821,12 +2865,12 @@ export abstract class Operations {
    * Without the permission, a manager of named roles gets those roles. Permission: `iam:roles:read`.
    */
   listRoles(query?: t.ListRolesQuery, options?: c.ReadOptions): c.Call<t.RolePage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles`, query, queryKeys: ["assignable", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listRoles`. `limit` is the page size. */
   iterRoles(query?: t.ListRolesQuery, options?: c.ReadOptions): AsyncGenerator<t.Role, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles`, query, queryKeys: ["assignable", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -2967,12 +3011,12 @@ export abstract class Operations {
    * Permission: `iam:service-accounts:read`.
    */
   listServiceAccounts(query?: t.ListServiceAccountsQuery, options?: c.ReadOptions): c.Call<t.ServiceAccountPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/service-accounts`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/service-accounts`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listServiceAccounts`. `limit` is the page size. */
   iterServiceAccounts(query?: t.ListServiceAccountsQuery, options?: c.ReadOptions): AsyncGenerator<t.ServiceAccount, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/service-accounts`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/service-accounts`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -3312,12 +3356,12 @@ export abstract class Operations {
    * `iam:users:read`.
    */
   listUsers(query?: t.ListUsersQuery, options?: c.ReadOptions): c.Call<t.UserPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users`, query, queryKeys: ["search", "role", "group", "effective", "attribute", "with_attributes", "second_factor", "status", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listUsers`. `limit` is the page size. */
   iterUsers(query?: t.ListUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.User, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/users`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/users`, query, queryKeys: ["search", "role", "group", "effective", "attribute", "with_attributes", "second_factor", "status", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -3429,12 +3473,12 @@ export abstract class Operations {
    * The oldest first. The last 1000 are kept. Permission: `iam:webhooks:read`.
    */
   listDeadLetters(webhook: string, query?: t.ListDeadLettersQuery, options?: c.ReadOptions): c.Call<t.DeadLetterPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/webhooks/${webhook}/dead-letters`, query, response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/webhooks/${webhook}/dead-letters`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listDeadLetters`. `limit` is the page size. */
   iterDeadLetters(webhook: string, query?: t.ListDeadLettersQuery, options?: c.ReadOptions): AsyncGenerator<t.DeadLetter, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/webhooks/${webhook}/dead-letters`, query, response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/webhooks/${webhook}/dead-letters`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
   /**
