@@ -37,7 +37,7 @@ from bank import use_bank, wait_for_reviews
 from company import use_company
 from credentials import Outcomes, Site, use
 from nodes import HOST, PATIENCE, Clock, Failure, Node, call, free_port
-from organization import use_cluster
+from organization import use_cluster, use_senders
 from partners import PARTNER_HOST
 from peers import BASE, Mailbox, Receiver
 
@@ -228,8 +228,6 @@ def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Pat
             found |= operators_answers(node, told)
         if "cluster" in told:
             use_cluster(node, told["cluster"], outcomes)
-        if "issued" in told:
-            node.run("mail", "set", mailbox.url, "--from", "login@example.com")
         if part == "accounts":
             node.run("openid", "base", BASE)
         for account in told["accounts"] if part in ["accounts", "rewind"] else []:
@@ -238,7 +236,11 @@ def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Pat
             wait_for_reviews(node)
         found |= answers(node, told)
         if "issued" in told:
-            found |= trails(node, told) | uses(node, told, mailbox, part == "node")
+            found |= trails(node, told)
+            if "cluster" in told:
+                use_senders(node, told["cluster"], outcomes)
+            node.run("mail", "set", mailbox.url, "--from", "login@example.com")
+            found |= uses(node, told, mailbox, part == "node")
         if "company" in told:
             use_company(node, mailbox, ldap_port, told["company"], outcomes)
         if "agency" in told:

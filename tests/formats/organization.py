@@ -60,6 +60,13 @@ def use_cluster(node: Node, issued: Issued, outcomes: Outcomes) -> None:
         note("read lease", ALWAYS, node.ask("read-lease", "show").get("length_ms"), 1500)
         note("operator", ALWAYS, "observer" in node.run("operator", "list"), True)
 
+
+def use_senders(node: Node, issued: Issued, outcomes: Outcomes) -> None:
+    """Do not call this right after a start: the node would take the email for the last leader's, and hold it for 10 s."""
+    note = outcomes.note
+    token = call(node.port, "POST", "/v1/accounts/main/sign-in", issued["admin"]).get("access_token")
+    root = call(node.port, "POST", "/v1/sign-in", ROOT).get("access_token")
+
     with serve_partners(node.folder / "receiver.pem") as partners:
         sms = call(node.port, "POST", f"{DEFAULT}/sms/test", {"phone": "+447700900123"}, token)
         note("token of Twilio", ALWAYS, sms, 202)
