@@ -42,7 +42,7 @@ def issue_policies(tenant: Tenant) -> Issued:
     first = must(tenant.redeem(Browser(tenant).sign_in("vault", "teller"), VAULT))
     second = must(tenant.refresh(first["refresh_token"], VAULT))
     wait_for("policy report", lambda: tenant.call_as_root("GET", "/access-policies/mfa/report").get("users") or None)
-    return {"session under a policy": second["refresh_token"]}
+    return {"session under a policy": second["refresh_token"], "SIEM webhook": webhook["id"]}
 
 
 def list_reads(_: Issued) -> dict[str, int]:
@@ -61,6 +61,10 @@ def use_policies(tenant: Tenant, issued: Issued, outcomes: Outcomes) -> None:
     users = call(tenant.port, "GET", f"/v1/accounts/{tenant.account}/users", None, tenant.token, OUTSIDE)
     note("administration outside a network", ALWAYS, users.code(), "denied_by_policy")
 
+    tenant.call_as_root("POST", f"/webhooks/{issued['SIEM webhook']}/test")
+    note("OCSF at a webhook", ALWAYS, "class_uid" in tenant.partners.web.received.get("/siem", {}), True)
+    use_alerts(tenant, outcomes)
+
 
 def is_admitted_outside(tenant: Tenant, login: str) -> bool:
     browser = Browser(tenant)
@@ -77,3 +81,17 @@ def issue_alerts(tenant: Tenant) -> None:
         tenant.sign_in("guessed", NEW_PASSWORD)
         tenant.sign_in(f"unknown-{number}")
     wait_for("alert of each kind", lambda: len(must(tenant.call_as_root("GET", "/alerts"))["items"]) == 2 or None)
+
+
+def use_alerts(tenant: Tenant, outcomes: Outcomes) -> None:
+    def list_alerts() -> list[Issued]:
+        return list(must(tenant.call_as_root("GET", "/alerts"))["items"])
+
+    dismissed = [tenant.call_as_root("DELETE", f"/alerts/{alert['id']}").status for alert in list_alerts()]
+    outcomes.note("dismissal of alerts", 3000, dismissed, [204, 204])
+
+    user = tenant.create_user("attacked")["id"]
+    for _ in range(ALERT_THRESHOLD):
+        tenant.sign_in("attacked", NEW_PASSWORD)
+    has_alert = wait_for("alert about a user", lambda: user in str(list_alerts()) or None)
+    outcomes.note("alert at the stored threshold", ALWAYS, has_alert, True)

@@ -1,4 +1,4 @@
-"""Who has set a machine credential, what outlasts a deletion, and the smaller additions to clients and branding."""
+"""Who has set a credential or created a link, and the smaller additions to invitations and branding."""
 
 import base64
 import random
@@ -6,10 +6,8 @@ import struct
 import zlib
 
 from credentials import ALWAYS, CALLBACK, DAY, PASSWORD, Issued, Outcomes
-from federation import ISSUERS
 from leavers import FAR_FUTURE
 from nodes import must
-from partners import PROVIDER_KEY, SECRET
 from tenant import Tenant
 
 AGENT_PERMISSIONS = [
@@ -28,12 +26,13 @@ def issue_authors(tenant: Tenant) -> Issued:
     key = must(tenant.api("POST", "/service-accounts/batch/keys", {"label": "Nightly"}, agent))["api_key"]
     must(tenant.api("POST", "/clients", {"id": "tickets", "name": "Tickets", "redirect_uris": [CALLBACK]}, agent))
 
-    issue_deletions(tenant)
-    return {"key from the help desk": key} | issue_options(tenant)
+    tenant.create_object("/service-accounts", {"name": "retired"})
+    must(tenant.call_as_root("DELETE", "/service-accounts/retired"))
+    return {"key from the help desk": key} | issue_shared_link(tenant, agent) | issue_options(tenant)
 
 
 def list_reads(_: Issued) -> dict[str, int]:
-    paths = ["/service-accounts/batch/credential-authors", "/identity-providers", "/clients/payments", "/openid"]
+    paths = ["/service-accounts/batch/credential-authors", "/openid"]
     return dict.fromkeys(paths, ALWAYS) | {"/invitations": 6 * DAY}
 
 
@@ -50,22 +49,23 @@ def use_authors(tenant: Tenant, issued: Issued, outcomes: Outcomes) -> None:
     end_date = tenant.call_as_root("GET", "/users/temporary").get("expires_at")
     note("invitation with an end date", 6 * DAY, str(end_date)[:10], FAR_FUTURE[:10])
 
+    acceptance = {"token": issued["link with two authors"], "password": PASSWORD}
+    note("link with two authors", 6 * DAY, tenant.api("POST", "/invitations/accept", acceptance), 201)
 
-def issue_deletions(tenant: Tenant) -> None:
-    provider = {"id": "oidc", "name": "oidc", "kind": "oidc", "issuer": ISSUERS["oidc"], "hidden": True}
-    tenant.create_object("/identity-providers", provider | {"client_id": "conclave", "client_secret": SECRET})
+    logo = tenant.oidc("logo").headers.get("content-length")
+    note("size of a large logo", ALWAYS, logo, str(len(base64.b64decode(create_large_logo()))))
 
-    tenant.create_user("gone", expires_at=FAR_FUTURE)
-    identity = tenant.create_object("/users/gone/identities", {"provider": "oidc", "subject": "gone"})
-    must(tenant.call_as_root("DELETE", f"/users/gone/identities/{identity['id']}"))
-    must(tenant.call_as_root("DELETE", "/users/gone"))
 
-    tenant.create_object("/service-accounts", {"name": "retired"})
-    must(tenant.call_as_root("DELETE", "/service-accounts/retired"))
+def issue_shared_link(tenant: Tenant, agent: str) -> Issued:
+    """The agent has set the trainee's password, and so is an author of the trainee's invitation too."""
+    must(tenant.api("POST", "/users", {"name": "trainee", "password": PASSWORD, "roles": ["support"]}, agent))
+
+    email = tenant.email("guest")
+    must(tenant.api("POST", "/invitations", {"emails": [email]}, tenant.fetch_token("trainee")))
+    return {"link with two authors": tenant.mailbox.take(email)}
 
 
 def issue_options(tenant: Tenant) -> Issued:
-    tenant.create_client("payments", profile="fapi2", redirect_uris=[CALLBACK], jwks={"keys": [PROVIDER_KEY.jwk()]})
     must(tenant.call_as_root("PATCH", "/openid", {"brand": {"name": "Bank", "logo": create_large_logo()}}))
 
     email = tenant.email("temporary")

@@ -34,8 +34,19 @@ def set_up_cluster(node: Node, partners: Partners, company: str) -> Issued:
 
     must(call(node.port, "POST", f"{DEFAULT}/users", {"name": "observer", "password": ROOT["password"]}, token))
     node.run("operator", "add", "observer", "--read-only")
+    add_candidate(node, token)
     tenant_token = node.run("account", "token", "create", "signup", "--expires", "366d").strip()
     return {"admin": admin, "account": company, "tenant token": tenant_token}
+
+
+def add_candidate(node: Node, token: str) -> None:
+    """An administrator who is no operator sets the candidate's password."""
+    deputy = {"name": "deputy", "password": ROOT["password"], "roles": ["admin"]}
+    must(call(node.port, "POST", f"{DEFAULT}/users", deputy, token))
+
+    signed = must(call(node.port, "POST", f"{DEFAULT}/sign-in", {"login": "deputy", "password": ROOT["password"]}))
+    candidate = {"name": "candidate", "password": ROOT["password"]}
+    must(call(node.port, "POST", f"{DEFAULT}/users", candidate, signed["access_token"]))
 
 
 def use_cluster(node: Node, issued: Issued, outcomes: Outcomes) -> None:
@@ -59,6 +70,13 @@ def use_cluster(node: Node, issued: Issued, outcomes: Outcomes) -> None:
         note("tenant creation token", 360 * DAY, created, 201)
         note("read lease", ALWAYS, node.ask("read-lease", "show").get("length_ms"), 1500)
         note("operator", ALWAYS, "observer" in node.run("operator", "list"), True)
+
+        candidate = {"login": "candidate", "password": ROOT["password"]}
+        before = call(node.port, "POST", f"{DEFAULT}/sign-in", candidate).status
+        if before == 200:
+            node.run("operator", "add", "candidate")
+        after = call(node.port, "POST", f"{DEFAULT}/sign-in", candidate).status
+        note("password from an administrator, around a grant of operator rights", ALWAYS, [before, after], [200, 401])
 
 
 def use_senders(node: Node, issued: Issued, outcomes: Outcomes) -> None:

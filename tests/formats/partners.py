@@ -82,6 +82,8 @@ class WebServer(Server):
         # The last SMS to each number.
         self.messages = dict[str, str]()
         self.application = ScimApplication()
+        # The last logout token or webhook event, by its path.
+        self.received = dict[str, dict[str, Any]]()
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:
@@ -93,7 +95,8 @@ class WebServer(Server):
             def do_POST(self) -> None:
                 body = self.rfile.read(int(self.headers.get("content-length", 0))).decode()
                 fields = json.loads(body) if body.startswith("{") else dict(parse_qsl(body))
-                if self.path == "/logout":
+                if self.path in ("/logout", "/realm/logout", "/siem"):
+                    server.received[self.path] = fields
                     self.send_json(200, None)
                 elif not has_secret(self.headers.get("authorization", ""), fields):
                     self.send_json(403, {"error": "invalid_client"})

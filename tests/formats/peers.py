@@ -204,8 +204,9 @@ class Key:
     def jwk(self) -> dict[str, str]:
         return {"kty": "EC", "crv": "P-256", "kid": "one", "x": encode(self.x), "y": encode(self.y)}
 
-    def jwt(self, claims: dict[str, Any]) -> str:
-        message = ".".join(encode(json.dumps(part).encode()) for part in [{"alg": "ES256", "kid": "one"}, claims])
+    def jwt(self, claims: dict[str, Any], header: dict[str, Any] | None = None) -> str:
+        parts = [{"alg": "ES256"} | (header or {"kid": "one"}), claims]
+        message = ".".join(encode(json.dumps(part).encode()) for part in parts)
         return f"{message}.{encode(b''.join(part.to_bytes(32) for part in self.sign(message.encode())))}"
 
     def create(self, options: dict[str, Any]) -> dict[str, Any]:

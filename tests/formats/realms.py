@@ -18,7 +18,8 @@ from credentials import (
 from leavers import FAR_FUTURE
 from migration import create_realm, run_import
 from nodes import Reply, call, must
-from peers import BASE, claims_of
+from partners import PARTNER_URL
+from peers import BASE, claims_of, wait_for
 from tenant import Tenant
 
 ISSUER = f"{BASE}/realms/demo"
@@ -55,9 +56,15 @@ def issue_realms(tenant: Tenant) -> Issued:
     import_end_date(tenant, FAR_FUTURE)
 
     tenant.create_user("clerk", attributes={"branch": "17"})
-    tenant.create_public_client("mapped", token_format="keycloak", keycloak=FORMAT, refresh_token_seconds=366 * DAY)
-    tokens = must(sign_in_at_realm(tenant))
-    return {"realm": realm, "import": report, "refresh token of the realm": tokens["refresh_token"]}
+    settings = {"refresh_token_seconds": 366 * DAY, "backchannel_logout_uri": f"{PARTNER_URL}/realm/logout"}
+    tenant.create_public_client("mapped", token_format="keycloak", keycloak=FORMAT, **settings)
+    tenant.create_user("cashier")
+    must(tenant.call_as_root("PATCH", "/users/cashier", {"name": "treasurer"}))
+
+    browser = Browser(tenant)
+    tokens = must(sign_in_at_realm(browser, tenant))
+    session = {"cookies": browser.cookies, "id_token": tokens["id_token"], "refresh_token": tokens["refresh_token"]}
+    return {"realm": realm, "import": report, "session at the realm": session}
 
 
 def list_reads(issued: Issued) -> dict[str, int]:
@@ -67,12 +74,22 @@ def list_reads(issued: Issued) -> dict[str, int]:
 
 def use_realms(tenant: Tenant, issued: Issued, outcomes: Outcomes) -> None:
     note = outcomes.note
-    refreshed = request_tokens(tenant, grant_type="refresh_token", refresh_token=issued["refresh token of the realm"])
+    session = issued["session at the realm"]
+    refreshed = request_tokens(tenant, grant_type="refresh_token", refresh_token=session["refresh_token"])
     note("refresh token of the realm", 6 * DAY, refreshed)
-    note("realm issuer", ALWAYS, claims_of(sign_in_at_realm(tenant).get("id_token")).get("iss"), ISSUER)
+
+    is_open = refreshed.status == 200 and outcomes.age < 6 * DAY
+    note("issuer of a logout token", 6 * DAY, sign_out(tenant, session).get("iss") if is_open else None, ISSUER)
+
+    tokens = sign_in_at_realm(Browser(tenant), tenant)
+    note("realm issuer", ALWAYS, claims_of(tokens.get("id_token")).get("iss"), ISSUER)
 
     claims = tenant.fetch_claims("mapped", "clerk")
     note("claims from mappers", ALWAYS, [claims.get("sub"), claims.get("branch")], ["clerk", {"number": 17}])
+
+    successor = tenant.create_user("cashier", email=tenant.email("successor"))["id"]
+    subject = tenant.fetch_claims("mapped", "cashier").get("sub")
+    note("ID in place of a subject that another user had", ALWAYS, subject == successor, True)
 
     again = run_import(tenant, {"file": json.dumps(issued["realm"])}, "update=true")
     note("update of an unchanged realm", ALWAYS, again["unchanged"], len(issued["realm"]["users"]))
@@ -94,11 +111,17 @@ def request_tokens(tenant: Tenant, **grant: str) -> Reply:
     return call(tenant.port, "POST", f"{ENDPOINTS}/token", urlencode(CLIENT | grant).encode(), None, FORM)
 
 
-def sign_in_at_realm(tenant: Tenant) -> Reply:
-    query = CLIENT | {"redirect_uri": CALLBACK, "response_type": "code", "scope": "openid"}
-    query |= {"code_challenge": CHALLENGE, "code_challenge_method": "S256", "claims": '{"userinfo": {"email": null}}'}
+def sign_out(tenant: Tenant, session: Issued) -> Issued:
+    """The claims of the logout token."""
+    Browser(tenant, session["cookies"]).open(f"{ENDPOINTS}/logout?id_token_hint={session['id_token']}")
+    notice = wait_for("logout token of the realm", lambda: tenant.partners.web.received.get("/realm/logout"))
+    return claims_of(notice["logout_token"])
 
-    browser = Browser(tenant)
+
+def sign_in_at_realm(browser: Browser, tenant: Tenant) -> Reply:
+    query = CLIENT | {"redirect_uri": CALLBACK, "response_type": "code", "scope": "openid"}
+    query |= {"code_challenge": CHALLENGE, "code_challenge_method": "S256"}
+
     browser.open(f"{ENDPOINTS}/auth?{urlencode(query)}")
     code = browser.submit(login="clerk", password=PASSWORD, keep="yes") or "none"
     return request_tokens(

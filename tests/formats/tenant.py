@@ -1,5 +1,6 @@
 """An account that has what 0.4.0 or a later release added, as its root user and its partners reach it."""
 
+import pathlib
 from typing import Any
 
 from credentials import CALLBACK, PASSWORD, Browser, Issued, Site
@@ -19,7 +20,13 @@ class Tenant(Site):
         self.port = node.port
         self.ldap_port = ldap_port
         self.partners = partners
+        self.root = root
         self.token = signed["access_token"]
+
+    def restore(self, node: Node, backup: pathlib.Path) -> None:
+        """Also signs the root user in again, because a restore ends all sessions."""
+        node.run("backup", "restore", backup, "--account", self.account)
+        self.token = must(call(node.port, "POST", "/v1/sign-in", self.root))["access_token"]
 
     def call_as_root(self, method: str, path: str, body: Any = None) -> Reply:
         return self.api(method, path, body, self.token)
