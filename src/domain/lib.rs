@@ -5,94 +5,44 @@
 //! every node.
 //!
 //! This module must not know HTTP, Raft, encoded tokens or plaintext passwords.
+//!
+//! The ten folders only sort the modules by subject, and are no layers. They are private, so a module has one path, such as
+//! `domain::user`.
 
-pub mod access_policy;
-pub mod access_request;
-pub mod access_review;
-pub mod account;
-mod address;
-pub mod alert;
-mod apply;
-pub mod audit;
-pub mod authority;
-pub mod binding;
-pub mod cluster;
-pub mod configuration;
-pub mod console;
-pub mod credential;
-pub mod decision;
-pub mod delegation;
-mod digit;
-pub mod directory;
-pub mod effective;
-pub mod end_date;
-mod expectation;
-pub mod factor;
-pub mod federation;
-pub mod group;
-mod guard;
-pub mod hash_key;
-pub mod holder;
-pub mod hosted;
-mod id;
-pub mod import;
-mod ip_range;
-pub mod key;
-pub mod language;
-pub mod ldap;
-pub mod leader_work;
-pub mod lease;
-pub mod level;
-mod live_keys;
-pub mod lockout;
-pub mod mail;
-pub mod membership;
-pub mod named;
-mod nesting;
-pub mod node;
-pub mod offboarding;
-pub mod openid;
-pub mod operator;
-pub mod password_source;
-pub mod policy;
-pub mod principal;
-pub mod provisioning;
-pub mod purge;
-mod rejection;
-pub mod reseal;
-pub mod resource;
-pub mod restore;
-pub mod role;
-pub mod rows;
-mod rule;
-pub mod saml;
-pub mod search;
-mod secret;
-pub mod self_service;
-pub mod service;
-pub mod session;
-pub mod settings;
-pub mod setup;
-pub mod sign_in;
-pub mod sign_up;
-pub mod slug;
-pub mod sms;
-pub mod status_list;
-pub mod subject;
-pub mod subject_key;
-pub mod summaries;
-pub mod tenant_token;
-pub mod test_copy;
+mod authentication;
+mod authorization;
+mod engine;
+mod governance;
+mod identity;
+mod messaging;
+mod migration;
+mod operations;
+mod protocols;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 #[cfg(test)]
 mod tests;
-mod text;
-mod time;
-pub mod upkeep;
-pub mod user;
-pub mod webhook;
-pub mod workflow;
+mod values;
+
+use authentication::live_keys;
+pub use authentication::{
+    alert, credential, factor, hosted, key, lockout, policy, session, sign_in, status_list, subject_key,
+};
+pub use authorization::{
+    access_policy, authority, binding, decision, delegation, effective, membership, resource, role, workflow,
+};
+use engine::{apply, expectation, guard, nesting, rejection, rule};
+pub use engine::{console, leader_work, level, purge, rows, upkeep};
+pub use governance::{access_request, access_review, audit, offboarding};
+pub use identity::{
+    account, end_date, group, holder, language, named, principal, search, self_service, service, settings,
+    sign_up, slug, subject, summaries, user,
+};
+pub use messaging::{mail, sms, webhook};
+pub use migration::{configuration, hash_key, import, password_source};
+pub use operations::{cluster, lease, node, operator, reseal, restore, setup, tenant_token, test_copy};
+pub use protocols::{directory, federation, ldap, openid, provisioning, saml};
+use values::{address, digit, id, ip_range, secret, text, time};
 
 use serde::{Deserialize, Serialize};
 

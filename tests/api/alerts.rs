@@ -1,4 +1,4 @@
-//! Alerts in a cluster. `src/domain/openid/tests/alerts.rs` tests their rules.
+//! Alerts in a cluster. `src/domain/protocols/openid/tests/alerts.rs` tests their rules.
 
 use serde_json::json;
 use support::client::Client;

@@ -83,7 +83,7 @@ fn each_leased_path_was_compared_with_the_exempt_tables() {
 
 #[test]
 fn each_exempt_table_was_compared_with_the_leased_paths() {
-    let text = fs::read_to_string(root().join("src/domain/rows/tables.rs")).unwrap();
+    let text = fs::read_to_string(root().join("src/domain/engine/rows/tables.rs")).unwrap();
     let lines = text.lines().filter(|line| line.contains(", exempt ") && !line.contains('$'));
     let found: BTreeSet<_> = lines.filter_map(|line| line.trim().split(':').next()).collect();
 

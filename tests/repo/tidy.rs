@@ -160,10 +160,10 @@ fn wrong_arrows_are_seen() {
         wrong_arrows(&Source { path: PathBuf::from(path), text: text.to_owned(), is_test: false }).len()
     };
     for (path, text) in [
-        ("src/domain/user.rs", "use tokio::time::Instant;"),
-        ("src/domain/user.rs", "use std::{fmt,\n    time::Instant};"),
-        ("src/domain/user.rs", "fn now() { std::time::Instant::now() }"),
-        ("src/domain/user.rs", "use std::collections::HashMap;"),
+        ("src/domain/identity/user.rs", "use tokio::time::Instant;"),
+        ("src/domain/identity/user.rs", "use std::{fmt,\n    time::Instant};"),
+        ("src/domain/identity/user.rs", "fn now() { std::time::Instant::now() }"),
+        ("src/domain/identity/user.rs", "use std::collections::HashMap;"),
         ("src/domain/lib.rs", "pub async fn late() {}"),
         ("src/backend/replica.rs", "use super::leader::Leader;"),
         ("src/backend/auth/mod.rs", "use crate::{domain::UserId, app::{Caller, x::Y}};"),
@@ -185,10 +185,13 @@ fn wrong_arrows_are_seen() {
         assert_eq!(faults(path, text), 1, "{path}: {text}");
     }
     for (path, text) in [
-        ("src/domain/user.rs", "use super::{Rejection, rows::tables};\nuse serde::Serialize;\nuse std::fmt;"),
+        (
+            "src/domain/identity/user.rs",
+            "use super::{Rejection, rows::tables};\nuse serde::Serialize;\nuse std::fmt;",
+        ),
         ("src/domain/lib.rs", "mod user;\npub use user::User;\n// use tokio::time;"),
         ("src/backend/auth/mod.rs", "use conclave_cluster::LogTime;\nuse crate::secret::Secret;"),
-        ("src/domain/user.rs", "pub enum Cause { A }\nconst A: u8 = 1;"),
+        ("src/domain/identity/user.rs", "pub enum Cause { A }\nconst A: u8 = 1;"),
         ("src/backend/telemetry.rs", r#"format!(",conclave_cli::{rest}")"#),
         ("src/main.rs", "use conclave::cli;"),
         ("src/node.rs", "use crate::{api::Api, console};"),

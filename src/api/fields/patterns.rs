@@ -12,7 +12,7 @@ macro_rules! no_other_meaning {
     };
 }
 
-/// Excludes invisible characters: see `domain/address.rs`. Characters above U+FFFF are left out, because programs disagree on
+/// Excludes invisible characters: see `domain/values/address.rs`. Characters above U+FFFF are left out, because programs disagree on
 /// how a pattern writes them.
 macro_rules! none_invisible {
     () => {

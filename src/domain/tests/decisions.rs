@@ -116,7 +116,7 @@ fn old_and_new_nodes_of_one_cluster_decide_alike() {
                     hash(&decision, &changed, &rows),
                     recorded.decided[place],
                     "at level {level} the released program decides command {number} of {} otherwise. A changed rule or \
-                     text takes effect from level {} on: see domain/level.rs.\n{command:?}\ngives {decision:?} and \
+                     text takes effect from level {} on: see domain/engine/level.rs.\n{command:?}\ngives {decision:?} and \
                      writes {}",
                     history.name,
                     level::LEVEL,

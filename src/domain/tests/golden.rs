@@ -149,7 +149,10 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("TextKind", variants::of::<TextKind>().len(), 39),
     ];
     for (name, now, then) in counts {
-        assert_eq!(now, then, "{name} has another number of variants: see the head of domain/level.rs");
+        assert_eq!(
+            now, then,
+            "{name} has another number of variants: see the head of domain/engine/level.rs"
+        );
     }
 }
 

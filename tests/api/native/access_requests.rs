@@ -1,4 +1,4 @@
-//! Access requests over HTTP. `src/domain/access_request/tests.rs` tests their rules.
+//! Access requests over HTTP. `src/domain/governance/access_request/tests.rs` tests their rules.
 
 use serde_json::{Value, json};
 use support::harness::World;

@@ -12,14 +12,15 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
 GUARDS=(
-  src/domain/{authority,decision,delegation,guard}.rs
-  src/domain/{authority,credential,credential/{machine,origin,promotion},guard}/*.rs
-  src/domain/access_policy/{administration,evaluation,lifting,lockout,sessions}.rs
-  src/domain/access_request/{decision,eligibility,guard}.rs
-  src/domain/access_review/{kept_out,reviewer}.rs
-  src/domain/factor/{first,gate,provider_mfa,recent,required,sensitive,step_up}.rs
-  src/domain/lease/{exemptions,waiting}.rs
-  src/domain/restore/revoked.rs
+  src/domain/authorization/{authority,authority/*,decision,delegation}.rs
+  src/domain/authentication/{credential,credential/{machine,origin,promotion}}/*.rs
+  src/domain/engine/{guard,guard/*}.rs
+  src/domain/authorization/access_policy/{administration,evaluation,lifting,lockout,sessions}.rs
+  src/domain/governance/access_request/{decision,eligibility,guard}.rs
+  src/domain/governance/access_review/{kept_out,reviewer}.rs
+  src/domain/authentication/factor/{first,gate,provider_mfa,recent,required,sensitive,step_up}.rs
+  src/domain/operations/lease/{exemptions,waiting}.rs
+  src/domain/operations/restore/revoked.rs
 )
 suite=$PWD/tests/suites/mutants
 work=$PWD/target/mutants

@@ -26,7 +26,7 @@ for program in "$OLD" "$NEW"; do "$program" --version > /dev/null || die "$progr
 bin=$NEW
 # Hundreds of passwords are checked.
 export CONCLAVE_ARGON2_MEMORY_KIB=7168 CONCLAVE_ARGON2_ITERATIONS=1
-level=$(sed -n 's/^pub const LEVEL: u32 = \(.*\);/\1/p' "$here/src/domain/level.rs")
+level=$(sed -n 's/^pub const LEVEL: u32 = \(.*\);/\1/p' "$here/src/domain/engine/level.rs")
 # OIDC, groups and the reopening of accounts are new only to 0.2.0.
 is_before_openid() { [ "$("$OLD" --version | cut -d' ' -f2)" = 0.2.0 ]; }
 # Role bindings, access rules, SAML, LDAP and SMS are new to 0.3.0.
