@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::{found, must};
 use crate::app::nodes::messages;
 use crate::domain::level::LEVEL;
-use crate::domain::rows::is_row;
+use crate::domain::rows::{is_row, list_table_paths};
 use crate::leader::limits::AttemptLimits;
 use crate::leader::wire::{LeaderRequest, LeaderResponse};
 use crate::replica::{Rules, decode_command, decode_reply, encode_command};
@@ -30,8 +30,8 @@ pub(super) fn row(data: &[u8]) {
     let _ = is_row(key, value, LEVEL);
     let _ = is_row(data, data.get(1..).unwrap_or_default(), LEVEL);
     // Under the tag of each table.
-    for tag in 0..=u8::MAX {
-        let _ = is_row(&[tag], data, LEVEL);
+    for path in list_table_paths() {
+        let _ = is_row(&path, data, LEVEL);
     }
 }
 

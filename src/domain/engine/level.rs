@@ -29,7 +29,7 @@ use crate::rows::tables;
 use crate::{AccountId, Action, Actor, Command, Context, Read, Rejection, Reply, Resource};
 
 /// The highest level that this release supports.
-pub const LEVEL: u32 = 8;
+pub const LEVEL: u32 = 9;
 
 /// The version of this release, as it is reported to others.
 pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
@@ -223,6 +223,8 @@ pub const ALERTS: u32 = 8;
 pub const ACCESS_REVIEWS: u32 = 8;
 /// Requests for groups, and just-in-time access.
 pub const ACCESS_REQUESTS: u32 = 8;
+/// Tables whose tags have two bytes.
+pub const WIDE_TAGS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -2,7 +2,7 @@
 //!
 //! | key | value |
 //! |---|---|
-//! | `a`, account (12 digits), table (1 byte), rest | a row of one account |
+//! | `a`, account (12 digits), table (1 or 3 bytes, see `rows/tag.rs`), rest | a row of one account |
 //! | `g`, table (1 byte), rest | a row of the whole cluster |
 //!
 //! The rows of an account are one contiguous range, so no table can omit the account from its keys. A value is a version byte
@@ -20,6 +20,7 @@ use crate::lease::exemptions::Exemption;
 use crate::node::{JoinToken, Node, NodeAuthority};
 use crate::restore::present::Times;
 use crate::{AccountId, Rejection};
+pub(crate) use tag::TableTag;
 
 /// A decoded row.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,28 +36,28 @@ pub type Page<V> = Vec<(Vec<u8>, Stored<V>)>;
 /// A table with rows in each account. A key consists of the account, the table's tag and the rest.
 #[derive(Debug)]
 pub struct Table<V> {
-    tag: u8,
+    tag: TableTag,
     value: PhantomData<fn() -> V>,
 }
 
 const VERSION: u8 = 1;
 
 impl<V: Serialize + DeserializeOwned> Table<V> {
-    const fn new(tag: u8) -> Self {
+    const fn new(tag: TableTag) -> Self {
         Self { tag, value: PhantomData }
     }
 
     /// The tag that identifies the table in keys.
-    pub(crate) const fn tag(&self) -> u8 {
+    pub(crate) const fn tag(&self) -> TableTag {
         self.tag
     }
 
     /// The complete key of a row.
     pub fn key(&self, account: AccountId, rest: &[u8]) -> Vec<u8> {
-        let mut key = Vec::with_capacity(2 + AccountId::DIGITS + rest.len());
+        let mut key = Vec::with_capacity(1 + AccountId::DIGITS + tag::MAX_BYTES + rest.len());
         key.push(b'a');
         key.extend_from_slice(account.as_bytes());
-        key.push(self.tag);
+        self.tag.append_to(&mut key);
         key.extend_from_slice(rest);
         key
     }
@@ -279,7 +280,7 @@ impl Read for Ungated<'_> {
 pub(crate) struct Kind {
     #[cfg(test)]
     pub(crate) name: &'static str,
-    pub(crate) tag: u8,
+    pub(crate) tag: TableTag,
     /// The feature level that introduced the table.
     pub(crate) since: u32,
     pub(crate) restore: RestoreRule,
@@ -308,14 +309,26 @@ pub(crate) enum RestoreRule {
 /// Whether a cluster of this feature level can store the row, judged by its value and the part of its key after the account:
 /// the table must exist, and the value must decode.
 pub fn is_row(below_account: &[u8], value: &[u8], level: u32) -> bool {
-    let Some(tag) = below_account.first() else { return false };
-    let kind = tables::OF_ACCOUNTS.iter().find(|kind| kind.tag == *tag && kind.since <= level);
+    let Some((tag, _)) = TableTag::split(below_account) else { return false };
+    let kind = tables::OF_ACCOUNTS.iter().find(|kind| kind.tag == tag && kind.since <= level);
     kind.is_some_and(|kind| (kind.decodes)(value, level))
 }
 
 /// The prefix of all row keys of an account.
 pub fn prefix_of(account: AccountId) -> Vec<u8> {
     [&b"a"[..], account.as_bytes()].concat()
+}
+
+/// The prefix of all row keys of one table in an account.
+pub(crate) fn prefix_of_table(account: AccountId, table: TableTag) -> Vec<u8> {
+    let mut prefix = prefix_of(account);
+    table.append_to(&mut prefix);
+    prefix
+}
+
+/// The bytes with which each table's keys begin after the account.
+pub fn list_table_paths() -> impl Iterator<Item = Vec<u8>> {
+    tables::OF_ACCOUNTS.iter().map(|table| table.tag.path(&[]))
 }
 
 /// A table of the whole cluster. There are few, and they hold no data of an account.
@@ -402,15 +415,19 @@ pub fn account_of(key: &[u8]) -> Option<&[u8]> {
 }
 
 /// The prefix of the account, the tag of the table and the rest; `None` for rows of the whole cluster.
-pub(crate) fn split_key(key: &[u8]) -> Option<(&[u8], u8, &[u8])> {
+pub(crate) fn split_key(key: &[u8]) -> Option<(&[u8], TableTag, &[u8])> {
     let (prefix, below) = key.split_at_checked(1 + account_of(key)?.len())?;
-    below.split_first().map(|(tag, rest)| (prefix, *tag, rest))
+    TableTag::split(below).map(|(tag, rest)| (prefix, tag, rest))
+}
+
+/// The tag of the table and the rest; `None` for rows of other accounts, and of the whole cluster.
+pub(crate) fn split_key_of(account: AccountId, key: &[u8]) -> Option<(TableTag, &[u8])> {
+    TableTag::split(key.strip_prefix(b"a")?.strip_prefix(account.as_bytes())?)
 }
 
 /// The first account after `after` that has a row. This takes one step, regardless of the number of rows.
 pub(crate) fn next_account(rows: &dyn Read, after: Option<AccountId>) -> Option<AccountId> {
-    // No table has the tag 0xff, so this key is greater than all keys of the account.
-    let behind = after.map(|id| [&b"a"[..], id.as_bytes(), &[0xff]].concat());
+    let behind = after.map(|id| prefix_of_table(id, TableTag::END));
     let mut found = None;
     rows.scan(b"a", behind.as_deref(), &mut |key, _| {
         found = account_of(key).and_then(|id| AccountId::parse(std::str::from_utf8(id).ok()?).ok());
@@ -463,6 +480,7 @@ where
 pub(crate) mod overlay;
 pub mod read_set;
 pub(crate) mod tables;
+mod tag;
 pub(crate) mod void;
 
 #[cfg(test)]

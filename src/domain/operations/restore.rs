@@ -86,7 +86,9 @@ use crate::leader_work::{self, Work};
 use crate::level::{self, LEVEL};
 use crate::mail::invitation;
 use crate::purge::Position;
-use crate::rows::{Page, RestoreRule, check_available, from_bytes, is_row, next_account, prefix_of, tables};
+use crate::rows::{
+    Page, RestoreRule, TableTag, check_available, from_bytes, is_row, next_account, prefix_of_table, tables,
+};
 use crate::subject::Subject;
 use crate::user::deletion;
 use crate::webhook::{self, Webhook, WebhookState};
@@ -186,14 +188,16 @@ pub const ROWS_AT_ONCE: u64 = 20_000;
 pub const KEPT_UNFINISHED: Lifetime = Lifetime::from_secs(3_600);
 
 /// The credentials that work without a person. An operator keeps or deletes them together.
-const API_KEY_TABLES: [u8; 5] = [
+const API_KEY_TABLES: [TableTag; 5] = [
     tables::API_KEY.tag(),
     tables::SUBJECT_KEY.tag(),
     tables::APP_PASSWORD.tag(),
     tables::CLIENT_SECRET.tag(),
     tables::FEDERATED_CREDENTIAL.tag(),
 ];
-const API_KEY_INDEXES: [u8; 2] = [tables::API_KEY_HASH.tag(), tables::SUBJECT_KEY_HASH.tag()];
+const API_KEY_INDEXES: [TableTag; 2] = [tables::API_KEY_HASH.tag(), tables::SUBJECT_KEY_HASH.tag()];
+const TRAIL_TABLES: [TableTag; 4] =
+    [tables::AUDIT.tag(), tables::AUDIT_HEAD.tag(), tables::AUDIT_RELEASED.tag(), tables::DENIAL.tag()];
 
 /// Deletes the rows that must not exist in a new cluster, and records the restore in the audit trail.
 pub fn renew(
@@ -315,9 +319,7 @@ pub fn is_known(key: &[u8], value: &[u8]) -> bool {
 /// Whether a row belongs to an audit trail, judged by the part of its key after the account. If the cluster already has the
 /// account, it keeps its own trails.
 pub fn is_of_trail(below_account: &[u8]) -> bool {
-    let tags =
-        [tables::AUDIT.tag(), tables::AUDIT_HEAD.tag(), tables::AUDIT_RELEASED.tag(), tables::DENIAL.tag()];
-    below_account.first().is_some_and(|tag| tags.contains(tag))
+    TableTag::split(below_account).is_some_and(|(tag, _)| TRAIL_TABLES.contains(&tag))
 }
 
 /// Whether the account does not exist in the cluster and is not being restored.
@@ -347,34 +349,34 @@ pub fn keeps_trails(rows: &dyn Read, account: AccountId) -> Result<bool, Rejecti
 
 /// The sealed secret in a row, and its name; `None` if rows of this table have no sealed secret.
 pub fn sealed_in(row: &RestoredRow) -> Option<(String, Sealed)> {
-    let (tag, id) = row.key.split_first()?;
-    let private = if *tag == tables::SIGNING_KEY.tag() {
+    let (tag, id) = TableTag::split(&row.key)?;
+    let private = if tag == tables::SIGNING_KEY.tag() {
         from_bytes::<SigningKey>(&row.value).ok()?.private
-    } else if *tag == tables::OPENID_KEY.tag() {
+    } else if tag == tables::OPENID_KEY.tag() {
         from_bytes::<openid::key::Key>(&row.value).ok()?.private
-    } else if *tag == tables::SAML_KEY.tag() {
+    } else if tag == tables::SAML_KEY.tag() {
         let key = from_bytes::<crate::saml::key::SamlKey>(&row.value).ok()?;
         return Some((format!("{} of {}", key.id, key.owner), key.private));
-    } else if *tag == tables::HASH_KEY.tag() {
+    } else if tag == tables::HASH_KEY.tag() {
         return Some(("of imported password hashes".to_owned(), from_bytes(&row.value).ok()?));
-    } else if *tag == tables::PASSWORD_SOURCE.tag() {
+    } else if tag == tables::PASSWORD_SOURCE.tag() {
         let source = from_bytes::<crate::password_source::PasswordSource>(&row.value).ok()?;
         return Some(("of the password source".to_owned(), source.client_secret?));
-    } else if *tag == tables::SMS_GATEWAY.tag() {
+    } else if tag == tables::SMS_GATEWAY.tag() {
         return Some((
             "of the SMS gateway".to_owned(),
             from_bytes::<crate::sms::Gateway>(&row.value).ok()?.secret?,
         ));
-    } else if *tag == tables::WEBHOOK.tag() {
+    } else if tag == tables::WEBHOOK.tag() {
         let webhook = from_bytes::<Webhook>(&row.value).ok()?;
         return Some((format!("of webhook {}", webhook.id), webhook.secret));
-    } else if *tag == tables::PROVIDER.tag() {
+    } else if tag == tables::PROVIDER.tag() {
         let provider = from_bytes::<crate::federation::Provider>(&row.value).ok()?;
         return Some((format!("of identity provider {}", provider.id), provider.protocol.secret()?.clone()));
-    } else if *tag == tables::CLIENT_PROVISIONING.tag() {
+    } else if tag == tables::CLIENT_PROVISIONING.tag() {
         let settings = from_bytes::<provisioning::Provisioning>(&row.value).ok()?;
         return Some((format!("of the provisioning of {}", String::from_utf8_lossy(id)), settings.token));
-    } else if *tag == tables::WEBHOOK_HEADER.tag() {
+    } else if tag == tables::WEBHOOK_HEADER.tag() {
         let header = from_bytes::<webhook::Header>(&row.value).ok()?;
         return Some((format!("of webhook {}", uuid::Uuid::from_slice(id).ok()?), header.value));
     } else {
@@ -592,7 +594,7 @@ fn forget(rows: &mut dyn Rows, account: AccountId, restore: &Restore) -> Result<
     Ok(())
 }
 
-fn is_of_api_keys(table: u8) -> bool {
+fn is_of_api_keys(table: TableTag) -> bool {
     API_KEY_TABLES.contains(&table) || API_KEY_INDEXES.contains(&table)
 }
 
@@ -641,16 +643,12 @@ fn drop_recovery(rows: &mut dyn Rows, account: AccountId) -> Result<bool, Reject
 }
 
 /// Deletes all rows of a table of the account. Returns their number.
-fn clear(rows: &mut dyn Rows, account: AccountId, tag: u8) -> u64 {
-    let keys = keys_below(rows, &below(account, tag));
+fn clear(rows: &mut dyn Rows, account: AccountId, tag: TableTag) -> u64 {
+    let keys = keys_below(rows, &prefix_of_table(account, tag));
     for key in &keys {
         rows.delete(key);
     }
     keys.len() as u64
-}
-
-fn below(account: AccountId, tag: u8) -> Vec<u8> {
-    [&prefix_of(account)[..], &[tag]].concat()
 }
 
 fn keys_below(rows: &dyn Read, prefix: &[u8]) -> Vec<Vec<u8>> {

@@ -21,7 +21,7 @@ use flate2::write::GzEncoder;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::rows::tables;
+use crate::rows::{split_key, tables};
 use crate::testing::{Before, MemoryRows};
 use crate::{Command, Rejection, Reply, Timestamp, level};
 
@@ -251,10 +251,7 @@ fn described(command: &Command, then: &Decision, next: &Decision, rows: &str) ->
 fn tables_of<'k>(keys: impl Iterator<Item = &'k Vec<u8>>) -> String {
     let tags = keys.map(|key| match key.as_slice() {
         [b'g', tag, ..] => format!("g{tag:02x}"),
-        [b'a', rest @ ..] => {
-            format!("a{:02x}", rest.get(crate::AccountId::DIGITS).copied().unwrap_or_default())
-        }
-        _ => "?".to_owned(),
+        _ => split_key(key).map_or_else(|| "?".to_owned(), |(_, tag, _)| format!("a{tag:02x}")),
     });
     tags.collect::<std::collections::BTreeSet<_>>().into_iter().collect::<Vec<_>>().join(" ")
 }

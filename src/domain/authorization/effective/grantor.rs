@@ -106,21 +106,21 @@ impl Edge<'_> {
     pub(crate) fn key(&self) -> Vec<u8> {
         match self {
             Self::Member(group, member) => {
-                tagged(tables::GROUP_MEMBER.tag(), &group::member_key(*group, member))
+                tables::GROUP_MEMBER.tag().path(&[&group::member_key(*group, member)])
             }
-            Self::Nesting(group, child) => tagged(tables::GROUP_CHILD.tag(), &nested::key(*group, *child)),
+            Self::Nesting(group, child) => tables::GROUP_CHILD.tag().path(&[&nested::key(*group, *child)]),
             Self::Binding(key) => match key.member() {
-                Some(member) => tagged(tables::MEMBERSHIP.tag(), &membership::key(&member, &key.role)),
-                None => tagged(tables::BINDING.tag(), &key.to_bytes()),
+                Some(member) => tables::MEMBERSHIP.tag().path(&[&membership::key(&member, &key.role)]),
+                None => tables::BINDING.tag().path(&[&key.to_bytes()]),
             },
             Self::Rule(client, entry) => {
                 let entry = match entry {
                     Match::Everyone => vec![b'*'],
-                    Match::User(user) => tagged(b'u', user.uuid().as_bytes()),
-                    Match::Group(group) => tagged(b'g', group.uuid().as_bytes()),
-                    Match::Role(role) => tagged(b'r', role.as_str().as_bytes()),
+                    Match::User(user) => [b"u".as_slice(), user.uuid().as_bytes()].concat(),
+                    Match::Group(group) => [b"g".as_slice(), group.uuid().as_bytes()].concat(),
+                    Match::Role(role) => [b"r".as_slice(), role.as_str().as_bytes()].concat(),
                 };
-                tagged(tables::CLIENT_ACCESS.tag(), &crate::rows::joined(client.as_str().as_bytes(), &entry))
+                tables::CLIENT_ACCESS.tag().path(&[&crate::rows::joined(client.as_str().as_bytes(), &entry)])
             }
         }
     }
@@ -166,18 +166,18 @@ impl Edges {
 
         for table in [&tables::GROUP_MEMBER, &tables::GROUP_CHILD] {
             for change in diff.of(table)? {
-                edges.note(tagged(table.tag(), &change.key), change.is_removed());
+                edges.note(table.tag().path(&[&change.key]), change.is_removed());
             }
         }
         for change in diff.of(&tables::MEMBERSHIP)? {
             // Subjects are plain names, of which older clients keep millions.
             if !matches!(membership::parse_key(&change.key)?.0, Principal::Subject(_)) {
-                edges.note(tagged(tables::MEMBERSHIP.tag(), &change.key), change.is_removed());
+                edges.note(tables::MEMBERSHIP.tag().path(&[&change.key]), change.is_removed());
             }
         }
         // Whoever moves the end date grants the role anew.
         for change in diff.of(&tables::BINDING)? {
-            edges.note(tagged(tables::BINDING.tag(), &change.key), change.is_removed());
+            edges.note(tables::BINDING.tag().path(&[&change.key]), change.is_removed());
         }
 
         edges.note_end_dates(diff)?;
@@ -259,10 +259,6 @@ pub(crate) fn forget(context: &mut Context<'_>, edge: &Edge<'_>) -> Result<(), R
 
 /// Whether the row under `key` is about the member of a group who has no row, not even a hidden one.
 pub(crate) fn has_lost_member(rows: &dyn Read, account: AccountId, key: &[u8]) -> bool {
-    let member = key.strip_prefix(&[tables::GROUP_MEMBER.tag()]);
+    let member = tables::GROUP_MEMBER.tag().strip_from(key);
     member.is_some_and(|member| rows.get(&tables::GROUP_MEMBER.key(account, member)).is_none())
-}
-
-fn tagged(tag: u8, key: &[u8]) -> Vec<u8> {
-    [&[tag], key].concat()
 }

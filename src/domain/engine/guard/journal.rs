@@ -7,12 +7,12 @@ use serde::de::DeserializeOwned;
 
 use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::void::{self, Range};
-use crate::rows::{Table, from_bytes, gate_of, tables};
+use crate::rows::{Table, TableTag, from_bytes, gate_of, split_key_of, tables};
 use crate::{AccountId, RawRow, Read, Rejection, Rows, UserId, level};
 
 /// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
 /// are applied to the current sessions.
-const WATCHED: [u8; 35] = [
+const WATCHED: [TableTag; 35] = [
     tables::USER.tag(),
     tables::DELETION.tag(),
     tables::END_DATE.tag(),
@@ -51,7 +51,7 @@ const WATCHED: [u8; 35] = [
 ];
 
 /// Those from [`level::CREDENTIAL_REVIEWS`] on, like the operators. A further table changes when all guards run, and what they see.
-const WATCHED_FOR_REVIEWS: [u8; 9] = [
+const WATCHED_FOR_REVIEWS: [TableTag; 9] = [
     tables::API_KEY.tag(),
     tables::CLIENT_SECRET.tag(),
     tables::FEDERATED_CREDENTIAL.tag(),
@@ -64,7 +64,7 @@ const WATCHED_FOR_REVIEWS: [u8; 9] = [
 ];
 
 /// The same, but only in `default`.
-const WATCHED_FOR_OPERATORS: [u8; 4] = [
+const WATCHED_FOR_OPERATORS: [TableTag; 4] = [
     tables::PROVIDER_OPTIONS.tag(),
     tables::IDENTITY.tag(),
     tables::DIRECTORY.tag(),
@@ -119,15 +119,14 @@ impl<'r> Journal<'r> {
     fn remember(&mut self, key: &[u8]) {
         self.vacant.retain(|prefix| !key.starts_with(prefix));
 
-        let below = key.strip_prefix(b"a").and_then(|key| key.strip_prefix(self.account.as_bytes()));
         let has_reviews = self.level >= level::CREDENTIAL_REVIEWS;
         let has_operators = has_reviews && self.account == AccountId::DEFAULT;
-        let is_watched = match below {
-            Some(below) => below.first().is_some_and(|tag| {
-                WATCHED.contains(tag)
-                    || (has_reviews && WATCHED_FOR_REVIEWS.contains(tag))
-                    || (has_operators && WATCHED_FOR_OPERATORS.contains(tag))
-            }),
+        let is_watched = match split_key_of(self.account, key) {
+            Some((tag, _)) => {
+                WATCHED.contains(&tag)
+                    || (has_reviews && WATCHED_FOR_REVIEWS.contains(&tag))
+                    || (has_operators && WATCHED_FOR_OPERATORS.contains(&tag))
+            }
             None => has_operators && key.starts_with(&tables::OPERATOR.key(&[])),
         };
         if is_watched {

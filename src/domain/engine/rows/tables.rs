@@ -1,9 +1,13 @@
 //! All tables with their tags. A tag must never be reused for another table.
+//!
+//! A new table of accounts has one row type, and takes the next number from `0x100`.
 
 mod checks;
 
 use super::void::Void;
-use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, RestoreRule, Table, from_bytes};
+use super::{
+    GlobalTable, JoinToken, Kind, Node, NodeAuthority, RestoreRule, Table, TableTag, from_bytes, tag,
+};
 use crate::access_policy::report::LastSeen;
 use crate::access_policy::sessions::{SessionTerms, SignInTerms};
 use crate::access_policy::{Network, PolicyRow};
@@ -57,6 +61,8 @@ use crate::level::PARALLEL_REFRESHES;
 use crate::level::PROVISIONING;
 use crate::level::REALM_ISSUERS;
 use crate::level::SIEM_EVENTS;
+#[cfg(test)]
+use crate::level::WIDE_TAGS;
 use crate::level::{
     ADDRESSES, ATTRIBUTES, AUDIT_CHANGES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE,
     CREDENTIAL_REVIEWS, DELEGATION, DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY,
@@ -160,17 +166,19 @@ use crate::{IdentityId, ProviderUid};
 /// Each table also needs an export rule, in `tests/golden/export_rules.rs`.
 macro_rules! tables {
     ($(
-        $(#[$doc:meta])*
+        $(#[doc = $doc:literal])* $(#[cfg($cfg:meta)])?
         $name:ident: $value:ty = $tag:literal, since $since:ident, restore $restore:ident, times $times:ident
         $(, check $check:ident)? $(, exempt $exempt:ident)?;
     )*) => {
-        $($(#[$doc])* pub(crate) const $name: Table<$value> = Table::new($tag);)*
+        $($(#[doc = $doc])* $(#[cfg($cfg)])? pub(crate) const $name: Table<$value> = Table::new(TableTag::new($tag));)*
+
+        const _: () = tag::check_tags(&[$($(#[cfg($cfg)])? ($tag, $since)),*]);
 
         /// All tables with rows of accounts.
-        pub(crate) const OF_ACCOUNTS: &[Kind] = &[$(Kind {
+        pub(crate) const OF_ACCOUNTS: &[Kind] = &[$($(#[cfg($cfg)])? Kind {
             #[cfg(test)]
             name: stringify!($name),
-            tag: $tag,
+            tag: TableTag::new($tag),
             since: $since,
             restore: RestoreRule::$restore,
             times: tables!(@times $times $name),
@@ -677,6 +685,9 @@ tables! {
     IMPORT_LINE_ROW: u32 = 0xdd, since IMPORT_DETAILS, restore OnlyCurrent, times dropped;
     /// By import id: how many users it has disabled, if any.
     IMPORT_DISABLED: u64 = 0xde, since IMPORT_DETAILS, restore OnlyCurrent, times dropped;
+    /// Keeps the highest tag under test, whatever tables the product has.
+    #[cfg(test)]
+    WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;
 }
 
 /// By folded email address of a root user.

@@ -16,7 +16,7 @@ use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
-use super::{RawRow, Read, Rows, encode, from_bytes, joined, prefix_of, tables};
+use super::{RawRow, Read, Rows, TableTag, encode, from_bytes, joined, prefix_of, tables};
 use crate::binding::{Grantee, Target};
 use crate::{AccountId, GroupId, Principal, Rejection, RoleName, level};
 
@@ -47,13 +47,13 @@ pub(crate) struct Visible<'r> {
     account: AccountId,
 }
 
-const GROUP_MEMBER: u8 = tables::GROUP_MEMBER.tag();
-const MEMBER_GROUP: u8 = tables::MEMBER_GROUP.tag();
-const ROLE_MEMBER: u8 = tables::ROLE_MEMBER.tag();
-const MEMBERSHIP: u8 = tables::MEMBERSHIP.tag();
-const BINDING: u8 = tables::BINDING.tag();
-const ROLE_BINDING: u8 = tables::ROLE_BINDING.tag();
-const TARGET_BINDING: u8 = tables::TARGET_BINDING.tag();
+const GROUP_MEMBER: TableTag = tables::GROUP_MEMBER.tag();
+const MEMBER_GROUP: TableTag = tables::MEMBER_GROUP.tag();
+const ROLE_MEMBER: TableTag = tables::ROLE_MEMBER.tag();
+const MEMBERSHIP: TableTag = tables::MEMBERSHIP.tag();
+const BINDING: TableTag = tables::BINDING.tag();
+const ROLE_BINDING: TableTag = tables::ROLE_BINDING.tag();
+const TARGET_BINDING: TableTag = tables::TARGET_BINDING.tag();
 
 const GROUP_BYTES: usize = 16;
 /// The bytes of a key before its path.
@@ -83,13 +83,13 @@ impl Range {
             Self::Bindings(grantee) => (BINDING, grantee.key()),
             Self::TargetBindings(on) => (TARGET_BINDING, joined(on.as_str().as_bytes(), &[])),
         };
-        [&[tag], prefix.as_slice()].concat()
+        tag.path(&[&prefix])
     }
 }
 
 impl<'r> Visible<'r> {
     /// `None` if the table has no hidden rows in this account, as nearly always.
-    pub(crate) fn of(rows: &'r dyn Read, account: AccountId, table: u8) -> Option<Self> {
+    pub(crate) fn of(rows: &'r dyn Read, account: AccountId, table: TableTag) -> Option<Self> {
         let can_hide = matches!(
             table,
             GROUP_MEMBER | MEMBER_GROUP | ROLE_MEMBER | MEMBERSHIP | BINDING | ROLE_BINDING | TARGET_BINDING
@@ -171,7 +171,7 @@ impl Read for Visible<'_> {
 pub(crate) fn read_visible<T>(
     rows: &dyn Read,
     account: AccountId,
-    table: u8,
+    table: TableTag,
     read: impl FnOnce(&dyn Read) -> T,
 ) -> T {
     let visible = Visible::of(rows, account, table);
@@ -180,7 +180,7 @@ pub(crate) fn read_visible<T>(
 
 /// Whether a row under this complete key would be hidden.
 pub(crate) fn is_hidden(rows: &dyn Read, account: AccountId, key: &[u8]) -> bool {
-    let visible = path_of(key).first().and_then(|table| Visible::of(rows, account, *table));
+    let visible = TableTag::split(path_of(key)).and_then(|(table, _)| Visible::of(rows, account, table));
     visible.is_some_and(|visible| visible.hides(key))
 }
 
@@ -269,13 +269,13 @@ fn is_kept(rows: &dyn Read, account: AccountId, path: &[u8], void: &Void) -> boo
 
 /// The paths that the membership or binding under this complete key has in the tables with ranges.
 fn paths_in_ranges(key: &[u8]) -> Vec<Vec<u8>> {
-    let Some((table, rest)) = path_of(key).split_first() else { return Vec::new() };
+    let Some((table, rest)) = TableTag::split(path_of(key)) else { return Vec::new() };
     let (principal, granted) = rest.split_at(Principal::KEY_BYTES.min(rest.len()));
 
-    match *table {
+    match table {
         GROUP_MEMBER | ROLE_MEMBER => vec![path_of(key).to_vec()],
-        MEMBER_GROUP => vec![[&[GROUP_MEMBER], granted, principal].concat()],
-        MEMBERSHIP => vec![[&[ROLE_MEMBER], granted, &[0], principal].concat()],
+        MEMBER_GROUP => vec![GROUP_MEMBER.path(&[granted, principal])],
+        MEMBERSHIP => vec![ROLE_MEMBER.path(&[granted, &[0], principal])],
         BINDING => paths_of_binding(rest),
         ROLE_BINDING | TARGET_BINDING => paths_of_binding(after_nul(rest)),
         _ => Vec::new(),
@@ -288,22 +288,22 @@ fn paths_of_binding(binding: &[u8]) -> Vec<Vec<u8>> {
     let role = after_nul(granted);
 
     vec![
-        [&[BINDING], binding].concat(),
-        [&[ROLE_BINDING], role, &[0], binding].concat(),
-        [&[TARGET_BINDING], target, &[0], binding].concat(),
+        BINDING.path(&[binding]),
+        ROLE_BINDING.path(&[role, &[0], binding]),
+        TARGET_BINDING.path(&[target, &[0], binding]),
     ]
 }
 
 /// The part of a path that all rows of its range share.
 fn range_of(path: &[u8]) -> Option<&[u8]> {
-    let (table, rest) = path.split_first()?;
-    let length = match *table {
+    let (table, rest) = TableTag::split(path)?;
+    let length = match table {
         GROUP_MEMBER => GROUP_BYTES,
         BINDING => Principal::KEY_BYTES,
         ROLE_MEMBER | ROLE_BINDING | TARGET_BINDING => rest.iter().position(|byte| *byte == 0)? + 1,
         _ => return None,
     };
-    path.get(..=length)
+    path.get(..path.len() - rest.len() + length)
 }
 
 fn after_nul(bytes: &[u8]) -> &[u8] {
@@ -315,7 +315,7 @@ fn path_of(key: &[u8]) -> &[u8] {
 }
 
 fn marked_path(mark: &[u8]) -> &[u8] {
-    mark.get(HEAD + 1..).unwrap_or_default()
+    tables::VOID_KEPT.tag().strip_from(path_of(mark)).unwrap_or_default()
 }
 
 fn key_of(account: AccountId, path: &[u8]) -> Vec<u8> {

@@ -13,13 +13,13 @@ use crate::openid::access::{Access, Match};
 use crate::openid::client::ClientId;
 use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::tables::{self, ACCESS_REVIEW_PART};
-use crate::rows::{encode, from_bytes};
+use crate::rows::{TableTag, encode, from_bytes};
 use crate::{AccountId, Context, Principal, Read, Rejection, Rows, end_date, level, membership, role};
 
-const MEMBERSHIP: u8 = tables::MEMBERSHIP.tag();
-const ROLE_MEMBER: u8 = tables::ROLE_MEMBER.tag();
-const CLIENT_ACCESS: u8 = tables::CLIENT_ACCESS.tag();
-const GRANTED: u8 = tables::GRANTED.tag();
+const MEMBERSHIP: TableTag = tables::MEMBERSHIP.tag();
+const ROLE_MEMBER: TableTag = tables::ROLE_MEMBER.tag();
+const CLIENT_ACCESS: TableTag = tables::CLIENT_ACCESS.tag();
+const GRANTED: TableTag = tables::GRANTED.tag();
 
 pub(super) fn mark(
     context: &mut Context<'_>,
@@ -55,7 +55,7 @@ pub(crate) fn has_any(rows: &dyn Read, account: AccountId) -> bool {
 pub(crate) fn correct(
     rows: &dyn Read,
     account: AccountId,
-    (table, rest): (u8, &[u8]),
+    (table, rest): (TableTag, &[u8]),
     merged: Option<Vec<u8>>,
 ) -> Result<Option<Vec<u8>>, Rejection> {
     let Some(value) = merged else { return Ok(None) };
@@ -63,12 +63,12 @@ pub(crate) fn correct(
 
     let edge: Vec<u8> = match table {
         GRANTED => rest.to_vec(),
-        MEMBERSHIP => [[MEMBERSHIP].as_slice(), rest].concat(),
+        MEMBERSHIP => MEMBERSHIP.path(&[rest]),
         ROLE_MEMBER => {
             let mut parts = rest.splitn(2, |byte| *byte == 0);
             let role = parts.next().ok_or(Rejection::Damaged)?;
             let member = parts.next().ok_or(Rejection::Damaged)?;
-            [[MEMBERSHIP].as_slice(), member, role].concat()
+            MEMBERSHIP.path(&[member, role])
         }
         CLIENT_ACCESS => {
             let client = ClientId::parse(std::str::from_utf8(rest).map_err(|_| Rejection::Damaged)?)?;

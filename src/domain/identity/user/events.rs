@@ -12,7 +12,7 @@ use super::{User, UserStatus, find, find_password};
 use crate::end_date::EndDateCommand;
 use crate::mail::link::LinkCommand;
 use crate::openid::OpenIdCommand;
-use crate::rows::tables;
+use crate::rows::{TableTag, split_key_of, tables};
 use crate::session::Proof;
 use crate::user::deletion;
 use crate::{
@@ -153,7 +153,7 @@ impl State {
 }
 
 /// The tables from which a [`State`] is read. All have the user's id as their key.
-const WATCHED: [u8; 5] = [
+const WATCHED: [TableTag; 5] = [
     tables::USER.tag(),
     tables::PASSWORD.tag(),
     tables::CONFIRMED_EMAIL.tag(),
@@ -170,9 +170,8 @@ struct Watched<'r> {
 
 impl Watched<'_> {
     fn note(&mut self, key: &[u8]) {
-        let below = key.strip_prefix(b"a").and_then(|key| key.strip_prefix(self.account.as_bytes()));
-        if let Some((tag, id)) = below.and_then(<[u8]>::split_first)
-            && WATCHED.contains(tag)
+        if let Some((tag, id)) = split_key_of(self.account, key)
+            && WATCHED.contains(&tag)
             && let Ok(id) = uuid::Uuid::from_slice(id).map(UserId::new)
         {
             self.touched.0.entry(id).or_insert_with(|| State::of(self.rows, self.account, id));

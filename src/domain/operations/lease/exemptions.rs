@@ -58,7 +58,7 @@ impl RowChange<'_> {
     /// Whether no node accepted the session before the command: it did not exist, or expired long ago.
     fn was_unusable(&self, session: &[u8; 16]) -> Result<bool, Rejection> {
         let (account, ..) = split_key(self.key).ok_or(Rejection::Damaged)?;
-        let key = [account, &[tables::SESSION.tag()], session].concat();
+        let key = [account, &tables::SESSION.tag().path(&[session])].concat();
 
         let before = self.find_original(&key).map(from_bytes::<Session>).transpose()?;
         Ok(before.is_none_or(|before| before.expires_at.plus(KEPT_AFTER_EXPIRY) < self.at))

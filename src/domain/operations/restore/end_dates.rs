@@ -9,12 +9,12 @@ use super::merge::{Value, Versions, decode};
 use super::revoked::{group_in, member_in, user_in};
 use crate::end_date::{self, Expiring, Pending};
 use crate::federation::{Identity, identity};
-use crate::rows::{encode, from_bytes, tables};
+use crate::rows::{TableTag, encode, from_bytes, tables};
 use crate::user::{User, UserStatus};
 use crate::{AccountId, Principal, Read, Rejection, Timestamp, level};
 
 macro_rules! tags {
-    ($($table:ident),*) => { $(const $table: u8 = tables::$table.tag();)* };
+    ($($table:ident),*) => { $(const $table: TableTag = tables::$table.tag();)* };
 }
 
 tags! {
@@ -38,7 +38,7 @@ impl EndDates<'_> {
     /// Corrects the value that the other rules have `merged` for the row under `rest`.
     pub(super) fn correct(
         &self,
-        (table, rest): (u8, &[u8]),
+        (table, rest): (TableTag, &[u8]),
         row: &Versions,
         merged: Value,
     ) -> Result<Value, Rejection> {
@@ -65,7 +65,7 @@ impl EndDates<'_> {
     /// The index rows of a merged date that neither side has: a restore that this one replaces may have brought the date.
     pub(super) fn index(
         &self,
-        (table, rest): (u8, &[u8]),
+        (table, rest): (TableTag, &[u8]),
         merged: Option<&[u8]>,
     ) -> Result<Vec<(Vec<u8>, Value)>, Rejection> {
         let Some(at) = decode(merged.filter(|_| table == END_DATE))? else { return Ok(Vec::new()) };
@@ -84,7 +84,7 @@ impl EndDates<'_> {
     /// The row that keeps a user's date in force, if the merge deletes the current row under `rest`.
     pub(super) fn find_successor(
         &self,
-        (table, rest): (u8, &[u8]),
+        (table, rest): (TableTag, &[u8]),
         row: &Versions,
         merged: Option<&[u8]>,
     ) -> Result<Option<Successor>, Rejection> {

@@ -11,7 +11,7 @@ use super::merge::Value;
 use super::revoked::{group_in, member_in, user_in};
 use crate::access_policy::{self, index};
 use crate::group::{self, nested};
-use crate::rows::tables;
+use crate::rows::{TableTag, tables};
 use crate::{AccountId, GroupId, Principal, Read, Rejection};
 
 /// What one page of a merge must leave out.
@@ -21,19 +21,19 @@ pub(super) struct Exemptions {
     left_out: BTreeSet<Vec<u8>>,
 }
 
-const GROUP_MEMBER: u8 = tables::GROUP_MEMBER.tag();
-const MEMBER_GROUP: u8 = tables::MEMBER_GROUP.tag();
-const MAPPED_MEMBER: u8 = tables::MAPPED_MEMBER.tag();
-const GROUP_CHILD: u8 = tables::GROUP_CHILD.tag();
-const GROUP_PARENT: u8 = tables::GROUP_PARENT.tag();
-const GRANTED: u8 = tables::GRANTED.tag();
-const ELIGIBLE_GROUP: u8 = tables::ELIGIBLE_GROUP.tag();
+const GROUP_MEMBER: TableTag = tables::GROUP_MEMBER.tag();
+const MEMBER_GROUP: TableTag = tables::MEMBER_GROUP.tag();
+const MAPPED_MEMBER: TableTag = tables::MAPPED_MEMBER.tag();
+const GROUP_CHILD: TableTag = tables::GROUP_CHILD.tag();
+const GROUP_PARENT: TableTag = tables::GROUP_PARENT.tag();
+const GRANTED: TableTag = tables::GRANTED.tag();
+const ELIGIBLE_GROUP: TableTag = tables::ELIGIBLE_GROUP.tag();
 
 impl Exemptions {
     pub(super) fn of_page<'k>(
         now: &dyn Read,
         account: AccountId,
-        table: u8,
+        table: TableTag,
         keys: impl Iterator<Item = &'k [u8]>,
     ) -> Result<Self, Rejection> {
         if !access_policy::has_any(now, account) {
@@ -79,30 +79,31 @@ pub(super) fn first_group_in(key: &[u8]) -> Result<GroupId, Rejection> {
 fn find_missing(
     now: &dyn Read,
     account: AccountId,
-    table: u8,
+    table: TableTag,
     key: &[u8],
 ) -> Result<Option<GroupId>, Rejection> {
     let lacks_child = |outer, inner| (!nested::is_child(now, account, outer, inner)).then_some(outer);
     let lacks_member =
         |outer, member: Principal| (!group::is_member(now, account, outer, &member)).then_some(outer);
 
-    Ok(match (table, key) {
-        (GROUP_MEMBER, _) => {
+    Ok(match table {
+        GROUP_MEMBER => {
             let (outer, member) = member_in(table, key)?;
             lacks_member(outer, member)
         }
-        (MEMBER_GROUP, _) => {
+        MEMBER_GROUP => {
             // The members of a deleted group may still be hidden, although they are restored.
             let (outer, member) = member_in(table, key)?;
             let stored = now.get(&tables::GROUP_MEMBER.key(account, &group::member_key(outer, &member)));
             stored.is_none().then_some(outer)
         }
-        (MAPPED_MEMBER, _) => lacks_member(group_in(key)?, Principal::User(user_in(key)?)),
-        (GROUP_CHILD, nesting) | (GRANTED, [GROUP_CHILD, nesting @ ..]) => {
-            lacks_child(first_group_in(nesting)?, group_in(nesting)?)
+        MAPPED_MEMBER => lacks_member(group_in(key)?, Principal::User(user_in(key)?)),
+        GROUP_CHILD => lacks_child(first_group_in(key)?, group_in(key)?),
+        GRANTED if let Some(nesting) = GROUP_CHILD.strip_from(key) => {
+            find_missing(now, account, GROUP_CHILD, nesting)?
         }
-        (GROUP_PARENT, _) => lacks_child(group_in(key)?, first_group_in(key)?),
-        (ELIGIBLE_GROUP, _) if !tables::ELIGIBLE_GROUP.has(now, account, key) => Some(group_in(key)?),
+        GROUP_PARENT => lacks_child(group_in(key)?, first_group_in(key)?),
+        ELIGIBLE_GROUP if !tables::ELIGIBLE_GROUP.has(now, account, key) => Some(group_in(key)?),
         _ => None,
     })
 }

@@ -16,7 +16,7 @@ use super::end_dates::EndDates;
 use super::exemptions::Exemptions;
 use super::revoked::Revoked;
 use super::terms::{ApiKeys, CopiedRows, RestoreOptions, Terms, copy_provider};
-use super::{below, is_needed, is_of_api_keys, is_of_trail, reopening};
+use super::{TRAIL_TABLES, is_needed, is_of_api_keys, reopening};
 use crate::access_review::kept_out;
 use crate::account::{self, Account, Owner};
 use crate::directory::restore::Sides;
@@ -31,7 +31,7 @@ use crate::openid::client::{Client, ClientKeys};
 use crate::openid::federated::FederatedCredential;
 use crate::openid::keycloak;
 use crate::openid::secret::ClientSecret;
-use crate::rows::{Kind, RestoreRule, encode, from_bytes, tables, void};
+use crate::rows::{Kind, RestoreRule, TableTag, encode, from_bytes, prefix_of_table, tables, void};
 use crate::saml::application::Saml;
 use crate::saml::imported as name_ids;
 use crate::service::{ApiKey, ServiceAccount};
@@ -73,8 +73,7 @@ pub(super) struct Mode {
 /// Where the next page begins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Cursor {
-    /// The tag of the table.
-    pub(crate) table: u8,
+    pub(crate) table: TableTag,
     /// The complete key of the last row that was merged in this table.
     pub(crate) after: Option<Vec<u8>>,
 }
@@ -103,7 +102,7 @@ pub(super) struct Versions {
 }
 
 macro_rules! tags {
-    ($($table:ident),*) => { $(const $table: u8 = tables::$table.tag();)* };
+    ($($table:ident),*) => { $(const $table: TableTag = tables::$table.tag();)* };
 }
 
 tags! {
@@ -114,8 +113,9 @@ tags! {
     USER_EMAIL, SUBJECT_OWNER, IMPORTED_NAME_ID
 }
 
-/// The position of a table in the merge. Nodes of two releases must agree on it.
-const fn order(table: u8) -> (u8, u8) {
+/// The position of a table in the merge. Nodes of two releases must agree on it. A new table comes last in its phase, so it needs
+/// an earlier phase than an older table whose rule reads its restored rows.
+const fn order(table: TableTag) -> (u8, TableTag) {
     let phase = match table {
         // First, so that they leave the queue that all accounts share.
         MAIL => 0,
@@ -265,7 +265,7 @@ impl Merge<'_> {
             tables::OF_ACCOUNTS.iter().find(|table| table.tag == from.table).ok_or(Rejection::Damaged)?;
         let is_known = mode.is_known;
         let keeps_current = mode.keeps_current(table);
-        let prefix = below(self.account, table.tag);
+        let prefix = prefix_of_table(self.account, table.tag);
         let mut versions = BTreeMap::<Vec<u8>, Versions>::new();
         if !keeps_current || table.tag == DELETION {
             let after = from.after.as_deref();
@@ -329,7 +329,7 @@ impl Merge<'_> {
             if let Some(owner) = decode::<UserId>(row.current.as_deref().filter(|_| releases_login))?
                 && let Some(hash) = keycloak::subject::find_missing_key(self.now, self.account, rest)?
             {
-                let reservation = [below(self.account, SUBJECT_OWNER), hash].concat();
+                let reservation = [prefix_of_table(self.account, SUBJECT_OWNER), hash].concat();
                 writes.push((reservation, Some(encode(&Some(owner))?)));
             }
 
@@ -475,7 +475,12 @@ impl Merge<'_> {
     }
 
     /// A removed factor must not return, and a used code must not become valid again.
-    fn factor(&self, (table, rest): (u8, &[u8]), row: &Versions, is_known: bool) -> Result<Value, Rejection> {
+    fn factor(
+        &self,
+        (table, rest): (TableTag, &[u8]),
+        row: &Versions,
+        is_known: bool,
+    ) -> Result<Value, Rejection> {
         // The factors of a deleted user are deleted, except those of a root user, whose account may be reopened.
         let has_factors = |rows: &dyn Read| {
             let user = tables::USER.get(rows, self.account, rest.get(..ID).unwrap_or_default())?;
@@ -513,7 +518,7 @@ impl Merge<'_> {
     }
 
     /// Whether a row belongs to a session that was kept.
-    fn is_of_kept_session(&self, table: u8, rest: &[u8], row: &Versions) -> Result<bool, Rejection> {
+    fn is_of_kept_session(&self, table: TableTag, rest: &[u8], row: &Versions) -> Result<bool, Rejection> {
         let pointer = decode::<RefreshPointer>(row.current.as_deref().filter(|_| table == REFRESH))?;
         let id = match (table, pointer) {
             (_, Some(pointer)) => Some(*pointer.session.uuid().as_bytes()),
@@ -524,7 +529,7 @@ impl Merge<'_> {
     }
 
     /// Whether a row of an index by hash leads to a key that was kept.
-    fn is_of_kept_key(&self, table: u8, hash: &[u8], row: &Versions) -> Result<bool, Rejection> {
+    fn is_of_kept_key(&self, table: TableTag, hash: &[u8], row: &Versions) -> Result<bool, Rejection> {
         let Some((owner, key)) = decode::<(Uuid, Uuid)>(row.current.as_deref())? else { return Ok(false) };
         let path = [*owner.as_bytes(), *key.as_bytes()].concat();
         let kept = if table == API_KEY_HASH {
@@ -580,7 +585,7 @@ impl Mode {
         self.terms.as_ref().is_some_and(|terms| terms.api_keys == ApiKeys::Dropped)
     }
 
-    fn takes_saved_keys(&self, table: u8) -> bool {
+    fn takes_saved_keys(&self, table: TableTag) -> bool {
         self.terms.as_ref().is_some_and(|terms| terms.api_keys == ApiKeys::Saved) && is_of_api_keys(table)
     }
 
@@ -591,13 +596,13 @@ impl Mode {
             !is_merged && matches!(table.restore, RestoreRule::KeepCurrent | RestoreRule::OnlyCurrent)
         } else {
             // Two chains of hashes cannot be joined, and a restore must not erase what has happened in this cluster.
-            self.is_foreign() && is_of_trail(&[table.tag])
+            self.is_foreign() && TRAIL_TABLES.contains(&table.tag)
         }
     }
 
     /// Whether the current rows of this table say nothing about the account of the backup. Two tables say whether the cluster is
     /// open to strangers.
-    fn ignores_current(&self, table: u8) -> bool {
+    fn ignores_current(&self, table: TableTag) -> bool {
         !self.is_known && !matches!(table, ACCOUNT | SETTINGS)
     }
 }

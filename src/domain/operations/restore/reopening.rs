@@ -7,7 +7,7 @@ use super::is_of_api_keys;
 use super::merge::{Mode, Value, decode};
 use super::terms::{ApiKeys, RestoreOptions};
 use crate::openid::client::{Client, ClientKeys};
-use crate::rows::{encode, tables};
+use crate::rows::{TableTag, encode, tables};
 use crate::{AccountId, Read, Rejection, account, level};
 
 /// Whether the account is closed in the cluster and open in the backup. A `replaced` restore may have opened its row already.
@@ -40,7 +40,7 @@ pub(super) fn decide_api_keys(
 }
 
 /// Removes the credentials from a row that the other rules have `merged`.
-pub(super) fn drop_credentials(table: u8, merged: Value) -> Result<Value, Rejection> {
+pub(super) fn drop_credentials(table: TableTag, merged: Value) -> Result<Value, Rejection> {
     if is_of_api_keys(table) {
         return Ok(None);
     }

@@ -10,12 +10,12 @@ use super::merge::Merge;
 use super::revoked::{Revoked, group_in, user_in};
 use super::staged::{Backup, Staged};
 use super::terms::{RestoreOptions, Terms};
-use super::{API_KEY_TABLES, RestoredRow, below, merge_at_once, reopening};
+use super::{API_KEY_TABLES, RestoredRow, merge_at_once, reopening};
 use crate::authority::Caller;
 use crate::binding::{BindingKey, Grantee};
 use crate::credential::tombstone;
 use crate::rows::overlay::{Changes, Overlay};
-use crate::rows::{Table, Ungated, is_row, prefix_of, tables};
+use crate::rows::{Table, Ungated, is_row, prefix_of, prefix_of_table, tables};
 use crate::user::{self, User, UserStatus};
 use crate::{
     AccountId, Context, GroupId, Origin, Principal, Read, Rejection, Timestamp, access_policy, end_date,
@@ -170,7 +170,7 @@ fn describe_reopening(after: &dyn Read, account: AccountId) -> Item {
 }
 
 fn has_api_keys(rows: &dyn Read, account: AccountId) -> bool {
-    API_KEY_TABLES.into_iter().any(|table| rows.count(&below(account, table), 1) > 0)
+    API_KEY_TABLES.into_iter().any(|table| rows.count(&prefix_of_table(account, table), 1) > 0)
 }
 
 /// What an account that is new to the cluster does not get, whether the backup has it or not.

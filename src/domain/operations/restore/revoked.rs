@@ -19,7 +19,7 @@ use crate::credential::{LastingRevocation, last_lasting, tombstone};
 use crate::federation::restore::Sides;
 use crate::federation::{Identity, identity};
 use crate::openid::client::{Client, ClientKeys};
-use crate::rows::{encode, tables};
+use crate::rows::{TableTag, encode, tables};
 use crate::service::ServiceAccount;
 use crate::user::{self, User, UserStatus};
 use crate::{
@@ -28,7 +28,7 @@ use crate::{
 };
 
 macro_rules! tags {
-    ($($table:ident),*) => { $(const $table: u8 = tables::$table.tag();)* };
+    ($($table:ident),*) => { $(const $table: TableTag = tables::$table.tag();)* };
 }
 
 tags! {
@@ -51,7 +51,7 @@ impl Revoked<'_> {
     /// Corrects the value that the other rules have `merged` for the row under `rest`.
     pub(super) fn correct(
         &self,
-        (table, rest): (u8, &[u8]),
+        (table, rest): (TableTag, &[u8]),
         row: &Versions,
         merged: Value,
     ) -> Result<Value, Rejection> {
@@ -98,7 +98,7 @@ impl Revoked<'_> {
     /// The index rows for the logins of a marked user, which neither side may have.
     pub(super) fn index_logins(
         &self,
-        table: u8,
+        table: TableTag,
         merged: Option<&[u8]>,
     ) -> Result<Vec<(Vec<u8>, Value)>, Rejection> {
         let Some(user) = decode::<User>(merged.filter(|_| table == USER))? else { return Ok(Vec::new()) };
@@ -207,7 +207,7 @@ impl Revoked<'_> {
     }
 
     /// The index by name or by address. A marked user is in it under the logins that the restored row has.
-    fn login(&self, table: u8, login: &[u8], row: &Versions) -> Result<Value, Rejection> {
+    fn login(&self, table: TableTag, login: &[u8], row: &Versions) -> Result<Value, Rejection> {
         for (value, is_of_backup) in [(&row.saved, true), (&row.current, false)] {
             let Some(id) = decode::<UserId>(value.as_deref())? else { continue };
             let is_kept = if self.is_marked(id)? { self.has_login(id, table, login)? } else { is_of_backup };
@@ -218,7 +218,7 @@ impl Revoked<'_> {
         Ok(None)
     }
 
-    fn has_login(&self, id: UserId, table: u8, login: &[u8]) -> Result<bool, Rejection> {
+    fn has_login(&self, id: UserId, table: TableTag, login: &[u8]) -> Result<bool, Rejection> {
         let user = user::find(self.now, self.account, id)?.map(|row| row.value);
         let Some(user) = user.filter(|user| user.status != UserStatus::Deleted) else { return Ok(false) };
 
@@ -338,7 +338,7 @@ pub(super) fn group_in(key: &[u8]) -> Result<GroupId, Rejection> {
     key.last_chunk().map(|id| GroupId::new(Uuid::from_bytes(*id))).ok_or(Rejection::Damaged)
 }
 
-pub(super) fn member_in(table: u8, key: &[u8]) -> Result<(GroupId, Principal), Rejection> {
+pub(super) fn member_in(table: TableTag, key: &[u8]) -> Result<(GroupId, Principal), Rejection> {
     if table == GROUP_MEMBER {
         return group::parse_member_key(key);
     }

@@ -15,11 +15,11 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use super::report::compare;
-use super::{Report, RestoreOptions, WholeRestore, below, drop_api_keys, merge_at_once, reopening, steps};
+use super::{Report, RestoreOptions, WholeRestore, drop_api_keys, merge_at_once, reopening, steps};
 use crate::authority::Caller;
 use crate::leader_work::{self, Work};
 use crate::rows::overlay::{Changes, Overlay};
-use crate::rows::{RestoreRule, Ungated, tables};
+use crate::rows::{RestoreRule, Ungated, prefix_of_table, tables};
 use crate::{AccountId, Context, Noun, Origin, Read, Rejection, RestoreId, Rows, Timestamp, account, level};
 
 /// The point to which [`rewind`] goes back.
@@ -220,7 +220,7 @@ fn changes_data(before: &dyn Read, changes: &Changes, account: AccountId) -> boo
     let tags = restored.map(|table| table.tag).filter(|tag| *tag != tables::SESSION.tag());
 
     tags.chain([tables::PROVIDER.tag()]).any(|tag| {
-        let prefix = below(account, tag);
+        let prefix = prefix_of_table(account, tag);
         changes.below(&prefix).any(|(key, value)| before.get(key).map(|row| row.value) != value)
     })
 }

@@ -21,7 +21,7 @@ use super::{NewPart, WholeRestore, begin, begun, complete, conclude, finish_with
 use crate::access_review::kept_out;
 use crate::authority::{Me, system_only};
 use crate::leader_work::{self, Work};
-use crate::rows::{Ungated, check_available, tables};
+use crate::rows::{TableTag, Ungated, check_available, tables};
 use crate::rule::{Callers, Effect, RESTORE, Rule, Spec};
 use crate::{
     AccountId, Action, Context, Origin, Read, Rejection, Reply, RestoreId, Rows, audit, level, user,
@@ -76,7 +76,7 @@ pub(crate) struct Progress {
 }
 
 /// In a [`Cursor`], in place of a table: all rows are merged, and the users are being reviewed.
-const REVIEW: u8 = 0xff;
+const REVIEW: TableTag = TableTag::END;
 
 const MAX_ROWS_PER_STEP: u32 = 100_000;
 /// A part has up to 128 KiB, which are hashed for the digest when it is deleted.

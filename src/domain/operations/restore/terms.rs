@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{RestoredRow, below};
+use super::RestoredRow;
 use crate::federation::provider::MAX_PROVIDERS;
 use crate::federation::{Provider, ProviderId, ProviderRef};
-use crate::rows::{added, from_bytes, tables};
+use crate::rows::{TableTag, added, from_bytes, prefix_of_table, tables};
 use crate::saml::key::{self, Owner, SamlKey};
 use crate::{AccountId, Read, Rejection, level};
 
@@ -61,11 +61,11 @@ impl RestoreOptions {
 
     /// Whether the row belongs to a provider that comes back.
     pub fn brings_back(&self, row: &RestoredRow) -> bool {
-        match row.key.split_first() {
-            Some((tag, id)) if *tag == tables::PROVIDER.tag() => {
+        match TableTag::split(&row.key) {
+            Some((tag, id)) if tag == tables::PROVIDER.tag() => {
                 self.providers.iter().any(|one| one.as_str().as_bytes() == id)
             }
-            Some((tag, _)) if *tag == tables::SAML_KEY.tag() => from_bytes::<SamlKey>(&row.value).is_ok_and(
+            Some((tag, _)) if tag == tables::SAML_KEY.tag() => from_bytes::<SamlKey>(&row.value).is_ok_and(
                 |key| matches!(key.owner, Owner::Provider(owner) if self.providers.contains(&owner.id)),
             ),
             Some(_) | None => false,
@@ -136,7 +136,7 @@ pub(super) fn copy_provider(
 
     let owner = Owner::Provider(provider.reference());
     for key in key::list(backup, account, &owner)? {
-        keys.push([below(account, tables::SAML_KEY.tag()), owner.row_key(key.id)].concat());
+        keys.push([prefix_of_table(account, tables::SAML_KEY.tag()), owner.row_key(key.id)].concat());
     }
 
     let with_value = |key: Vec<u8>| backup.get(&key).map(|row| (key, row.value.to_vec()));

@@ -9,6 +9,7 @@ use crate::factor::{self, Factor, Passkey, RecoveryCodes, Totp, TotpSecret};
 use crate::key::{KeyAlgorithm, KeyState};
 use crate::mail::ConfirmedEmail;
 use crate::mail::link::IssuedLink;
+use crate::rows::prefix_of;
 use crate::service::{ApiKey, ServiceAccount};
 use crate::subject_key::SubjectKey;
 use crate::testing::MemoryRows;
@@ -59,7 +60,7 @@ fn what_a_new_cluster_drops_is_counted() {
     for (account, count) in [(account(1), 1), (account(2), 3)] {
         for tag in [tables::SESSION.tag(), tables::API_KEY.tag(), tables::SUBJECT_KEY.tag()] {
             for number in 0..count {
-                rows.put(&[below(account, tag), vec![number]].concat(), &[]);
+                rows.put(&[prefix_of_table(account, tag), vec![number]].concat(), &[]);
             }
         }
         let holder = KeyHolder { key: SecretHash::new([1; 32]), recovery: Some(SecretHash::new([2; 32])) };
@@ -103,7 +104,7 @@ fn the_secret_of_a_signing_key_is_found_by_its_name() {
     let (key, row) = rows.rows.iter().find(|(key, _)| key.starts_with(&prefix_of(account(1)))).unwrap();
     let row = RestoredRow { key: key[prefix_of(account(1)).len()..].to_vec(), value: row.value.clone() };
     assert_eq!(sealed_in(&row), Some(("k1".to_owned(), sealed)));
-    let other = RestoredRow { key: vec![tables::SESSION.tag()], ..row };
+    let other = RestoredRow { key: tables::SESSION.tag().path(&[]), ..row };
     assert_eq!(sealed_in(&other), None);
 }
 
@@ -210,7 +211,10 @@ fn what_has_left_the_rows_of_a_trail_is_as_the_cluster_has_it() {
         let merged = Merge { now: &now, at: AT, account: id, backup: &backup }.merged().unwrap();
         assert_eq!(audit::released(&merged, id, Trail::Acts).unwrap().sequence, sequence);
     }
-    assert!(is_of_trail(&[tables::AUDIT_RELEASED.tag(), b'a']) && !is_of_trail(&[tables::ROLE.tag()]));
+    assert!(
+        is_of_trail(&tables::AUDIT_RELEASED.tag().path(&[b"a"]))
+            && !is_of_trail(&tables::ROLE.tag().path(&[]))
+    );
 }
 
 #[test]

@@ -16,7 +16,7 @@ use uuid::Uuid;
 use super::index::{self, last_id};
 use super::{exists, leavers, users};
 use crate::effective::{Grantor, Source};
-use crate::rows::{encode, from_bytes, tables};
+use crate::rows::{TableTag, encode, from_bytes, tables};
 use crate::user::deletion::{self, Deletion};
 use crate::user::{self, User, UserStatus};
 use crate::{AccountId, Context, Read, Rejection, ServiceId, Timestamp, UserId, guard, level};
@@ -34,12 +34,12 @@ pub(crate) struct Sides<'s> {
 
 const DELETED_AT_ONCE: usize = 1_000;
 
-const USER: u8 = tables::USER.tag();
-const SERVICE: u8 = tables::SERVICE.tag();
-const SERVICE_NAME: u8 = tables::SERVICE_NAME.tag();
-const API_KEY: u8 = tables::API_KEY.tag();
-const GROUP_MEMBER: u8 = tables::GROUP_MEMBER.tag();
-const MEMBER_GROUP: u8 = tables::MEMBER_GROUP.tag();
+const USER: TableTag = tables::USER.tag();
+const SERVICE: TableTag = tables::SERVICE.tag();
+const SERVICE_NAME: TableTag = tables::SERVICE_NAME.tag();
+const API_KEY: TableTag = tables::API_KEY.tag();
+const GROUP_MEMBER: TableTag = tables::GROUP_MEMBER.tag();
+const MEMBER_GROUP: TableTag = tables::MEMBER_GROUP.tag();
 
 impl Sides<'_> {
     /// Whether either side has a directory.
@@ -50,7 +50,7 @@ impl Sides<'_> {
     /// Corrects the value that the other rules have `merged` for the row under `rest`.
     pub(crate) fn value(
         &self,
-        (table, rest): (u8, &[u8]),
+        (table, rest): (TableTag, &[u8]),
         current: Option<&[u8]>,
         merged: Value,
     ) -> Result<Value, Rejection> {
@@ -81,7 +81,7 @@ impl Sides<'_> {
     /// The row that schedules the deletion of a user, if the merge has brought back one that must stay deleted.
     pub(crate) fn deletion(
         &self,
-        table: u8,
+        table: TableTag,
         merged: Option<&[u8]>,
         due: Timestamp,
     ) -> Result<Option<(Vec<u8>, Value)>, Rejection> {

@@ -69,7 +69,7 @@ fn expired(
 }
 
 pub(super) fn index_key<V: Expires>(table: &Table<V>, key: &[u8], value: &V) -> Vec<u8> {
-    [value.expires_at().0.to_be_bytes().as_slice(), &[table.tag()], key].concat()
+    [value.expires_at().0.to_be_bytes().as_slice(), &table.tag().path(&[key])].concat()
 }
 
 const PRUNED_PER_WRITE: usize = 4;

@@ -9,7 +9,7 @@ use super::parse_user_link_key;
 use crate::binding::{BindingKey, Grantee};
 use crate::openid::client::ClientId;
 use crate::openid::options::parse_client_key;
-use crate::rows::{prefix_of, tables};
+use crate::rows::{TableTag, prefix_of_table, split_key_of, tables};
 use crate::{AccountId, GroupId, Principal, ProvisioningId, UserId};
 
 /// What a changed row may affect.
@@ -36,7 +36,7 @@ pub enum Change {
 type Classify = fn(&[u8]) -> Option<Change>;
 
 /// Each table's tag, with the meaning of its keys.
-const WATCHED: [(u8, Classify); 20] = [
+const WATCHED: [(TableTag, Classify); 20] = [
     (tables::USER.tag(), of_user),
     (tables::OWN_EMAIL.tag(), of_user),
     (tables::CONFIRMED_EMAIL.tag(), of_user),
@@ -61,14 +61,13 @@ const WATCHED: [(u8, Classify); 20] = [
 
 /// The prefixes of the keys that [`classify`] knows.
 pub fn watched_prefixes(account: AccountId) -> Vec<Vec<u8>> {
-    let prefix = prefix_of(account);
-    WATCHED.iter().map(|(tag, _)| [prefix.as_slice(), &[*tag]].concat()).collect()
+    WATCHED.iter().map(|(tag, _)| prefix_of_table(account, *tag)).collect()
 }
 
 /// What a change of the row with this complete key may affect. `None` if nothing in this account.
 pub fn classify(account: AccountId, key: &[u8]) -> Option<Change> {
-    let (tag, rest) = key.strip_prefix(b"a")?.strip_prefix(account.as_bytes())?.split_first()?;
-    let (_, read_key) = WATCHED.iter().find(|(watched, _)| watched == tag)?;
+    let (tag, rest) = split_key_of(account, key)?;
+    let (_, read_key) = WATCHED.iter().find(|(watched, _)| *watched == tag)?;
     read_key(rest)
 }
 

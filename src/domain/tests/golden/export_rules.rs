@@ -127,6 +127,7 @@ const RULES: &[(ExportRule, &str, &str)] = &[
          IMPORTED_ENTRY AWAITED_ENTRY DELETED_SERVICE \
          IMPORTED_APPS IMPORTED_IDENTITIES PASSWORD_MIGRATED_AT CLIENT_BASELINE SOURCE_ROLE",
     ),
+    (Harmless, "only tests have it", "WIDE_SAMPLE"),
 ];
 
 #[test]

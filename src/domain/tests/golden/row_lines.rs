@@ -283,6 +283,7 @@ pub(super) fn lines(text: &mut String) {
         POLICY_REPORT(b"key") = crate::access_policy::report::LastSeen(sample::at());
         CLIENT_SENDS_ADDRESS(b"id") = ();
         CLIENT_CONTACT(b"id") = sample::label();
+        WIDE_SAMPLE(b"id") = 300;
     }
     cluster_rows(rows, text);
     let chain = Chain { account, trail: Trail::Acts };
@@ -336,7 +337,7 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     tables::RESTORE_PART.put(rows, b"path", &part).unwrap();
     put("RESTORE_PART", rows, text);
     let whole = WholeRestore { id: sample::restore(), parts: 300, rows: 301, backup: 302 };
-    let next = Cursor { table: 0x10, after: Some(b"key".to_vec()) };
+    let next = Cursor { table: tables::USER.tag(), after: Some(b"key".to_vec()) };
     let progress = Progress { whole, origin: sample::origin(), rows_per_step: 303, is_known: true, next };
     tables::RESTORE_PROGRESS.put(rows, b"account", &progress).unwrap();
     put("RESTORE_PROGRESS", rows, text);

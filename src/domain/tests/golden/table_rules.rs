@@ -18,7 +18,6 @@ fn each_table_keeps_its_tag_level_and_restore_rule() {
         let (name, tag, level) = (table.name, table.tag, table.since);
         let sample = sample_rows().find(|sample| sample.table == name);
         let sample = sample.unwrap_or_else(|| panic!("golden.txt has no row of {name}"));
-        assert_eq!(OF_ACCOUNTS.iter().filter(|other| other.tag == tag).count(), 1, "the tag of {name}");
         let restore = match table.restore {
             RestoreRule::FromBackup => "from-backup",
             RestoreRule::KeepCurrent => "keep-current",

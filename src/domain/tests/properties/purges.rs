@@ -21,7 +21,7 @@ use crate::openid::access::AccessChanges;
 use crate::purge::{self, PurgeCommand};
 use crate::restore::RestoredRow;
 use crate::role::NewRole;
-use crate::rows::{prefix_of, tables};
+use crate::rows::{TableTag, split_key_of, tables};
 use crate::{
     Action, Actor, Command, GroupId, Label, Lifetime, Principal, Rejection, Reply, UserId, UserName,
     membership,
@@ -255,15 +255,16 @@ impl Side {
             tables::VOID.tag(),
             tables::VOID_KEPT.tag(),
         ];
-        let prefix = prefix_of(account(0));
         let stored = self.world.rows.rows.iter().map(|(key, row)| (key.as_slice(), row.value.as_slice()));
         let subjects = tables::SUBJECT.key(account(0), &[]);
 
         // A subject that got a new role before the purge keeps the time of its creation.
         let stored =
             stored.map(|(key, value)| (key, if key.starts_with(&subjects) { &[][..] } else { value }));
-        let is_listed = |tag: &u8| tags.contains(tag) || *tag == tables::SUBJECT.tag();
-        stored.filter(|(key, _)| key.starts_with(&prefix) && is_listed(&key[prefix.len()])).collect()
+        let is_listed = |tag: TableTag| tags.contains(&tag) || tag == tables::SUBJECT.tag();
+        stored
+            .filter(|(key, _)| split_key_of(account(0), key).is_some_and(|(tag, _)| is_listed(tag)))
+            .collect()
     }
 }
 

@@ -12,7 +12,7 @@ use super::world::{World, families};
 use super::{access, config, indexes, protocols, trail};
 use crate::factor::{FactorKind, RecoveryCodes};
 use crate::restore::{NewPart, Renewal, RestoredRow, WholeRestore, renew};
-use crate::rows::{next_account, prefix_of, tables};
+use crate::rows::{next_account, prefix_of, split_key, tables};
 use crate::session::{self, RefreshHash};
 use crate::testing::MemoryRows;
 use crate::{
@@ -238,7 +238,8 @@ fn a_restore_of_now_changes_nothing() {
     let before = world.rows.clone();
     restore(&mut world.rows, world.at, account(0), &saved).unwrap();
     let changed = world.rows.rows.iter().filter(|(key, row)| before.rows.get(*key) != Some(row));
-    assert!(changed.map(|(key, _)| key[1 + AccountId::DIGITS]).all(|tag| tag == 0x70 || tag == 0x71));
+    let trail = [tables::AUDIT_HEAD.tag(), tables::AUDIT.tag()];
+    assert!(changed.map(|(key, _)| split_key(key).unwrap()).all(|(_, tag, _)| trail.contains(&tag)));
     assert!(next_account(&world.rows, None).is_some());
 }
 
@@ -272,9 +273,13 @@ fn an_interrupted_restore_changes_nothing_and_makes_room_for_the_next() {
     give(part(id, 0)).unwrap();
     assert!(give(part(id, 0)).is_err(), "the same part twice");
     assert!(give(part(id, 2)).is_err(), "a part is missing");
-    let foreign = NewPart { id, number: 1, rows: vec![RestoredRow { key: vec![0xee], value: vec![1] }] };
+    let foreign = NewPart { id, number: 1, rows: vec![RestoredRow { key: vec![0xff], value: vec![1] }] };
     assert!(give(Action::RestoreRows(foreign)).is_err(), "of no table");
-    let damaged = NewPart { id, number: 1, rows: vec![RestoredRow { key: vec![0x10, 1], value: vec![1] }] };
+    let damaged = NewPart {
+        id,
+        number: 1,
+        rows: vec![RestoredRow { key: tables::USER.tag().path(&[&[1]]), value: vec![1] }],
+    };
     assert!(give(Action::RestoreRows(damaged)).is_err(), "no user");
     let early = WholeRestore { id, parts: 2, rows: 6, backup: 7 };
     assert!(give(Action::FinishRestore(early)).is_err(), "not all came");

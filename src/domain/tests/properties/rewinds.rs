@@ -47,7 +47,7 @@ fn list_data(rows: &MemoryRows, of: AccountId) -> Vec<Vec<u8>> {
     let is_data = |row: &RestoredRow| {
         tables::OF_ACCOUNTS
             .iter()
-            .any(|table| table.tag == row.key[0] && table.restore == RestoreRule::FromBackup)
+            .any(|table| table.tag.strip_from(&row.key).is_some() && table.restore == RestoreRule::FromBackup)
     };
     backup(rows, of).into_iter().filter(is_data).map(|row| row.key).collect()
 }
@@ -59,7 +59,10 @@ fn list_api_keys(rows: &MemoryRows, of: AccountId) -> Vec<RestoredRow> {
         tables::CLIENT_SECRET.tag(),
         tables::APP_PASSWORD.tag(),
     ];
-    backup(rows, of).into_iter().filter(|row| tags.contains(&row.key[0])).collect()
+    backup(rows, of)
+        .into_iter()
+        .filter(|row| tags.iter().any(|tag| tag.strip_from(&row.key).is_some()))
+        .collect()
 }
 
 fn restore_with_api_keys(

@@ -12,11 +12,11 @@ use super::steps::Step;
 use super::world::World;
 use crate::leader_work::{self, Work};
 use crate::restore::{self, MAX_ROWS, NewPart, Renewal, RestoreCommand, RestoredRow, WholeRestore};
-use crate::rows::{check_available, prefix_of, tables};
+use crate::rows::{check_available, split_key_of, tables};
 use crate::testing::MemoryRows;
 use crate::{
     AccountId, Action, Command, Origin, Read, Rejection, Reply, RestoreId, Timestamp, account as accounts,
-    holder, mail, reseal, session, user,
+    holder, level, mail, reseal, session, user,
 };
 
 const CONTINUE: Action = Action::Restore(RestoreCommand::Continue);
@@ -88,12 +88,11 @@ fn check_step_size(before: &MemoryRows, after: &MemoryRows, of: AccountId, limit
         tables::PRINCIPAL_END_DATE.tag(),
         tables::DROPPED_TOKENS.tag(),
     ];
-    let prefix = prefix_of(of);
 
     let written = after.rows.iter().filter(|(_, row)| row.revision > before.revision).map(|(key, _)| key);
     let deleted = before.rows.keys().filter(|key| !after.rows.contains_key(*key));
-    let changed = written.chain(deleted).filter(|key| key.starts_with(&prefix));
-    let tags: Vec<u8> = changed.map(|key| key[prefix.len()]).collect();
+    let changed = written.chain(deleted).filter_map(|key| split_key_of(of, key));
+    let tags: Vec<_> = changed.map(|(tag, _)| tag).collect();
 
     let merged = tags.iter().filter(|tag| !derived.contains(tag)).count();
     assert!(merged <= limit && tags.len() <= 4 * limit, "a step of {limit} changed rows of {tags:x?}");
@@ -244,4 +243,44 @@ fn a_large_upload_has_no_limit_and_is_discarded_in_steps() {
     assert_eq!(parts(rows), second.parts as usize);
     rows.apply(at, &execute(of, Action::FinishRestore(second))).unwrap();
     assert_eq!(parts(rows), 0);
+}
+
+#[test]
+fn a_table_with_a_wide_tag_is_restored_in_steps() {
+    let (mut world, of) = (World::new(), account(0));
+    let at = world.at;
+    for number in 0..5 {
+        tables::WIDE_SAMPLE.put(&mut world.rows, of, &[number], &u32::from(number)).unwrap();
+    }
+    let saved = backup(&world.rows, of);
+    tables::WIDE_SAMPLE.delete(&mut world.rows, of, &[1]);
+    tables::WIDE_SAMPLE.put(&mut world.rows, of, &[3], &33).unwrap();
+    tables::WIDE_SAMPLE.put(&mut world.rows, of, &[9], &9).unwrap();
+
+    let whole = stage(&mut world.rows, at, of, &saved);
+    world.rows.apply(at, &commit(of, &whole, 1)).unwrap();
+    let mut stored_tables = Vec::new();
+    while let Some(progress) = tables::RESTORE_PROGRESS.get(&world.rows, of.as_bytes()).unwrap() {
+        stored_tables.push(progress.value.next.table);
+        world.rows.apply(at, &execute(of, CONTINUE)).unwrap();
+    }
+
+    assert!(stored_tables.contains(&tables::WIDE_SAMPLE.tag()));
+    let restored = tables::WIDE_SAMPLE.scan(&world.rows, of, &[], None, usize::MAX).unwrap();
+    assert_eq!(restored.iter().map(|(_, row)| row.value).collect::<Vec<_>>(), [0, 1, 2, 3, 4]);
+}
+
+#[test]
+fn a_wide_row_is_of_no_known_table_before_its_level() {
+    let (mut world, of) = (World::new(), account(0));
+    tables::WIDE_SAMPLE.put(&mut world.rows, of, &[], &1).unwrap();
+    let saved = backup(&world.rows, of);
+    tables::LEVEL.put(&mut world.rows, &[], &(level::WIDE_TAGS - 1)).unwrap();
+
+    let id = RestoreId::new(uuid::Uuid::nil());
+    world.must(of, &crate::Actor::System, Action::BeginRestore { id });
+    let part = NewPart { id, number: 0, rows: saved };
+    let staged = world.rows.apply(world.at, &execute(of, Action::Restore(RestoreCommand::Stage(part))));
+
+    assert_eq!(staged, Err(Rejection::invalid("rows", "a row is of no table that this version knows")));
 }

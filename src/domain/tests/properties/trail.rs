@@ -16,7 +16,7 @@ use crate::console::ConsoleCommand;
 use crate::directory::ldap::{Change, LdapSourceCommand};
 use crate::end_date::EndDateCommand;
 use crate::ldap::LdapCommand;
-use crate::rows::tables;
+use crate::rows::{split_key, tables};
 use crate::saml::SamlCommand;
 use crate::session::{NewSession, Proof};
 use crate::testing::MemoryRows;
@@ -127,11 +127,12 @@ fn repeats_entry(action: &Action) -> bool {
 
 /// Whether the row was deleted and belongs to a session. Each command may delete expired sessions.
 fn is_pruned(after: &MemoryRows, key: &[u8]) -> bool {
-    let table = key.get(1 + AccountId::DIGITS);
+    let own = tables::SESSION.tag()..=tables::SESSION_PROOF.tag();
     let of_applications =
         [tables::CLIENT_SESSION.tag(), tables::SAML_SESSION.tag(), tables::SESSION_TERMS.tag()];
-    let is_of_session = table.is_some_and(|tag| matches!(tag, 0x50..=0x55) || of_applications.contains(tag));
-    key.first() == Some(&b'a') && is_of_session && !after.rows.contains_key(key)
+    let is_of_session =
+        split_key(key).is_some_and(|(_, tag, _)| own.contains(&tag) || of_applications.contains(&tag));
+    is_of_session && !after.rows.contains_key(key)
 }
 
 /// Whether the chain is valid and ends with the record that its head names.

@@ -1,6 +1,7 @@
 use super::*;
 use crate::audit::in_files::Files;
 use crate::audit::{Chain, Observation, head};
+use crate::rows::tables;
 use crate::testing::MemoryRows;
 use crate::{Action, Command, Origin, UserId};
 
@@ -240,7 +241,8 @@ fn a_hole_is_damage_and_no_trail_is_empty() {
     for before in [0, 1] {
         assert_eq!(find(&rows, (Order::NewestFirst, Some(before))), Ok(Found::default()));
     }
-    let key = rows.rows.keys().filter(|key| key.get(13) == Some(&0x71)).nth(4).unwrap().clone();
+    let records = tables::AUDIT.key(ACCOUNT, &[]);
+    let key = rows.rows.keys().filter(|key| key.starts_with(&records)).nth(4).unwrap().clone();
     rows.rows.remove(&key);
     assert_eq!(find(&rows, at), Err(NotHere::Rejected(Rejection::Damaged)));
 }
@@ -353,6 +355,6 @@ fn a_record_that_has_left_the_rows_is_in_the_file_of_its_block() {
     assert_eq!(in_rows(&rows).at(RECORDS + 3), in_rows(&whole).at(RECORDS + 3));
     // A view of an older revision has the old value of `released`, but no more rows than the current one.
     let mut older = rows;
-    older.rows.retain(|key, _| key.get(13) != Some(&0x72));
+    older.rows.retain(|key, _| !key.starts_with(&tables::AUDIT_RELEASED.key(ACCOUNT, &[])));
     assert_eq!(in_rows(&older).at(1), Err(NotHere::Block(0)));
 }

@@ -74,7 +74,7 @@ impl World {
     }
 
     /// The other rules have chosen the value of the backup.
-    fn correct(&self, row: (u8, &[u8]), current: Value, saved: Value) -> Value {
+    fn correct(&self, row: (TableTag, &[u8]), current: Value, saved: Value) -> Value {
         self.revoked().correct(row, &Versions { current, saved: saved.clone() }, saved).unwrap()
     }
 
@@ -88,7 +88,7 @@ fn only_a_marked_user_keeps_the_current_factors_and_proofs_of_the_address() {
     for table in [CONFIRMED_EMAIL, VOUCHED_EMAIL, OWN_EMAIL, TRUSTED_EMAIL, FACTOR, FAILED_CODES] {
         for (is_marked, kept) in [(true, "current"), (false, "saved")] {
             let corrected = World::new(is_marked).correct((table, KEY), value(&"current"), value(&"saved"));
-            assert_eq!(corrected, value(&kept), "table {table}");
+            assert_eq!(corrected, value(&kept), "table {table:x}");
         }
     }
 }
