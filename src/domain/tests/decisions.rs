@@ -1,54 +1,25 @@
-//! Compares the decisions of this release with those of the last one, command by command.
+//! Compares the decisions of this release with those of the earlier ones, command by command.
 //!
 //! Nodes of two releases apply the same log. As long as the cluster has the feature level of the older release, the newer
 //! one must give the same replies and write exactly the same rows, or the nodes fence each other.
 //!
-//! `decisions/released.bin.gz` contains histories of commands of every kind, and for each command a hash of the reply and the
-//! rows of the last release. Each release writes this file again: `CONCLAVE_GOLDEN=release cargo test --lib decisions`.
+//! `decisions/VERSION.bin.gz` contains histories of commands of every kind, and for each command a hash of the reply and the
+//! rows of that release. Each release adds its file: `CONCLAVE_GOLDEN=release cargo test --lib decisions`.
 //! `decisions/changed.txt` lists the intended differences from the next level on. After a change of a rule,
 //! `CONCLAVE_GOLDEN=write cargo test --lib decisions` writes it again, and its difference shows the effect on all other
 //! commands.
 
 pub(crate) mod recorder;
+mod recording;
 
 use std::collections::BTreeMap;
-use std::io;
-use std::path::Path;
 
-use flate2::Compression;
-use flate2::read::GzDecoder;
-use flate2::write::GzEncoder;
-use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::rows::{split_key, tables};
 use crate::testing::{Before, MemoryRows};
 use crate::{Command, Rejection, Reply, Timestamp, level};
-
-/// The decisions of the last release.
-#[derive(Serialize, Deserialize)]
-struct Released {
-    /// The feature levels of the release before it, and its own. Clusters that run it have one of them.
-    levels: [u32; 2],
-    histories: Vec<History>,
-}
-
-/// A sequence of commands that starts with a new cluster.
-#[derive(Serialize, Deserialize)]
-struct History {
-    /// The name of the test that recorded the commands.
-    name: String,
-    commands: Vec<Recorded>,
-}
-
-#[derive(Serialize, Deserialize)]
-struct Recorded {
-    at: Timestamp,
-    /// The command as it is encoded in the log.
-    command: Vec<u8>,
-    /// A hash of the decision at each of the two levels.
-    decided: [u32; 2],
-}
+use recording::{History, Recording, list_releases};
 
 type Decision = Result<Reply, Rejection>;
 
@@ -82,17 +53,6 @@ fn rows_at(level: u32) -> MemoryRows {
     rows
 }
 
-fn released() -> Released {
-    let mut bytes = Vec::new();
-    io::copy(&mut GzDecoder::new(&include_bytes!("decisions/released.bin.gz")[..]), &mut bytes).unwrap();
-    postcard::from_bytes(&bytes).unwrap()
-}
-
-fn write_released(released: &Released) {
-    let encoder = postcard::to_io(released, GzEncoder::new(Vec::new(), Compression::best())).unwrap();
-    write("released.bin.gz", &encoder.finish().unwrap());
-}
-
 fn command_of(history: &History, number: usize) -> Command {
     postcard::from_bytes(&history.commands[number].command).unwrap_or_else(|error| {
         panic!(
@@ -102,9 +62,19 @@ fn command_of(history: &History, number: usize) -> Command {
     })
 }
 
+/// Replays the last release, or with `CONCLAVE_DECISIONS=all` each one.
 #[test]
 fn old_and_new_nodes_of_one_cluster_decide_alike() {
-    let released = released();
+    let has_all = std::env::var("CONCLAVE_DECISIONS").is_ok_and(|which| which == "all");
+    let releases = list_releases();
+
+    for release in if has_all { &releases[..] } else { &releases[..1] } {
+        replay(release);
+    }
+}
+
+fn replay(release: &str) {
+    let released = Recording::read(release);
     for history in &released.histories {
         for (place, level) in released.levels.into_iter().enumerate() {
             let mut rows = rows_at(level);
@@ -115,7 +85,7 @@ fn old_and_new_nodes_of_one_cluster_decide_alike() {
                 assert_eq!(
                     hash(&decision, &changed, &rows),
                     recorded.decided[place],
-                    "at level {level} the released program decides command {number} of {} otherwise. A changed rule or \
+                    "at level {level} release {release} decides command {number} of {} otherwise. A changed rule or \
                      text takes effect from level {} on: see domain/engine/level.rs.\n{command:?}\ngives {decision:?} and \
                      writes {}",
                     history.name,
@@ -134,7 +104,7 @@ fn a_release_records_its_decisions() {
     let is_released = golden() == "release";
     let mut histories = recorder::histories(if is_released { "" } else { "script::transactions" });
     assert!(histories.iter().any(|history| history.name == "script-transactions"));
-    let last = released();
+    let last = Recording::read_last();
     let [before, newest] = last.levels;
     let levels = [if newest == level::LEVEL { before } else { newest }, level::LEVEL];
     if is_released {
@@ -155,8 +125,8 @@ fn a_release_records_its_decisions() {
         }
     }
     if is_released {
-        write_released(&Released { levels, histories });
-        write("changed.txt", heading(level::LEVEL).as_bytes());
+        Recording { levels, histories }.write();
+        write_changes(&heading(level::LEVEL));
     }
 }
 
@@ -165,9 +135,8 @@ fn golden() -> String {
     std::env::var("CONCLAVE_GOLDEN").unwrap_or_default()
 }
 
-fn write(name: &str, bytes: &[u8]) {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/decisions");
-    std::fs::write(folder.join(name), bytes).unwrap();
+fn write_changes(text: &str) {
+    std::fs::write(recording::directory().join("changed.txt"), text).unwrap();
 }
 
 /// The first line of `changed.txt`.
@@ -179,7 +148,7 @@ fn heading(released: u32) -> String {
 #[test]
 fn what_the_new_level_decides_otherwise_is_listed() {
     let mut differences = BTreeMap::<String, usize>::new();
-    let Released { levels: [_, released], histories } = released();
+    let Recording { levels: [_, released], histories } = Recording::read_last();
     for history in histories {
         let mut rows = rows_at(released);
         for (number, recorded) in history.commands.iter().enumerate() {
@@ -202,7 +171,7 @@ fn what_the_new_level_decides_otherwise_is_listed() {
     let actual: String =
         differences.iter().fold(heading(released), |text, (line, count)| format!("{text}{count} x {line}\n"));
     if golden() == "write" {
-        write("changed.txt", actual.as_bytes());
+        write_changes(&actual);
         return;
     }
     assert_eq!(

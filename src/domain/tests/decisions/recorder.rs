@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process;
 use std::thread;
 
-use super::{History, Recorded};
+use super::recording::{History, Recorded};
 use crate::{Command, Timestamp};
 
 /// The variable that names the folder for the recorded commands.
