@@ -239,13 +239,18 @@ impl Node {
         }
     }
 
+    /// Aborts the background jobs. The node still serves requests.
+    pub fn stop_jobs(&mut self) {
+        self.jobs.abort_all();
+    }
+
     /// Stops the node within `STOP`: it is not ready at once, and accepts requests until the grace period ends. Then it transfers
     /// the leadership, finishes running requests, writes pending records and syncs the disk. It drops work that takes longer.
     pub async fn stop(mut self) {
         let until = |end: Duration| Instant::now() + end;
         let (settled, stopped) = (until(SETTLE), until(STOP));
         self.sources.app.is_stopping.store(true, Ordering::Relaxed);
-        self.jobs.abort_all();
+        self.stop_jobs();
         self.backup.flush();
         // Load balancers need some time to notice that this node is not ready.
         tokio::time::sleep(self.grace).await;

@@ -120,6 +120,13 @@ impl Cluster {
         self.look_at_itself();
     }
 
+    /// Why this node would refuse a peer with that certificate; `None` if it would not.
+    #[cfg(feature = "testing")]
+    #[must_use]
+    pub fn find_refusal(&self, node: NodeId, serial: &str) -> Option<String> {
+        self.core().fence.reason(Some(node), Some(serial))
+    }
+
     fn look_at_itself(&self) {
         let own = self.node.tls().map(|tls| tls.ends().facts.serial.clone());
         let fence = &self.core().fence;
@@ -144,6 +151,7 @@ impl Cluster {
 
 /// See [`Cluster::follow_roster`]. Raft must have read its log, because this needs the newest membership.
 pub(crate) fn follow_roster(core: &Core) {
+    let _turn = core.fence.take_turn();
     let Some(roster) = core.store.roster() else { return };
     let metrics = core.raft.metrics();
     let members = metrics.borrow_watched().membership_config.nodes().map(|(id, _)| NodeId(*id)).collect();

@@ -10,7 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future;
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 use tokio::sync::watch;
 
@@ -114,6 +114,7 @@ struct Inner {
     /// Why this node itself is refused.
     own: watch::Sender<Option<String>>,
     logged: Mutex<BTreeSet<String>>,
+    turn: Mutex<()>,
 }
 
 impl Fence {
@@ -123,6 +124,7 @@ impl Fence {
             known: RwLock::default(),
             own: watch::Sender::new(None),
             logged: Mutex::default(),
+            turn: Mutex::default(),
         }))
     }
 
@@ -133,6 +135,11 @@ impl Fence {
             *now = refused;
             is_new
         });
+    }
+
+    /// Hold this from reading a roster until it is applied. Otherwise an older one could undo a revocation.
+    pub(crate) fn take_turn(&self) -> MutexGuard<'_, ()> {
+        self.0.turn.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Applies the roster of the replicated state. `members` are the current members.

@@ -319,6 +319,8 @@ struct Rotated {
 struct Revoked {
     node: u64,
     kept: Option<String>,
+    #[serde(default)]
+    unconfirmed: Vec<u64>,
 }
 
 pub(super) async fn certs(config: &Config, command: &CertsCommand) -> Result<(), Failure> {
@@ -332,7 +334,7 @@ pub(super) async fn certs(config: &Config, command: &CertsCommand) -> Result<(),
                 say(answer.trim_end());
                 return Ok(());
             }
-            let Revoked { node, kept } = read(&answer)?;
+            let Revoked { node, kept, unconfirmed } = read(&answer)?;
             say(&match kept {
                 Some(serial) => {
                     format!(
@@ -345,6 +347,11 @@ pub(super) async fn certs(config: &Config, command: &CertsCommand) -> Result<(),
                      cannot connect. To bring that machine back, remove the node and join it as a new node"
                 ),
             });
+            for member in unconfirmed {
+                terminal::note(&format!(
+                    "warning: node {member} did not confirm this, and accepts them until it has caught up"
+                ));
+            }
             Ok(())
         }
     }

@@ -122,6 +122,9 @@ struct Revoked {
     node: u64,
     /// The serial number of the node's new certificate. Missing if the node did not respond.
     kept: Option<String>,
+    /// The members that did not confirm the revocation, if any. They accept the certificates until they have caught up.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    unconfirmed: Vec<u64>,
 }
 
 fn node_of(text: &str) -> Result<u64, Problem> {
@@ -193,5 +196,5 @@ async fn rotate(_: Operator, api: &Api, call: &Call, node: &str) -> Result<Shown
 async fn revoke(_: Operator, api: &Api, call: &Call, node: &str) -> Result<Shown<Revoked>, Problem> {
     let node = node_of(node)?;
     let done = api.app.revoke_certificates(node, &call.request("", "operator")?).await?;
-    Ok(Shown::new(done.revision, &Revoked { node, kept: done.kept }))
+    Ok(Shown::new(done.revision, &Revoked { node, kept: done.kept, unconfirmed: done.unconfirmed }))
 }

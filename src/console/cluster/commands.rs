@@ -350,7 +350,15 @@ pub(super) async fn execute(page: &Page<'_>, operator: &Operator, verb: &str) ->
         }
         ClusterCommand::Revoke(node) => {
             let revoked = page.app.revoke_certificates(node, &request).await;
-            revoked.map(|_| format!("The earlier certificates of node {node} are revoked."))
+            revoked.map(|revoked| {
+                let warnings = revoked.unconfirmed.iter().map(|member| {
+                    format!(" Node {member} did not confirm this, and accepts them until it has caught up.")
+                });
+                format!(
+                    "The earlier certificates of node {node} are revoked.{}",
+                    warnings.collect::<String>()
+                )
+            })
         }
     };
     match result {

@@ -7,9 +7,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use conclave::app::Request;
+use conclave::app::nodes::messages::Change;
+use conclave::domain::Origin;
+use conclave::domain::node::{self, NodeNumber};
+use conclave::node::Node;
+use conclave_cluster::Refused;
 use conclave_cluster::pki::{CLOCK_SKEW, CertificateFacts, NodeCertificate};
 use serde_json::Value;
-use support::harness::{Account, eventually};
+use support::harness::{Account, Own, eventually};
 use tokio::time::Instant;
 
 use super::{Crew, write};
@@ -125,6 +131,70 @@ async fn certificates_are_rotated_while_requests_go_on_and_a_stolen_one_is_refus
     crew.join(2, &token);
     crew.ready(2).await;
     crew.voters(0, 3).await;
+}
+
+/// Three nodes that follow no change of the roster by themselves, so only the command can have made them.
+async fn start_without_jobs() -> Own {
+    let mut own = Own::start(3, "").await;
+    for node in &own.nodes {
+        let number = NodeNumber(node.cluster().identity().node.0);
+        eventually("its certificate is recorded", async || {
+            let row = node::find(&node.cluster().view(), number).unwrap()?;
+            (!row.value.certificates.is_empty()).then_some(())
+        })
+        .await;
+    }
+    own.nodes.iter_mut().for_each(Node::stop_jobs);
+    own
+}
+
+fn request() -> Request {
+    Request::once(Instant::now() + Duration::from_secs(30), Origin::default())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_node_rejects_a_certificate_when_its_revocation_returns() {
+    let own = start_without_jobs().await;
+
+    // The second revocation closes the connections of the node that sends it.
+    for (sender, owner) in [(0, 1), (2, 2)] {
+        let cluster = own.nodes[owner].cluster();
+        let (id, serial) = (cluster.identity().node, cluster.certificate().unwrap().serial);
+
+        let revoked = own.nodes[sender].app().revoke_certificates(id.0, &request()).await.unwrap();
+
+        for node in &own.nodes {
+            assert!(node.cluster().find_refusal(id, &serial).is_some());
+        }
+        assert!(revoked.kept.is_some() && revoked.unconfirmed.is_empty(), "{revoked:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_revocation_names_the_member_that_did_not_confirm_it() {
+    let mut own = start_without_jobs().await;
+    let follower = own.nodes.remove((own.leader().await + 1) % 3);
+    let stopped = follower.cluster().identity().node.0;
+    follower.stop().await;
+    let owner = own.nodes[0].cluster().identity().node.0;
+
+    let revoked = own.nodes[0].app().revoke_certificates(owner, &request()).await.unwrap();
+
+    assert_eq!(revoked.unconfirmed, [stopped]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_member_rejects_a_node_when_its_removal_returns() {
+    let mut own = start_without_jobs().await;
+    let follower = own.nodes.remove((own.leader().await + 1) % 3);
+    let id = follower.cluster().identity().node;
+
+    let removal = Change::Remove { node: id.0 };
+    own.nodes[0].app().change_members(removal, request().deadline).await.unwrap();
+
+    for node in &own.nodes {
+        assert_eq!(node.cluster().find_refusal(id, ""), Some(Refused::removal(id)));
+    }
 }
 
 #[tokio::test]

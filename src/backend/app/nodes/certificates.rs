@@ -110,7 +110,7 @@ impl App {
     }
 
     /// Revokes all certificates of a node except the one that it keeps. If the node can be reached, it gets a new certificate
-    /// first, and continues with it.
+    /// first, and continues with it. Every member that responds rejects them when this returns.
     ///
     /// # Errors
     /// [`Failure::Rejected`] if a rule refuses it; [`Failure::Endangers`] if it would cost the majority; or if the cluster is
@@ -132,7 +132,10 @@ impl App {
         let command = NodeCommand::RevokeCertificates { node: number, except: kept.clone() };
         let request = Request::once(request.deadline, request.origin.clone());
         let done = self.execute_node_command(command, &request).await.map_err(so_far)?;
-        Ok(Revoked { revision: done.revision, kept })
+
+        let shut_out = kept.is_none().then_some(node);
+        let unconfirmed = self.enforce_roster(shut_out, request.deadline).await;
+        Ok(Revoked { revision: done.revision, kept, unconfirmed })
     }
 
     /// Checks that the other voters are a majority, before a voter is shut out that did not answer: it may be slow, and not
@@ -177,6 +180,8 @@ pub struct Revoked {
     pub revision: u64,
     /// The new certificate of the node; `None` if the node did not answer, and is now shut out.
     pub kept: Option<String>,
+    /// The members that may accept the revoked certificates until they have caught up.
+    pub unconfirmed: Vec<u64>,
 }
 
 /// A new certificate of a node.

@@ -131,7 +131,13 @@ impl App {
         }
         let mut may_have_begun = false;
         let changed = self.try_to_change(change, deadline, &mut may_have_begun).await;
-        changed.map_err(|failure| if may_have_begun { after_a_try(failure) } else { failure })
+        let changed =
+            changed.map_err(|failure| if may_have_begun { after_a_try(failure) } else { failure })?;
+
+        if let Some(removed) = gives_up(change) {
+            self.enforce_roster(Some(removed), deadline).await;
+        }
+        Ok(changed)
     }
 
     /// Makes the present leader step down. Unlike other changes, this is not sent to the next one, which would step down too.

@@ -151,6 +151,8 @@ pub enum NodeRequest {
     PreviewRemoval { node: u64 },
     /// To the leader: return the state of your backup target.
     BackupTarget,
+    /// To any node: apply all that is committed, and reject the removed nodes and revoked certificates.
+    FollowRoster,
 }
 
 /// A change of the membership.
@@ -223,6 +225,7 @@ pub enum NodeResponse {
     },
     /// `None` from a node without the setting.
     BackupTarget(Option<Box<TargetStatus>>),
+    RosterFollowed,
 }
 
 /// The state of the cluster after a change.
@@ -322,6 +325,7 @@ mod tests {
             (NodeRequest::BreachedPasswords, "010d"),
             (NodeRequest::PreviewRemoval { node: 300 }, "010eac02"),
             (NodeRequest::BackupTarget, "010f"),
+            (NodeRequest::FollowRoster, "0110"),
         ];
         for (asked, golden) in requests {
             assert_eq!(written(&asked), golden);
@@ -351,6 +355,7 @@ mod tests {
             (NodeResponse::LackedBlocks(Some(vec![lacked])), lacking.as_str()),
             (NodeResponse::BreachedPasswords { file: Some("f".to_owned()) }, "010e010166"),
             (NodeResponse::BackupTarget(Some(Box::default())), "010f01 000000 0000 00000000 0000000000"),
+            (NodeResponse::RosterFollowed, "0110"),
         ];
         for (answer, golden) in answers {
             assert_eq!(written(&answer), golden.replace(' ', ""));

@@ -17,6 +17,7 @@ mod certificates;
 pub mod change;
 mod discovery;
 mod enrolment;
+mod fencing;
 mod keeper;
 mod log_output;
 pub mod messages;

@@ -125,6 +125,7 @@ impl App {
             NodeRequest::PreviewRemoval { node } => {
                 self.foresee_removal(node, deadline).await.map(NodeResponse::Changed)
             }
+            NodeRequest::FollowRoster => self.follow_committed_roster(deadline).await,
         };
         done.unwrap_or_else(|failure| answer_of(&failure))
     }
@@ -160,6 +161,7 @@ pub(super) fn refusal(answer: NodeResponse) -> Failure {
         | NodeResponse::TrailStatus(_)
         | NodeResponse::LackedBlocks(_)
         | NodeResponse::BackupTarget(_)
+        | NodeResponse::RosterFollowed
         | NodeResponse::BreachedPasswords { .. } => Failure::Internal("unexpected response from a node"),
     }
 }
