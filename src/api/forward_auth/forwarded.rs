@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use percent_encoding::{AsciiSet, CONTROLS, percent_encode};
 use warp::http::header::COOKIE;
 use warp::http::{HeaderMap, Method};
 
@@ -108,18 +109,8 @@ fn required(headers: &HeaderMap, name: &str) -> Result<String, Problem> {
 
 /// Percent-encodes the bytes that a URL cannot have.
 fn escaped(bytes: &[u8]) -> String {
-    let mut text = String::with_capacity(bytes.len());
-    for byte in bytes {
-        if byte.is_ascii_graphic() {
-            text.push(char::from(*byte));
-        } else {
-            let digits =
-                [byte >> 4, byte & 0xf].into_iter().filter_map(|half| char::from_digit(half.into(), 16));
-            text.push('%');
-            text.extend(digits.map(|digit| digit.to_ascii_uppercase()));
-        }
-    }
-    text
+    const NOT_GRAPHIC: &AsciiSet = &CONTROLS.add(b' ');
+    percent_encode(bytes, NOT_GRAPHIC).to_string()
 }
 
 fn loads_page(headers: &HeaderMap) -> bool {
@@ -195,6 +186,11 @@ mod tests {
     #[test]
     fn bytes_outside_ascii_break_neither_urls_nor_cookies() {
         assert_eq!(escaped("/ü b?%20".as_bytes()), "/%C3%BC%20b?%20");
+        for byte in 0..=u8::MAX {
+            let expected =
+                if byte.is_ascii_graphic() { char::from(byte).to_string() } else { format!("%{byte:02X}") };
+            assert_eq!(escaped(&[byte]), expected);
+        }
         let header = HeaderValue::from_bytes(b"theme=gr\xfcn; ab=1; a=2; empty=").unwrap();
         let headers = HeaderMap::from_iter([(COOKIE, header)]);
         assert_eq!(["a", "empty", "b"].map(|name| cookie(&headers, name)), [Some("2"), None, None]);

@@ -11,6 +11,11 @@
 //! # Why memory is measured, and not the bytes that were read
 //! A search reads a gigabyte and keeps nothing, while a few rows can multiply into a gigabyte of paths. Only the allocator can tell these apart.
 
+#[cfg(panic = "abort")]
+compile_error!(
+    "a read beyond its budget is stopped by unwinding, so `panic = \"abort\"` would let a request end the node"
+);
+
 mod lane;
 mod section;
 #[cfg(test)]
