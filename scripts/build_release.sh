@@ -15,7 +15,8 @@ case $version in
   0.2.0) commit=96b28eb2aebff7b2a36c451954ee2814475af088 ;;
   0.3.0) commit=6b2a7620bb9cc1d4c6dff1d2807a82841f71bc70 ;;
   0.4.0) commit=a045d72adb7c5f03084f2df46f65a7fcdb10e616 ;;
-  0.5.0 | last) version=0.5.0 commit=f3c2e571d9b2d6a23e2df47875cfd0ea713659ac ;;
+  0.5.0) commit=f3c2e571d9b2d6a23e2df47875cfd0ea713659ac ;;
+  0.6.0 | last) version=0.6.0 commit=7d36e3fffb4e93039c87ae02a211f4de15612c41 ;;
   *) die "unknown release '$version'" ;;
 esac
 

@@ -16,6 +16,7 @@ import sys
 from collections.abc import Iterator
 
 import agency_samples
+import bank_samples
 import company_samples
 import samples
 from nodes import call
@@ -71,7 +72,8 @@ def save_operator_token(player: Player) -> None:
 
 def record_requests(player: Player) -> list[Step]:
     recorder = Recorder(player, set())
-    for fixture in samples.FIRST + samples.FIRST_WITH_OPENID + company_samples.FIRST + agency_samples.FIRST:
+    first = samples.FIRST + samples.FIRST_WITH_OPENID + company_samples.FIRST + agency_samples.FIRST
+    for fixture in first + bank_samples.FIRST:
         recorder.create(fixture)
 
     listed = [each for each in operations(call(player.node.port, "GET", "/openapi.json").data) if " /v1/" in each[0]]
