@@ -4,7 +4,7 @@
 #   tests/run backup_target -- quick      a lost cluster on MinIO, without time limits, and a wrong secret
 #   tests/run backup_target -- -k TEXT    only the tests with this text in their name
 #
-# Both servers come from conda-forge, and listen on loopback. OLD=FILE, the binary of 0.5.0, adds a replay across an upgrade.
+# Both servers come from conda-forge, and listen on loopback. OLD=FILE, 0.5.0 or later, adds a replay across an upgrade.
 # PATIENCE_S [120] limits each wait. PORT [14100] to PORT + 39, and the ports 1000 and 2000 above, must be free.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"

@@ -112,14 +112,23 @@ class Uploads(Scenario):
         self.assertLess(max(len(request.body) for request in requests), 2048)
         self.assertEqual([node.read_metric(UNSTORED_AGE) for node in self.nodes], [0, 0, 0])
 
-    @unittest.skipUnless(os.environ.get("OLD"), "OLD does not name the binary of 0.5.0")
+    @unittest.skipUnless(os.environ.get("OLD"), "OLD does not name the binary of an earlier release")
     def test_a_replay_crosses_an_upgrade(self):
-        self.create_nodes(3, {}, os.environ["OLD"])
+        old = os.environ["OLD"]
+        # 0.5.0 has no backup target. With a later release, the replay begins with what that release has uploaded.
+        has_target = subprocess.check_output([old, "--version"], text=True).split()[1] != "0.5.0"
+        self.create_nodes(3, self.access | {"backup_target": self.target} if has_target else {}, old)
+        if has_target:
+            self.store_marker()
+
         first, second, last = self.nodes
         level = first.read_metric("level")
         load = self.start_load()
-        self.upgrade(first)
-        self.upgrade(second)
+        for node in (first, second):
+            self.upgrade(node)
+            # A restarted node lacks the changes that are not stored yet. As the next leader, it would leave a gap.
+            if has_target:
+                self.store_marker()
         if find_leader(self.nodes) is last:
             last.run("step-down")
 
