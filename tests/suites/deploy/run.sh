@@ -27,7 +27,7 @@ find_promtool() {
 
 say "scripts"
 (cd "$here" && "$tools/bin/shellcheck" .ci/run scripts/*.sh scripts/*/*.sh scripts/deploy/{helm/*.sh,debian/p*} tests/packages/*.sh \
-  tests/suites/*/*.sh)
+  tests/suites/*/*.sh tests/suites/programs/*/*.sh)
 # Sidecars set variables for the functions of tests/docs/lib.sh and for their pages.
 (cd "$here" && "$tools/bin/shellcheck" --exclude=SC2034,SC2154 tests/docs/*.sh tests/docs/*/*.sh)
 
