@@ -184,7 +184,11 @@ async fn show(page: &Page<'_>, provider: &Provider, tested: Option<(bool, String
             .map_or_else(|| rules(provider, is_hidden), |settings| ldap::rules(provider, settings)),
         mapped: mapping::named(page, page.view, provider)?,
         creates_anyone: provider.creates_anyone(),
-        obstacles: list_obstacles(provider, is_hidden),
+        obstacles: list_obstacles(
+            provider,
+            is_hidden,
+            routing::is_routed(page.view, page.account, provider)?,
+        ),
         tested,
         created: Moment::new(provider.created_at, page.now()),
         saml,
@@ -202,7 +206,11 @@ fn connection(provider: &Provider) -> Vec<(&'static str, String)> {
     }
 }
 
-fn list_obstacles(provider: &Provider, is_hidden: bool) -> Vec<(&'static str, &'static str)> {
+fn list_obstacles(
+    provider: &Provider,
+    is_hidden: bool,
+    routes_by_domain: bool,
+) -> Vec<(&'static str, &'static str)> {
     let is_routed = provider.has_sign_in_page() && (is_hidden || provider.is_exclusive);
     let mut obstacles = Vec::new();
     if is_hidden && provider.domains.is_empty() {
@@ -214,6 +222,11 @@ fn list_obstacles(provider: &Provider, is_hidden: bool) -> Vec<(&'static str, &'
         obstacles.push((
             "The sign-in page sends no address to this provider.",
             "Users must find its button. Select Edit, and enter its email domains.",
+        ));
+    } else if provider.has_sign_in_page() && provider.is_exclusive && !routes_by_domain {
+        obstacles.push((
+            "The sign-in page does not send its email domains to this provider.",
+            "Users who enter a password there stay on that page. Select Edit, and turn on Route by email domain.",
         ));
     }
     if is_routed && !provider.creates_users {

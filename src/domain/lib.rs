@@ -32,7 +32,7 @@ pub use authorization::{
     access_policy, authority, binding, decision, delegation, effective, membership, resource, role, workflow,
 };
 use engine::{apply, expectation, guard, nesting, rejection, rule};
-pub use engine::{console, leader_work, level, purge, rows, upkeep};
+pub use engine::{compatibility, console, leader_work, level, purge, rows, upkeep};
 pub use governance::{access_request, access_review, audit, offboarding};
 pub use identity::{
     account, end_date, group, holder, language, named, principal, search, self_service, service, settings,

@@ -60,6 +60,7 @@ pub struct File<'a> {
 
 /// What the caller knows about the files.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct Options {
     /// `None` finds the format by content, then by name.
     pub format: Option<Format>,
@@ -75,6 +76,8 @@ pub struct Options {
     pub plain_passwords: bool,
     /// Whether the caller has named the source, within which any ID then means one user.
     pub is_source_named: bool,
+    /// Whether columns of end dates, and IDs that may number the rows, are read only if `columns` assigns them.
+    pub has_earlier_defaults: bool,
     /// Whether some nodes run an earlier release, which knows fewer settings of clients.
     pub is_upgrading: bool,
     /// The ID of the importing account, for paths in the report.

@@ -30,6 +30,7 @@ mod credential_authors;
 mod delegation;
 mod deletion;
 mod directories;
+mod earlier_defaults;
 mod effective_access;
 mod end_dates;
 mod federated_credentials;

@@ -139,6 +139,7 @@ async fn the_scope_ends_with_the_offer_or_the_permission() {
         ("scopes", json!([]), json!(["notes:write"])),
         ("redirect_uris", json!([CALLBACK]), json!([])),
         ("grant_types", json!(["device_code"]), json!([])),
+        ("withhold_scopes", json!(true), json!(false)),
     ] {
         stage.change_api(json!({field: without})).await;
         expect("openid").await;

@@ -115,6 +115,10 @@ pub(super) struct OptionsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     refresh_idle_seconds: Option<u64>,
+    /// Whether dynamic clients get none of its `scopes`, even if it is only an API.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    withhold_scopes: Option<bool>,
     /// Whether the client's URIs may use `http` on any host.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -149,6 +153,7 @@ impl OptionsView {
             api_access: options.api_access.as_ref().map(api_access::ApiAccessView::new),
             always_scopes: unless_empty(texts(&integration.always_scopes)),
             refresh_idle_seconds: integration.refresh_idle.map(Lifetime::seconds),
+            withhold_scopes: options.withholds_scopes.then_some(true),
             allow_http: integration.allows_http.then_some(true),
             recipe: integration.recipe.as_ref().map(ToString::to_string),
             contact_url: options.contact_url.as_ref().map(ToString::to_string),

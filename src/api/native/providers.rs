@@ -218,6 +218,8 @@ pub struct ProviderView {
     exclusive: bool,
     /// Whether the sign-in page has no button for it.
     hidden: bool,
+    /// With `exclusive`: whether the sign-in page sends each address in `domains` to it.
+    route_by_domain: bool,
     /// The last failed sign-in. It does not change the `ETag`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -297,6 +299,7 @@ impl ProviderView {
             trust_mfa: provider.trusts_mfa,
             exclusive: provider.is_exclusive,
             hidden: routing::is_hidden(rows, account, provider.uid),
+            route_by_domain: routing::is_routed(rows, account, provider)?,
             last_failure: last_failure.map(|last| {
                 let (expected, received) =
                     last.mismatch.map(|values| (values.expected, values.received)).unzip();

@@ -76,6 +76,9 @@ struct ProvisioningView {
     attributes: Vec<AttributeBody>,
     /// Whether an administrator vouches that the application rejects a duplicate instead of overwriting it.
     rejects_duplicates: bool,
+    /// Whether users are created without evidence that no hidden account is overwritten. Only settings from before an upgrade
+    /// have this, until you set `rejects_duplicates` to either value.
+    unchecked_creations: bool,
     /// When provisioning was set up (RFC 3339).
     created_at: Rfc3339,
     /// When the settings were last changed (RFC 3339).
@@ -115,6 +118,7 @@ impl ProvisioningView {
             groups: settings.groups.iter().map(ToString::to_string).collect(),
             attributes: settings.attributes.iter().map(AttributeBody::new).collect(),
             rejects_duplicates: provisioning::rejects_duplicates(rows, account, settings.id),
+            unchecked_creations: provisioning::allows_unchecked_creations(rows, account, settings)?,
             created_at: Rfc3339::from(settings.created_at),
             updated_at: Rfc3339::from(settings.updated_at),
             error: status.error.as_ref().map(|error| error.detail.to_string()),

@@ -48,6 +48,9 @@ pub struct ApplicationOptions {
     /// A refresh token expires if it is not used for this many seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refresh_idle_seconds: Option<u64>,
+    /// Whether dynamic clients get none of its scopes, even if it is only an API.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub withhold_scopes: Option<bool>,
     /// Whether its URIs may use `http` on any host.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_http: Option<bool>,

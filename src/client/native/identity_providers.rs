@@ -112,6 +112,9 @@ pub struct IdentityProvider {
     /// Whether the sign-in page has no button for it.
     #[serde(default)]
     pub hidden: bool,
+    /// With `exclusive`: whether the sign-in page sends each address in `domains` to it.
+    #[serde(default)]
+    pub route_by_domain: bool,
     /// The last failed sign-in.
     pub last_failure: Option<ProviderFailure>,
     /// When it was created.
@@ -253,6 +256,9 @@ pub struct ProviderSettings {
     /// Default: `false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hidden: Option<bool>,
+    /// Default: `true`, except after an upgrade from a release that did not route.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub route_by_domain: Option<bool>,
 }
 
 /// The groups whose memberships follow a claim at each sign-in.

@@ -40,6 +40,9 @@ pub struct ProvisioningSettings {
     /// Whether an administrator vouches that the application rejects a duplicate instead of overwriting it.
     #[serde(default)]
     pub rejects_duplicates: bool,
+    /// Whether users are created without evidence that no hidden account is overwritten. Setting `rejects_duplicates` ends that.
+    #[serde(default)]
+    pub unchecked_creations: bool,
     /// When provisioning was set up.
     #[serde(deserialize_with = "wire::time")]
     pub created_at: SystemTime,

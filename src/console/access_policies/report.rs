@@ -18,7 +18,9 @@ use crate::time::Moment;
 #[template(path = "policy_report.html", config = "pages/askama.toml")]
 pub(super) struct ReportPanel {
     is_enforced: bool,
-    is_complete: bool,
+    is_full: bool,
+    /// The restore before which the report knows nothing.
+    restored: Option<Moment>,
     /// Empty if nothing has violated the policy.
     columns: Vec<Column>,
 }
@@ -62,7 +64,8 @@ impl ReportPanel {
 
         Ok(Self {
             is_enforced: policy.state == PolicyState::Enforced,
-            is_complete: found.is_complete,
+            is_full: found.is_full,
+            restored: found.restored_at.map(|at| Moment::new(at, now)),
             columns: if found.principals.is_empty() { Vec::new() } else { vec![users, targets, addresses] },
         })
     }

@@ -24,7 +24,7 @@ use crate::app::permit::ReadClients;
 use crate::controls::Rejected;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::Client;
-use crate::domain::openid::{prefix, profile};
+use crate::domain::openid::{prefix, profile, resource};
 use crate::domain::{Stored, level};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
@@ -60,6 +60,7 @@ struct ApplicationPage<'c> {
     may: May,
     new_review: Option<String>,
     redirect_prefixes: Vec<String>,
+    withholds_offer: bool,
 }
 
 /// What is below the tabs.
@@ -156,6 +157,7 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
         may,
         new_review: link_from_application(page, &client.id)?,
         redirect_prefixes: prefixes.redirect.into_iter().map(String::from).collect(),
+        withholds_offer: resource::withholds_offer(rows, page.account, &client)?,
     };
     page.render(Rejected::status(rejected), &template)
 }

@@ -44,6 +44,7 @@ pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32, is_fapi:
     fields.retain(|field| field.name != proxy::ALLOW_PREFLIGHT.name || level >= level::GUARDS);
     fields.retain(|field| field.name != proxy::SENDS_ADDRESS.name || level >= level::ACCESS_POLICIES);
     fields.retain(|field| field.name != CONTACT_URL.name || level >= level::CONTACT_URLS);
+    fields.retain(|field| field.name != WITHHOLD_SCOPES.name || level >= level::EARLIER_DEFAULTS);
     fields.retain(|field| field.name != PROFILE.name || level >= level::CLIENT_PROFILES);
 
     if is_fapi {
@@ -98,7 +99,7 @@ const FIXED_BY_FAPI: [&str; 8] = [
     compatibility::REDIRECT_PREFIXES.name,
 ];
 
-const ALL: [(Tab, Field); 56] = [
+const ALL: [(Tab, Field); 57] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -141,6 +142,7 @@ const ALL: [(Tab, Field); 56] = [
     (Tab::Compatibility, compatibility::ANY_LOOPBACK_PORT),
     (Tab::Compatibility, compatibility::FORCE_NAME_ID_FORMAT),
     (Tab::Scopes, SCOPES),
+    (Tab::Scopes, WITHHOLD_SCOPES),
     (Tab::Scopes, DEFAULT_SCOPES),
     (Tab::Scopes, ALWAYS_SCOPES),
     (Tab::Scopes, DEFAULT_RESOURCE),
@@ -306,6 +308,12 @@ pub(super) const SCOPES: Field = Field::new(
     Lines("orders:read"),
     "Permissions that it may request, besides the OIDC scopes. A token has only those that its user holds. \
      For an API: those that dynamic clients may request.",
+);
+const WITHHOLD_SCOPES: Field = Field::new(
+    "withhold_scopes",
+    "Withhold them from dynamic clients",
+    FLAG,
+    "For an API: dynamic clients, such as AI agents, get none of the allowed scopes.",
 );
 const DEFAULT_SCOPES: Field = Field::new(
     "default_scopes",

@@ -80,6 +80,7 @@ struct Current {
     error: Option<(String, Moment)>,
     last_sync: Option<Moment>,
     is_sync_pending: bool,
+    allows_unchecked_creations: bool,
     waiting: Option<Waiting>,
     links: Links,
 }
@@ -176,6 +177,11 @@ impl Current {
             profile: label_of(settings.profile),
             attributes: MappingRows::describe(&settings.attributes),
             is_sync_pending: status.is_sync_pending(),
+            allows_unchecked_creations: provisioning::allows_unchecked_creations(
+                rows,
+                page.account,
+                &settings,
+            )?,
             last_sync: status.last_sync.map(|last| Moment::new(last.at, now)),
             error: status.error.map(|fault| (fault.detail.to_string(), Moment::new(fault.at, now))),
             waiting,

@@ -8,7 +8,7 @@ use warp::http::StatusCode;
 use super::choices::Choices;
 use crate::api::Answer;
 use crate::api::native::imports::{ImportQuery, Upload};
-use crate::domain::{Email, UserName};
+use crate::domain::{Email, UserName, compatibility};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::page::Page;
@@ -48,7 +48,8 @@ pub(super) async fn find_table(
     query: &ImportQuery,
     upload: &Upload,
 ) -> Result<Option<Preview>, Problem> {
-    let Ok(options) = query.options(upload, page.now().0 / 1000) else { return Ok(None) };
+    let Ok(mut options) = query.options(upload, page.now().0 / 1000) else { return Ok(None) };
+    options.has_earlier_defaults = compatibility::has_earlier_defaults(page.view)?;
     let files = upload.files.clone();
 
     let preview = move || {

@@ -122,7 +122,13 @@ pub(super) const EXCLUSIVE: Field = Field::new(
     "exclusive",
     "Enforce SSO",
     FLAG,
-    "The sign-in page sends addresses in its email domains here. Linked users cannot sign in with a password, an email code, a passkey alone or another provider. Operators are exempt. Existing sessions continue, but the next application sends the user to this provider.",
+    "Linked users cannot sign in with a password, an email code, a passkey alone or another provider. Operators are exempt. Existing sessions continue, but the next application sends the user to this provider.",
+);
+pub(super) const ROUTE_BY_DOMAIN: Field = Field::new(
+    "route_by_domain",
+    "Route by email domain",
+    FLAG,
+    "With Enforce SSO, the sign-in page sends each address in its email domains here, even of users who are not linked yet. They can select Sign in without SSO.",
 );
 pub(super) const HIDDEN: Field = Field::new(
     "hidden",
@@ -187,7 +193,9 @@ fn of_oauth(kind: OAuthKind, is_new: bool) -> Vec<Field> {
     }
     fields.extend([CREATE, UPDATE_PROFILE]);
     fields.extend(kind.reauthenticates().then_some(TRUST_MFA));
-    fields.extend([EXCLUSIVE, HIDDEN]);
+    fields.push(EXCLUSIVE);
+    fields.extend((!is_new).then_some(ROUTE_BY_DOMAIN));
+    fields.push(HIDDEN);
     fields
 }
 

@@ -225,6 +225,8 @@ pub const ACCESS_REVIEWS: u32 = 8;
 pub const ACCESS_REQUESTS: u32 = 8;
 /// Tables whose tags have two bytes.
 pub const WIDE_TAGS: u32 = 9;
+/// Objects keep the defaults of the release that configured them: see [`crate::compatibility`].
+pub const EARLIER_DEFAULTS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {
@@ -249,6 +251,7 @@ pub(crate) fn raise(context: &mut Context<'_>, to: u32) -> Result<Reply, Rejecti
     if now < EVIDENCE && EVIDENCE <= to {
         tables::NAMES_TRACKED_SINCE.put(context.rows, &[], &context.at)?;
     }
+    crate::compatibility::note_upgrade(context.rows, now, to)?;
     tables::LEVEL.put(context.rows, &[], &to)?;
     Ok(Reply::Changed(true))
 }

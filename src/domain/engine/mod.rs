@@ -1,6 +1,7 @@
 //! How every command runs: tables, feature levels, rejections, the guards around each rule, and background cleanup.
 
 pub(crate) mod apply;
+pub mod compatibility;
 pub mod console;
 pub(crate) mod expectation;
 pub(crate) mod guard;

@@ -21,7 +21,7 @@
 //! | logout targets | none | as in the cluster; applications get logout tokens |
 //! | used client assertions | as in the backup | as in the cluster |
 //! | signing keys, audit trails | as in the backup | as in the cluster |
-//! | networks, access policies | as in the backup | as in the cluster; see `access_policy/references.rs` |
+//! | networks, access policies and their reports | as in the backup | as in the cluster; see `access_policy/references.rs` |
 //! | webhooks | as in the backup, but paused | as in the cluster |
 //! | provisioning, and its links | as in the backup, but paused | as in the cluster, but only removals are sent |
 //! | scheduled deletions of users | as in the backup | as in the cluster, unless the restore enables the user |
@@ -195,6 +195,8 @@ const API_KEY_TABLES: [TableTag; 5] = [
     tables::CLIENT_SECRET.tag(),
     tables::FEDERATED_CREDENTIAL.tag(),
 ];
+/// A new cluster keeps these, although the restore of one account takes them from no backup.
+const KEPT_IN_NEW_CLUSTER: [TableTag; 2] = [tables::USED_ASSERTION.tag(), tables::POLICY_REPORT.tag()];
 const API_KEY_INDEXES: [TableTag; 2] = [tables::API_KEY_HASH.tag(), tables::SUBJECT_KEY_HASH.tag()];
 const TRAIL_TABLES: [TableTag; 4] =
     [tables::AUDIT.tag(), tables::AUDIT_HEAD.tag(), tables::AUDIT_RELEASED.tag(), tables::DENIAL.tag()];
@@ -230,11 +232,12 @@ pub fn renew(
         dropped.sessions += clear(rows, account, tables::SESSION.tag());
         for table in tables::OF_ACCOUNTS {
             let is_dropped = matches!(table.restore, RestoreRule::Never | RestoreRule::OnlyCurrent);
-            if is_dropped && table.tag != tables::USED_ASSERTION.tag() {
+            if is_dropped && !KEPT_IN_NEW_CLUSTER.contains(&table.tag) {
                 clear(rows, account, table.tag);
             }
         }
-        openid::assertion::index_all(rows, account)?;
+        openid::expiry::index_all(rows, account, &tables::USED_ASSERTION)?;
+        openid::expiry::index_all(rows, account, &tables::POLICY_REPORT)?;
         clear(rows, account, tables::END_DATE_DUE.tag());
         clear(rows, account, tables::PRINCIPAL_END_DATE.tag());
         end_date::index_all(rows, account)?;
@@ -528,6 +531,9 @@ fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     }
     crate::access_request::guard::conclude_restore(context)?;
     crate::access_review::cancel_all(context.rows, context.account)?;
+    if !is_known {
+        crate::compatibility::note_arrival(context)?;
+    }
     provisioning::restore::conclude(context, is_known)?;
     crate::purge::note_work(context)?;
     end_date::note_work(context.rows, context.account)?;

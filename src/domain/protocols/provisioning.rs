@@ -31,6 +31,7 @@ mod url;
 
 use serde::{Deserialize, Serialize};
 
+use crate::compatibility::{self, UNCHECKED_CREATIONS};
 use crate::group::nested;
 use crate::openid::access;
 use crate::openid::client::{self, ClientId};
@@ -39,7 +40,7 @@ use crate::openid::options::parse_client_key;
 use crate::rows::tables;
 use crate::{
     AccountId, GroupId, Label, Principal, ProvisioningId, Read, Rejection, Sealed, Stored, Timestamp, UserId,
-    user,
+    level, user,
 };
 pub(crate) use closing::check_closing;
 pub use command::ProvisioningCommand;
@@ -197,6 +198,20 @@ pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<(ClientId, Stored
 /// Whether an administrator vouches that the application rejects a duplicate instead of overwriting it. A new URL ends that.
 pub fn rejects_duplicates(rows: &dyn Read, account: AccountId, id: ProvisioningId) -> bool {
     tables::REJECTS_DUPLICATES.has(rows, account, id.uuid().as_bytes())
+}
+
+/// Whether a user is created even without evidence that the application hides no account with their identifiers, as in 0.5.0.
+///
+/// Only settings from that release have this. It ends with a new URL, or when `rejects_duplicates` is set to either value. A cluster
+/// that has run 0.6.0 never has it: a creation that was held there may be an attempt to take over an account.
+pub fn allows_unchecked_creations(
+    rows: &dyn Read,
+    account: AccountId,
+    settings: &Provisioning,
+) -> Result<bool, Rejection> {
+    Ok(level::of(rows)? >= level::EARLIER_DEFAULTS
+        && compatibility::has_earlier_defaults(rows)?
+        && UNCHECKED_CREATIONS.is_on(rows, account, settings.id.uuid().as_bytes(), settings.updated_at)?)
 }
 
 /// Whether the account provisions any client.

@@ -78,7 +78,7 @@ pub(super) struct Header {
     pub(super) width: usize,
     /// Whether this product has exported the table. Its cells are then taken as they are.
     pub(super) is_own: bool,
-    /// With [`Options::is_source_named`], unless the IDs count the rows.
+    /// See `logins::reads_any_id`.
     pub(super) reads_any_id: bool,
     /// The indexes of the other columns, except those that are ignored on purpose.
     pub(super) unread: Vec<usize>,
@@ -100,7 +100,12 @@ impl Header {
     }
 
     /// `format` is the one that the caller has named; `plain` is used for a table of no known product.
-    pub(super) fn new(row: &Row<'_>, assigned: &Assigned<'_>, format: Option<Format>, plain: Format) -> Self {
+    pub(super) fn new(
+        row: &Row<'_>,
+        assigned: &Assigned<'_>,
+        (format, plain): (Option<Format>, Format),
+        options: &Options,
+    ) -> Self {
         let keys: Vec<_> = row.texts().map(key).collect();
         let format = format.or_else(|| products::format(&keys)).unwrap_or(plain);
         let is_own = csv::is_own_header(row.texts());
@@ -121,7 +126,12 @@ impl Header {
                 products::field_in_context(heading, &all_keys, format)
                     .map(|field| (field, Origin::ProductHeading))
             };
-            match chosen.or_else(in_context).or_else(|| recognize(heading)) {
+            let by_heading = || {
+                recognize(heading).filter(|(field, _)| {
+                    is_own || !options.has_earlier_defaults || !END_DATES.contains(field)
+                })
+            };
+            match chosen.or_else(in_context).or_else(by_heading) {
                 Some((Field::Ignored, _)) => {}
                 Some((field, origin)) => {
                     known.push(Column { index, field, heading: text::shorten(heading), origin });
@@ -237,3 +247,5 @@ fn without_remark(heading: &str) -> &str {
 }
 
 const MAX_HEADING_BYTES: usize = 200;
+/// Release 0.5.0 knew no heading for these, so a column `End date` may be about something else than access.
+const END_DATES: [Field; 2] = [Field::ExpiresAt, Field::GroupsExpireAt];

@@ -4,7 +4,7 @@ use super::Row;
 use super::cells::Cells;
 use super::fields::Field;
 use super::header::{Column, Header, Origin, is_address};
-use crate::{Format, User, text};
+use crate::{Format, Options, User, text};
 
 /// A user with only the ID and the logins.
 pub(super) fn identify(cells: Cells<'_>) -> User {
@@ -85,8 +85,13 @@ pub(super) fn has_unproven_id(cells: Cells<'_>) -> bool {
         && !may_be_row_number(cells)
 }
 
+/// Whether even an ID that [may be a row number](may_be_row_number) identifies its user.
+pub(super) fn reads_any_id(header: &Header, rows: &[Row<'_>], options: &Options) -> bool {
+    options.is_source_named && !options.has_earlier_defaults && !counts_rows(header, rows)
+}
+
 /// Whether the IDs of these rows count up from 0 or 1, in any order.
-pub(super) fn counts_rows(header: &Header, rows: &[Row<'_>]) -> bool {
+fn counts_rows(header: &Header, rows: &[Row<'_>]) -> bool {
     let ids = rows.iter().map(|row| text::whole_number(Cells::new(header, row).text(Field::Id)));
     let mut numbers: Vec<usize> = ids.filter_map(|id| id.trim_end_matches('.').parse().ok()).collect();
     numbers.sort_unstable();

@@ -216,8 +216,8 @@ impl Tables<'_> {
             )));
         }
 
-        let mut header = Header::new(row, &self.assigned, out.options.format, plain);
-        header.reads_any_id = out.options.is_source_named && !logins::counts_rows(&header, below);
+        let mut header = Header::new(row, &self.assigned, (out.options.format, plain), out.options);
+        header.reads_any_id = logins::reads_any_id(&header, below, out.options);
         if header.columns.len() > MAX_READ_COLUMNS {
             return Err(error(
                 "more than 200 columns would be read; list a user's groups in one cell, separated by semicolons",

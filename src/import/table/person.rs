@@ -181,6 +181,8 @@ fn describe_unreadable(cells: Cells<'_>, column: &Column) -> String {
         &shifted
     } else if cells.value(column).starts_with('#') {
         "Correct its formula."
+    } else if column.field == Field::ExpiresAt && column.origin != Origin::Assigned {
+        "Write a date such as 2030-12-31, or ignore the column if it is not about access."
     } else if [Field::BannedUntil, Field::ExpiresAt, Field::AccountExpires].contains(&column.field) {
         "Write a date such as 2030-12-31."
     } else if column.field == Field::GroupsExpireAt {

@@ -101,8 +101,8 @@ impl Table<'_> {
         let index = known.or_else(|| self.find_unknown_header(&first))?;
         let (headings, below) = first.get(index..)?.split_first()?;
 
-        let mut header = Header::new(headings, self.assigned, self.options.format, plain);
-        header.reads_any_id = self.options.is_source_named && !logins::counts_rows(&header, below);
+        let mut header = Header::new(headings, self.assigned, (self.options.format, plain), self.options);
+        header.reads_any_id = logins::reads_any_id(&header, below, self.options);
         if header.columns.len() > MAX_READ_COLUMNS || header.width > MAX_SHOWN_COLUMNS {
             return None;
         }
@@ -138,7 +138,8 @@ impl Table<'_> {
         ambiguous: Option<&Ambiguous>,
     ) -> Vec<ColumnPreview> {
         let header = &layout.header;
-        let mut by_heading = Header::new(headings, &Assigned::default(), Some(header.format), header.format);
+        let mut by_heading =
+            Header::new(headings, &Assigned::default(), (Some(header.format), header.format), self.options);
         by_heading.reads_any_id = header.reads_any_id;
         let aligned: Vec<_> =
             rows.iter().filter(|row| !layout.is_malformed(row) && !header.is_repeated_by(row)).collect();

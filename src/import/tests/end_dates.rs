@@ -83,3 +83,19 @@ fn the_warning_of_an_ambiguous_date_names_both_days() {
 
     assert!(problem.detail.contains("2036-03-04") && problem.detail.contains("2036-04-03"), "{problem:?}");
 }
+
+#[test]
+fn with_earlier_defaults_only_an_assigned_column_has_end_dates() {
+    let read = |file: &str, columns: &[(&str, &str)]| {
+        let columns = columns.iter().map(|(heading, field)| ((*heading).to_owned(), (*field).to_owned()));
+        let options = Options { has_earlier_defaults: true, columns: columns.collect(), ..options() };
+        try_read(&[("", file.as_bytes())], &options).unwrap().lines()
+    };
+    let file = "email,End date\na@x.io,2020-01-01\nb@x.io,Q3\n";
+
+    let unassigned = read(file, &[]);
+    assert!(unassigned[0].starts_with("warn column_not_read"), "{unassigned:?}");
+    assert_eq!(unassigned[1..], ["a@x.io", "b@x.io"]);
+    assert_eq!(read(file, &[("End date", "expires_at")]), ["a@x.io disabled", "skip value_invalid b@x.io"]);
+    assert_eq!(read("SamAccountName,AccountExpirationDate\na,2020-01-01\n", &[]), ["a disabled"]);
+}

@@ -12,6 +12,14 @@ fn the_id_of_a_list_is_read_for_a_named_source_and_otherwise_noted() {
 }
 
 #[test]
+fn with_earlier_defaults_a_named_source_does_not_make_the_id_of_a_list_count() {
+    let options = Options { is_source_named: true, has_earlier_defaults: true, ..options() };
+    let read = try_read(&[("", b"id,email\n7,a@x.io\n")], &options).unwrap();
+
+    assert_eq!(read.users()[0].id, None);
+}
+
+#[test]
 fn an_auth0_hash_without_an_id_joins_only_a_database_profile() {
     let hash = format!(r#"{{"email":"A@x.io","email_verified":false,"passwordHash":"{BCRYPT}"}}"#);
     let profile = r#"{"user_id":"auth0|a1","email":"a@x.io","name":"Ann Lee"}"#;

@@ -15,6 +15,7 @@ pub(super) async fn call_all(account: &Account) {
         "always_scopes": ["email"],
         "refresh_idle_seconds": 3_600,
         "allow_http": true,
+        "withhold_scopes": true,
         "recipe": "gitea",
         "contact_url": "mailto:it@example.com",
         "redirect_prefixes": ["https://wiki.stories.test/app/"],

@@ -80,11 +80,15 @@ fn thinned(runner: &mut TestRunner) -> Value {
         "url",
         "token",
     ];
+    // A file that omits these keeps their values.
+    const KEPT: [&str; 2] = ["withhold_scopes", "route_by_domain"];
+
     let mut config = everything();
     config.as_object_mut().unwrap().retain(|section, _| !["settings", "openid"].contains(&section.as_str()));
     let objects = config.as_object_mut().unwrap().values_mut().filter_map(Value::as_object_mut).flatten();
     for fields in objects.filter_map(|(_, object)| object.as_object_mut()) {
         let needs_access = ["saml", "proxy", "ldap"].iter().any(|field| fields.contains_key(*field));
+        fields.retain(|field, _| !KEPT.contains(&field.as_str()));
         fields.retain(|field, _| {
             REQUIRED.contains(&field.as_str())
                 || (needs_access && field == "access")
@@ -209,4 +213,28 @@ async fn the_largest_logo_moves_to_another_account() {
     target.apply(&config).await.is(200);
     target.must_match(&config).await;
     assert_eq!(target.ask("GET", "/openid").await.is(200).json["brand"]["logo"], logo);
+}
+
+#[tokio::test]
+async fn a_file_that_omits_a_switch_from_an_upgrade_keeps_it() {
+    let root = Pipeline::new().await;
+    let earlier = json!({
+        "clients": {"notes": {"resources": ["https://notes.stories.test"], "scopes": ["notes:write"]}},
+        "identity_providers": {"corp": {"kind": "google", "name": "Corp", "client_id": "c", "exclusive": true}},
+    });
+    let with_switches = |is_earlier: bool| {
+        let mut config = earlier.clone();
+        config["clients"]["notes"]["withhold_scopes"] = json!(is_earlier);
+        config["identity_providers"]["corp"]["route_by_domain"] = json!(!is_earlier);
+        config
+    };
+
+    root.apply(&with_switches(true)).await.is(200);
+    root.must_match(&earlier).await;
+    assert_eq!(root.ask("GET", "/clients/notes").await.json["withhold_scopes"], true);
+    assert_eq!(root.ask("GET", "/identity-providers/corp").await.json["route_by_domain"], false);
+
+    root.apply(&with_switches(false)).await.is(200);
+    assert!(root.ask("GET", "/clients/notes").await.json["withhold_scopes"].is_null());
+    assert_eq!(root.ask("GET", "/identity-providers/corp").await.json["route_by_domain"], true);
 }

@@ -46,6 +46,26 @@ async fn only_the_domain_decides_where_the_form_leads() {
 }
 
 #[tokio::test]
+async fn without_routing_the_form_takes_the_password_of_an_unlinked_user() {
+    let stage = Stage::new(1).await;
+    let settings = json!({"exclusive": true, "domains": ["acme.test"], "route_by_domain": false});
+    stage.provider("oidc", settings).await;
+    let ann = stage.user("ann").await;
+    let typed = [("login", "ann@acme.test"), ("password", PASSWORD)];
+
+    let page = open(&mut stage.browser(), &stage.application.request(&[])).await.unwrap();
+    assert!(!page.contains("without SSO"), "{page}");
+    assert_eq!(stage.id_token(enter(&stage, &typed).await).await["sub"], ann);
+
+    let hinted = stage.application.request(&[("login_hint", "ann@acme.test")]);
+    assert!(open(&mut stage.browser(), &hinted).await.unwrap_err().starts_with(&stage.mock.origin));
+
+    let changed = stage.api("PATCH", "/identity-providers/oidc", json!({"route_by_domain": true})).await;
+    assert_eq!(changed.is(200).json["route_by_domain"], true);
+    assert!(enter(&stage, &typed).await.unwrap_err().starts_with(&stage.mock.origin));
+}
+
+#[tokio::test]
 async fn a_password_works_until_it_has_confirmed_the_link() {
     let stage = Stage::new(1).await;
     stage.provider("oidc", json!({"exclusive": true, "domains": ["acme.test"]})).await;

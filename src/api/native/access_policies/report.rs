@@ -35,7 +35,7 @@ struct AccessPolicyReport {
     applications: usize,
     /// From how many IP addresses. All unknown ones count as one.
     addresses: usize,
-    /// `false` if a count has reached its limit of 1,000.
+    /// `false` if a count has reached its limit of 1,000, or for 7 days after the account has come from another cluster.
     is_complete: bool,
     /// What enforcing the policy now would end.
     would_end: AccessPolicyForecast,
@@ -116,7 +116,7 @@ async fn show(by: Reader<ReadSettings>, api: &Api, name: &str) -> Result<Shown<A
         users: found.principals.len(),
         applications: found.targets.len(),
         addresses: found.addresses.len(),
-        is_complete: found.is_complete,
+        is_complete: found.is_complete(),
         would_end: AccessPolicyForecast {
             sessions: ending.sessions,
             users: ending.principals,

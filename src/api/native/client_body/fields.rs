@@ -86,7 +86,7 @@ client_fields! {
         #[serde(alias = "post_logout_redirect_uris")]
         logout_uris, Bounds::list(Shape::Uri), uris => ClientSetting::LogoutUris;
         /// Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
-        /// requests no tokens itself: those that dynamic clients may request for it.
+        /// requests no tokens itself: those that dynamic clients may request for it, unless it has `withhold_scopes`.
         scopes, Bounds::list(Shape::Permission), scopes => ClientSetting::Scopes;
         /// The scopes of a request that names none. Default: `openid`.
         default_scopes, Bounds::list(Shape::Permission), scopes => ClientSetting::DefaultScopes;
@@ -148,6 +148,10 @@ client_fields! {
         /// Scopes that are added to every authorization request, for applications whose scopes cannot be configured.
         always_scopes: Vec<String>, Bounds::each(Shape::Permission), scopes
             => |scopes| ClientSetting::Option(ClientOption::AlwaysScopes(scopes.unwrap_or_default()));
+        /// Whether dynamic clients get none of the client's `scopes`, even if it is only an API. A configuration that omits it keeps
+        /// it. Default: `false`, except after an upgrade from a release that offered no scopes.
+        withhold_scopes: bool, Bounds::NONE, unchanged
+            => |withholds| ClientSetting::Option(ClientOption::WithholdsScopes(withholds.unwrap_or_default()));
         /// Whether the URIs of a confidential client may use `http` on any host, for a private network. Default: `false`.
         allow_http: bool, Bounds::NONE, unchanged
             => |allows| ClientSetting::Option(ClientOption::AllowsHttp(allows.unwrap_or_default()));

@@ -69,7 +69,8 @@ impl ImportQuery {
             only_connection: given(self.only_connection.as_ref()).map(str::to_owned),
             plain_passwords: self.plain_passwords.unwrap_or_default(),
             is_source_named: self.source_name().is_ok_and(|name| name.is_some()),
-            // The import decides these three when it starts.
+            // The import decides these four when it starts.
+            has_earlier_defaults: false,
             is_upgrading: false,
             account: String::new(),
             realm_issuer: None,

@@ -12,7 +12,7 @@ use super::{oauth, saml};
 use crate::app::App;
 use crate::domain::federation::{
     FederationCommand, GroupMapping, LinkPolicy, NewProvider, ProtocolChanges, Provider, ProviderChanges,
-    ProviderId, ProviderKind, ProviderOptions, ProviderRef, options, routing,
+    ProviderFlag, ProviderId, ProviderKind, ProviderOptions, ProviderRef, options, provider, routing,
 };
 use crate::domain::saml::application::Binding;
 use crate::domain::{AccountId, GroupId, Label, ProviderUid, Read, Rejection};
@@ -148,6 +148,9 @@ pub struct ProviderRequest {
     /// Whether the sign-in page has no button for it. Users then reach it by an email address in `domains`, or by `idp_hint`.
     /// Not for LDAP. Default: `false`.
     hidden: Option<bool>,
+    /// With `exclusive`: whether the sign-in page sends each address in `domains` to it. A configuration that omits it keeps it.
+    /// Default: `true`, except after an upgrade from a release that did not route.
+    route_by_domain: Option<bool>,
 }
 
 /// The same with the fields that a new provider requires.
@@ -179,6 +182,7 @@ pub struct Parsed {
     sso_binding: Option<Binding>,
     pub has_structured_groups: Option<bool>,
     is_hidden: Option<bool>,
+    is_routed: Option<bool>,
 }
 
 /// Changes of the settings that require a newer command. Without any, a request also works during an upgrade.
@@ -186,6 +190,7 @@ pub struct Parsed {
 pub struct OptionChanges {
     options: Option<ProviderOptions>,
     is_hidden: Option<bool>,
+    is_routed: Option<bool>,
 }
 
 pub const DEFAULT_CLAIM: &str = "groups";
@@ -256,7 +261,16 @@ impl ProviderRequest {
             is_exclusive: self.exclusive,
         };
         let id = self.id.as_deref().map(ProviderId::parse).transpose()?;
-        Ok(Parsed { id, uid, kind, settings, sso_binding, has_structured_groups, is_hidden: self.hidden })
+        Ok(Parsed {
+            id,
+            uid,
+            kind,
+            settings,
+            sso_binding,
+            has_structured_groups,
+            is_hidden: self.hidden,
+            is_routed: self.route_by_domain,
+        })
     }
 
     /// Rejects the fields of other protocols.
@@ -321,7 +335,10 @@ impl GroupClaim {
 
 impl OptionChanges {
     pub fn create_provider(self, new: NewProvider) -> FederationCommand {
-        if self.is_hidden == Some(true) {
+        if let Some(flags) = self.list_flags() {
+            let options = self.options.unwrap_or_default();
+            FederationCommand::CreateProviderWithFlags { new: Box::new(new), options, flags }
+        } else if self.is_hidden == Some(true) {
             FederationCommand::CreateHiddenProvider {
                 new: Box::new(new),
                 options: self.options.unwrap_or_default(),
@@ -333,6 +350,15 @@ impl OptionChanges {
 
     pub fn update_provider(self, provider: ProviderRef, changes: ProviderChanges) -> FederationCommand {
         let options = self.options;
+        if let Some(flags) = self.list_flags() {
+            return FederationCommand::UpdateProviderWithFlags {
+                provider,
+                changes: Box::new(changes),
+                options,
+                flags,
+            };
+        }
+
         match self.is_hidden {
             Some(is_hidden) => FederationCommand::UpdateProviderWithHidden {
                 provider,
@@ -343,21 +369,35 @@ impl OptionChanges {
             None => FederationCommand::update_provider(provider, changes, options),
         }
     }
+
+    /// `None` if an earlier command suffices.
+    fn list_flags(self) -> Option<Vec<ProviderFlag>> {
+        let routed = ProviderFlag::Routed(self.is_routed?);
+        Some(self.is_hidden.map(ProviderFlag::Hidden).into_iter().chain([routed]).collect())
+    }
 }
 
 impl Parsed {
     /// The options that differ from the stored ones.
     pub fn changed_options(&self, rows: &dyn Read, account: AccountId) -> Result<OptionChanges, Rejection> {
         let was_hidden = routing::is_hidden(rows, account, self.uid);
+        let stored = provider::find_by_uid(rows, account, self.uid)?;
+        let was_routed = stored.map(|stored| routing::is_routed(rows, account, &stored)).transpose()?;
+
         Ok(OptionChanges {
             options: self.options_after(options::of(rows, account, self.uid)?),
             is_hidden: self.is_hidden.filter(|is_hidden| *is_hidden != was_hidden),
+            is_routed: self.is_routed.filter(|is_routed| Some(*is_routed) != was_routed),
         })
     }
 
     /// The options of a new provider.
     pub fn new_options(&self) -> OptionChanges {
-        OptionChanges { options: self.options_after(ProviderOptions::default()), is_hidden: self.is_hidden }
+        OptionChanges {
+            options: self.options_after(ProviderOptions::default()),
+            is_hidden: self.is_hidden,
+            is_routed: self.is_routed,
+        }
     }
 
     fn options_after(&self, before: ProviderOptions) -> Option<ProviderOptions> {

@@ -44,6 +44,7 @@ pub(crate) struct ProvisioningRequest {
     #[schema(min_items = 0, max_items = 50)]
     attributes: Option<Vec<AttributeBody>>,
     /// Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. Default: `false`.
+    /// Either value ends `unchecked_creations`.
     rejects_duplicates: Option<bool>,
 }
 
@@ -77,6 +78,7 @@ pub(crate) struct ProvisioningPatch {
     #[schema(value_type = Option<Vec<AttributeBody>>, min_items = 0, max_items = 50)]
     attributes: Patch<Vec<AttributeBody>>,
     /// Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. A new `url` resets it.
+    /// Either value ends `unchecked_creations`.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     rejects_duplicates: Patch<bool>,
@@ -133,7 +135,13 @@ impl ProvisioningPatch {
             attributes: attributes.or(Vec::new()),
         };
         let token = self.token.kept("token")?.as_ref().map(NewToken::parse).transpose()?;
-        Ok(SettingsUpdate { changes, token, rejects_duplicates: self.rejects_duplicates.or(false) })
+
+        let rejects_duplicates = match self.rejects_duplicates {
+            // A program that does not know the field must not start to hold creations.
+            Patch::Remove if allows_unchecked_creations(rows, account, client)? => None,
+            patch @ (Patch::Keep | Patch::Remove | Patch::Set(_)) => patch.or(false),
+        };
+        Ok(SettingsUpdate { changes, token, rejects_duplicates })
     }
 }
 
@@ -161,6 +169,15 @@ impl AttributeBody {
     }
 }
 
+fn allows_unchecked_creations(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+) -> Result<bool, Rejection> {
+    let Some(stored) = provisioning::find(rows, account, client)? else { return Ok(false) };
+    provisioning::allows_unchecked_creations(rows, account, &stored.value)
+}
+
 fn parse_attributes(entries: Vec<AttributeBody>) -> Result<Vec<AttributeMapping>, Problem> {
     entries.into_iter().map(AttributeBody::parse).collect()
 }
@@ -183,4 +200,69 @@ fn parse_groups(
         listed_id.map_or_else(|| names.group(text, "groups"), Ok)
     };
     texts.iter().map(resolve).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::domain::account::DefaultAccount;
+    use crate::domain::key::{KeyAlgorithm, NewSigningKey};
+    use crate::domain::openid::OpenIdCommand;
+    use crate::domain::openid::client::{ClientSetting, ClientType, NewClient};
+    use crate::domain::provisioning::{ProvisioningCommand, Token};
+    use crate::domain::testing::MemoryRows;
+    use crate::domain::{Action, Actor, Command, Origin, ProvisioningId, Sealed, Timestamp, level};
+
+    const URL: &str = "https://scim.example.com";
+
+    /// Sets up provisioning at this level, and upgrades the cluster.
+    fn provision(client: &ClientId, first_level: u32) -> MemoryRows {
+        let private = Sealed::new(Vec::new());
+        let key =
+            NewSigningKey { id: "k".to_owned(), algorithm: KeyAlgorithm::EdDsa, public: Vec::new(), private };
+        let default = DefaultAccount { key, roles: Vec::new(), registered: Vec::new() };
+        let settings = vec![ClientSetting::Name(Label::parse("Wiki").unwrap())];
+        let new =
+            NewClient { id: client.clone(), client_type: ClientType::Confidential, settings, secret: None };
+        let url = ProvisioningUrl::parse(URL).unwrap();
+        let token = Token { url: url.clone(), sealed: Sealed::new(vec![1]) };
+        let changes =
+            ProvisioningChanges { url: Some(url), token: Some(token), ..ProvisioningChanges::default() };
+        let id = ProvisioningId::new(uuid::Uuid::nil());
+
+        let mut rows = MemoryRows::of_the_first_release();
+        for (account, action) in [
+            (AccountId::CLUSTER, Action::RaiseLevel { to: first_level }),
+            (AccountId::DEFAULT, Action::OpenDefaultAccount(default)),
+            (AccountId::DEFAULT, Action::OpenId(OpenIdCommand::CreateClient(new))),
+            (
+                AccountId::DEFAULT,
+                Action::Provisioning(ProvisioningCommand::Set { client: client.clone(), id, changes }),
+            ),
+            (AccountId::CLUSTER, Action::RaiseLevel { to: level::LEVEL }),
+        ] {
+            let command =
+                Command { account, by: Actor::System, origin: Origin::default(), expect: Vec::new(), action };
+            rows.apply(Timestamp(1), &command).unwrap();
+        }
+        rows
+    }
+
+    #[test]
+    fn a_replacement_ends_unchecked_creations_only_if_it_names_rejects_duplicates() {
+        let client = ClientId::parse("wiki").unwrap();
+        for (first_level, body, expected) in [
+            (level::PROVISIONING, json!({"url": URL}), None),
+            (level::PROVISIONING, json!({"url": URL, "rejects_duplicates": false}), Some(false)),
+            (level::EVIDENCE, json!({"url": URL}), Some(false)),
+        ] {
+            let rows = provision(&client, first_level);
+            let request: ProvisioningRequest = serde_json::from_value(body).unwrap();
+
+            let update = ProvisioningPatch::from(request).parse(&rows, AccountId::DEFAULT, &client).unwrap();
+            assert_eq!(update.rejects_duplicates, expected);
+        }
+    }
 }

@@ -39,7 +39,7 @@ struct Parameters {
     login_hint: Option<String>,
 }
 
-/// Leads to the provider, if the domain of this login enforces SSO.
+/// Leads to the provider, if the domain of this login enforces SSO and is routed.
 pub(in crate::openid) fn route(
     visit: &Visit<'_>,
     pending: &PendingRequest,
@@ -49,7 +49,7 @@ pub(in crate::openid) fn route(
         return Ok(None);
     }
 
-    let providers = list_enforced(visit, login)?;
+    let providers = keep_routed(visit, list_enforced(visit, login)?)?;
     (!providers.is_empty()).then(|| lead_to(visit, pending, &providers, login)).transpose()
 }
 
@@ -102,7 +102,7 @@ pub(in crate::openid) fn offer_to_invited(
     let now = visit.api.app.now(&visit.view);
     let hint = [("login_hint", email.as_str().to_owned())];
     let mut buttons = Vec::new();
-    for provider in list_enforced(visit, email.as_str())? {
+    for provider in keep_routed(visit, list_enforced(visit, email.as_str())?)? {
         if by_provider::find_acceptable(&visit.view, visit.account, &provider, email, now)?.is_some() {
             buttons.push(ProviderButton::new(visit, pending, &provider, &hint));
         }
@@ -128,11 +128,9 @@ pub(in crate::openid) fn explain_rejection(
         return Ok(is_used(visit)?.then(|| t.sso_hint.to_owned()));
     };
 
-    let all = provider::list(&visit.view, visit.account)?;
-    let is_enforced = all
-        .iter()
-        .map(|row| &row.value)
-        .any(|one| one.is_exclusive && one.has_sign_in_page() && one.has_domain_of(&email));
+    let all = provider::list(&visit.view, visit.account)?.into_iter().map(|row| row.value);
+    let of_domain = all.filter(|one| one.has_sign_in_page() && one.has_domain_of(&email));
+    let is_enforced = !keep_routed(visit, of_domain)?.is_empty();
     let is_disabled = is_enforced && list_enforced(visit, login)?.is_empty();
     Ok(is_disabled.then(|| format!("{} {}", t.no_sso, t.provider_failed_hint)))
 }
@@ -144,13 +142,19 @@ pub(super) fn list_enforced(visit: &Visit<'_>, login: &str) -> Result<Vec<Provid
     Ok(providers)
 }
 
-/// Whether any domain enforces SSO.
+/// Whether the forms route any domain.
 pub(in crate::openid) fn is_used(visit: &Visit<'_>) -> Result<bool, Rejection> {
-    Ok(routing::list_reachable(&visit.view, visit.account)?.iter().any(enforces_domain))
+    routes_any(visit, &routing::list_reachable(&visit.view, visit.account)?)
 }
 
-pub(super) fn enforces_domain(provider: &Provider) -> bool {
-    provider.is_exclusive && !provider.domains.is_empty()
+/// Whether the forms send a domain to one of these providers.
+pub(super) fn routes_any(visit: &Visit<'_>, providers: &[Provider]) -> Result<bool, Rejection> {
+    for provider in providers {
+        if routes_to(visit, provider)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Whether a user who has signed in without a provider must do that again.
@@ -173,6 +177,25 @@ pub(in crate::openid) fn keep_local(url: String, is_local: bool) -> String {
 pub(super) fn find_typed_email(visit: &Visit<'_>) -> Option<String> {
     let Parameters { login_hint } = query::parse(Some(visit.call.query_text())).unwrap_or_default();
     login_hint.as_deref().and_then(parse_email)
+}
+
+fn routes_to(visit: &Visit<'_>, provider: &Provider) -> Result<bool, Rejection> {
+    Ok(provider.is_exclusive
+        && !provider.domains.is_empty()
+        && routing::is_routed(&visit.view, visit.account, provider)?)
+}
+
+fn keep_routed(
+    visit: &Visit<'_>,
+    providers: impl IntoIterator<Item = Provider>,
+) -> Result<Vec<Provider>, Rejection> {
+    let mut routed = Vec::new();
+    for provider in providers {
+        if routes_to(visit, &provider)? {
+            routed.push(provider);
+        }
+    }
+    Ok(routed)
 }
 
 fn list_providers(visit: &Visit<'_>, login: &str) -> Result<Vec<Provider>, Rejection> {

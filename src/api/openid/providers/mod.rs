@@ -79,7 +79,7 @@ impl ProviderOffer {
         announced: &[(&'static str, String)],
     ) -> Result<Self, Rejection> {
         let all = routing::list_reachable(&visit.view, visit.account)?;
-        let is_enforced = all.iter().any(by_domain::enforces_domain);
+        let is_enforced = by_domain::routes_any(visit, &all)?;
         // A link is confirmed in another way than at its provider, so routing would be a loop.
         let is_local = !announced.is_empty() || by_domain::is_local_step_up(visit, pending)?;
         if is_enforced && visit.is_local && !is_local {

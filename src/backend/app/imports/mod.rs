@@ -35,7 +35,7 @@ use crate::domain::leader_work::{self, Work};
 use crate::domain::level::{IMPORT_REVOCATIONS, IMPORTS, KEYCLOAK_MAPPERS};
 use crate::domain::openid::imported::ImportedClient;
 use crate::domain::openid::realm;
-use crate::domain::{AccountId, Action, ImportId, Label, Origin, Read, RoleName};
+use crate::domain::{AccountId, Action, ImportId, Label, Origin, Read, RoleName, compatibility};
 use crate::replica::Consistency;
 pub(super) use admission::Imports;
 pub use admission::Slot;
@@ -83,6 +83,8 @@ impl App {
         self.needs_level(level, Instant::now() + TIMEOUT).await?;
         self.view(Consistency::Linearizable, Instant::now() + TIMEOUT).await?;
         new.options.is_upgrading = self.level()? < KEYCLOAK_MAPPERS;
+        new.options.has_earlier_defaults =
+            compatibility::has_earlier_defaults(&self.cluster.view()).map_err(Failure::from)?;
         account.as_str().clone_into(&mut new.options.account);
         let issuer = realm::issuer_of(&self.cluster.view(), account).map_err(Failure::from)?;
         new.options.realm_issuer = issuer.as_ref().map(ToString::to_string);

@@ -5,6 +5,9 @@
 //! - Searches that [show inactive accounts](super::caution) find none with that identifier.
 //! - A whole list has none, although it has inactive accounts. It must have begun after the identifiers were set.
 //! - An administrator confirms the creation, or vouches that the application rejects duplicates.
+//!
+//! Settings that [allow unchecked creations](provisioning::allows_unchecked_creations) search in the same way, and hold what
+//! they find. Only the lack of evidence holds nobody there, except after a restore.
 
 use conclave_cluster::state::View;
 use conclave_scim::outbound::{EmailSearch, Field, RemoteUser, User};
@@ -158,7 +161,8 @@ impl<H: Host> Worker<H> {
             return Ok(Clearance::Found(accounts));
         }
 
-        let Some(reason) = doubts.judge_list(index.is_whole(), index.shows_inactive) else {
+        let hold = doubts.judge_list(index.is_whole(), index.shows_inactive);
+        let Some(reason) = hold.filter(|reason| !self.target.waives(*reason)) else {
             return Ok(Clearance::Granted);
         };
         // Even a part of the list may have had an inactive account to search for.

@@ -127,8 +127,8 @@ impl Planner<'_> {
         let gate = match known.hold.as_ref().map(|hold| hold.reason) {
             Some(HoldReason::Match) => Gate::HeldMatch,
             Some(HoldReason::Reactivation) => Gate::HeldReactivation,
-            Some(HoldReason::UncheckedCreation | HoldReason::RestoredCreation) => {
-                if self.target.rejects_duplicates {
+            Some(reason @ (HoldReason::UncheckedCreation | HoldReason::RestoredCreation)) => {
+                if self.target.waives(reason) {
                     Gate::Open
                 } else {
                     choose_creation_gate(&intent, link, &known)

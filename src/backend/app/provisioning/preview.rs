@@ -277,8 +277,7 @@ impl Census {
         let Self { rows, account, settings, .. } = self;
         let evidence = provisioning::evidence_of(rows, *account, settings.id, user)?;
         if let Some(hold) = &evidence.hold
-            && (!target.rejects_duplicates
-                || matches!(hold.reason, HoldReason::Match | HoldReason::Reactivation))
+            && !target.waives(hold.reason)
         {
             return Ok(Forecast::Held(hold.reason));
         }
@@ -298,6 +297,7 @@ impl Census {
             && !is_linked
             && let Some(doubts) = target.find_doubts(rows, user, intended)?
             && let Some(reason) = doubts.judge_list(true, preview.shows_inactive)
+            && !target.waives(reason)
         {
             return Ok(Forecast::Held(reason));
         }

@@ -7,7 +7,9 @@ use conclave_scim::outbound::RemoteUser;
 
 use super::resource::Template;
 use crate::domain::openid::client::{self, ClientId};
-use crate::domain::provisioning::{self, Evidence, GroupLink, Provisioning, Record, State, UserLink};
+use crate::domain::provisioning::{
+    self, Evidence, GroupLink, HoldReason, Provisioning, Record, State, UserLink,
+};
 use crate::domain::{AccountId, GroupId, Label, Rejection, Stored, Timestamp, UserId, group};
 
 /// An application that is provisioned.
@@ -18,6 +20,7 @@ pub(super) struct Target {
     pub(super) settings: Provisioning,
     pub(super) template: Template,
     pub(super) rejects_duplicates: bool,
+    pub(super) allows_unchecked_creations: bool,
     /// That of the settings.
     pub(super) revision: u64,
     is_enabled: bool,
@@ -38,6 +41,7 @@ impl Target {
             client: client.clone(),
             template: Template::new(account, client, &row.value),
             rejects_duplicates: provisioning::rejects_duplicates(rows, account, row.value.id),
+            allows_unchecked_creations: provisioning::allows_unchecked_creations(rows, account, &row.value)?,
             settings: row.value,
             revision: row.revision,
             is_enabled: is_client_enabled(rows, account, client)?,
@@ -59,6 +63,15 @@ impl Target {
     /// Whether more than removals are wanted.
     pub(super) fn is_active(&self) -> bool {
         self.settings.state == State::Active
+    }
+
+    /// Whether the settings let a user pass who would be held for this reason.
+    pub(super) const fn waives(&self, reason: HoldReason) -> bool {
+        match reason {
+            HoldReason::UncheckedCreation => self.rejects_duplicates || self.allows_unchecked_creations,
+            HoldReason::RestoredCreation => self.rejects_duplicates,
+            HoldReason::Match | HoldReason::Reactivation => false,
+        }
     }
 
     pub(super) fn wants_user(&self, rows: &View, user: UserId) -> Result<bool, Rejection> {

@@ -101,10 +101,15 @@ const HOUR: u64 = 3_600;
 
 impl World {
     fn new(profile: Profile) -> Self {
+        Self::at_level(profile, LEVEL)
+    }
+
+    fn at_level(profile: Profile, level: u32) -> Self {
         let application = Application::new(dialect_of(profile));
         let network = Network { choose_fate: Box::new(|_| QUICK), sent: Vec::new() };
         let wire = Wire { application: application.clone(), network: Arc::new(Mutex::new(network)) };
         let node = Node { log: Arc::default(), wire, began: Instant::now(), wake: Arc::default() };
+        node.raise_level(level);
         node.open_account();
 
         let mut world = Self { node, application, leader: JoinSet::new() };
@@ -220,9 +225,11 @@ impl World {
 }
 
 impl Node {
-    fn open_account(&self) {
-        self.apply(AccountId::CLUSTER, Actor::System, Action::RaiseLevel { to: LEVEL }).unwrap();
+    fn raise_level(&self, to: u32) {
+        self.apply(AccountId::CLUSTER, Actor::System, Action::RaiseLevel { to }).unwrap();
+    }
 
+    fn open_account(&self) {
         let private = Sealed::new(vec![1]);
         let key =
             NewSigningKey { id: "key".to_owned(), algorithm: KeyAlgorithm::EdDsa, public: vec![1], private };

@@ -15,7 +15,7 @@ use crate::domain::openid::client::ClientId;
 use crate::domain::openid::mapping::Source;
 use crate::domain::provisioning::changes::{Change, classify, watched_prefixes};
 use crate::domain::rows::{account_of, check_available};
-use crate::domain::{AccountId, GroupId, Rejection, UserId, group, provisioning};
+use crate::domain::{AccountId, GroupId, Rejection, UserId, group, level, provisioning};
 
 /// All provisioned applications, for one term.
 #[derive(Debug, Default)]
@@ -55,8 +55,16 @@ impl Watch {
 
         let seen = self.seen.take();
         let views = Views { before: seen.as_ref().unwrap_or(rows), after: rows };
-        let accounts = self.changed.take(rows);
+        let mut accounts = self.changed.take(rows);
         let mut changes = self.list_changes(views, &accounts);
+        if level::of(views.before) != level::of(views.after) {
+            // The same rows may now mean other settings.
+            for (account, clients) in &self.accounts {
+                accounts.insert(*account);
+                changes.entry(*account).or_default().extend(clients.keys().cloned().map(Change::Client));
+            }
+        }
+
         for account in accounts {
             if !leader_work::has(rows, account, Work::Provisioning) {
                 self.drop_account(account);
@@ -153,7 +161,8 @@ impl Watch {
 
 impl Agenda {
     fn replace_target(&mut self, rows: &View, target: Arc<Target>) -> Result<(), Rejection> {
-        let is_changed = target.revision != self.target.revision;
+        let is_changed = target.revision != self.target.revision
+            || target.allows_unchecked_creations != self.target.allows_unchecked_creations;
         self.target = target;
         self.review_now();
         if is_changed { self.begin_anew(rows) } else { Ok(()) }

@@ -164,7 +164,8 @@ fn new_saml_provider(action: &Action) -> Option<ProviderRef> {
     let Action::Federation(
         FederationCommand::CreateProvider(new)
         | FederationCommand::CreateProviderWithOptions { new, .. }
-        | FederationCommand::CreateHiddenProvider { new, .. },
+        | FederationCommand::CreateHiddenProvider { new, .. }
+        | FederationCommand::CreateProviderWithFlags { new, .. },
     ) = action
     else {
         return None;

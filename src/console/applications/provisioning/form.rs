@@ -30,6 +30,7 @@ struct ProvisioningForm {
     client: ClientId,
     back: String,
     is_new: bool,
+    allows_unchecked_creations: bool,
     input: Input,
     groups: GroupFields,
     attributes: MappingRows,
@@ -45,6 +46,7 @@ struct Input {
     url: String,
     token: Option<Secret<String>>,
     rejects_duplicates: bool,
+    unchecked_creations: bool,
     revision: u64,
 }
 
@@ -58,6 +60,7 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
         token: None,
         rejects_duplicates: stored
             .is_some_and(|stored| provisioning::rejects_duplicates(&target.rows, page.account, stored.id)),
+        unchecked_creations: true,
         revision: found.as_ref().map_or(0, |row| row.revision),
     };
 
@@ -113,6 +116,9 @@ impl ProvisioningForm {
             client: target.client.id.clone(),
             back: target.tab.clone(),
             is_new: stored.is_none(),
+            allows_unchecked_creations: stored.map_or(Ok(false), |stored| {
+                provisioning::allows_unchecked_creations(&target.rows, page.account, stored)
+            })?,
             input,
             groups: GroupFields::among_all(page, text)?,
             attributes: MappingRows::typed(text),
@@ -158,7 +164,10 @@ impl ProvisioningForm {
         let is_valid = profile.is_some() && url.is_some() && groups.is_some() && attributes.is_some();
         let changes = ProvisioningChanges { url, token: None, profile, state: None, groups, attributes };
         // The box may still be checked for the old URL.
-        let rejects_duplicates = Some(self.input.rejects_duplicates && !is_moved);
+        let is_vouched = self.input.rejects_duplicates && !is_moved;
+        let stays_unchecked =
+            self.allows_unchecked_creations && self.input.unchecked_creations && !is_vouched;
+        let rejects_duplicates = (!stays_unchecked).then_some(is_vouched);
         Ok(token.filter(|_| is_valid).map(|token| SettingsUpdate { changes, token, rejects_duplicates }))
     }
 

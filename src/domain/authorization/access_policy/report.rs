@@ -12,7 +12,9 @@ use crate::openid::client::ClientId;
 use crate::openid::expiry::{self, Expires};
 use crate::rows::tables;
 use crate::sign_in::failures::ACCESS_DENIED;
-use crate::{AccountId, Actor, Context, Lifetime, Origin, Principal, Read, Rejection, Timestamp};
+use crate::{
+    AccountId, Actor, Context, Lifetime, Origin, Principal, Read, Rejection, Timestamp, compatibility,
+};
 
 /// In each list, the newest entry comes first.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,8 +24,10 @@ pub struct PolicyReport {
     pub targets: Vec<Entry<Option<ClientId>>>,
     /// `None` is an unknown address.
     pub addresses: Vec<Entry<Option<IpAddr>>>,
-    /// False if a list is full.
-    pub is_complete: bool,
+    /// Whether a list has reached [`MAX_ENTRIES`].
+    pub is_full: bool,
+    /// A restore within the [`PERIOD`] that has brought the account from another cluster, without its reports.
+    pub restored_at: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,6 +61,12 @@ const PRINCIPALS: &[u8] = b"p";
 const TARGETS: &[u8] = b"t";
 const ADDRESSES: &[u8] = b"a";
 const BEFORE_ADDRESS: &str = ", address ";
+
+impl PolicyReport {
+    pub const fn is_complete(&self) -> bool {
+        !self.is_full && self.restored_at.is_none()
+    }
+}
 
 impl Expires for LastSeen {
     fn expires_at(&self) -> Timestamp {
@@ -115,8 +125,9 @@ pub fn of(
         Some(String::from_utf8_lossy(key).parse::<IpAddr>().ok())
     })?;
 
-    let is_complete = principals.len().max(targets.len()).max(addresses.len()) < MAX_ENTRIES;
-    Ok(PolicyReport { principals, targets, addresses, is_complete })
+    let is_full = principals.len().max(targets.len()).max(addresses.len()) >= MAX_ENTRIES;
+    let restored_at = compatibility::find_arrival(rows, account)?.filter(|at| now < at.plus(PERIOD));
+    Ok(PolicyReport { principals, targets, addresses, is_full, restored_at })
 }
 
 /// Counts a new audit record, if it names a policy that still exists.

@@ -56,6 +56,7 @@ use crate::level::ACCESS_REQUESTS;
 use crate::level::ACCESS_REVIEWS;
 use crate::level::ALERTS;
 use crate::level::CONTACT_URLS;
+use crate::level::EARLIER_DEFAULTS;
 use crate::level::KEYCLOAK_MAPPERS;
 use crate::level::PARALLEL_REFRESHES;
 use crate::level::PROVISIONING;
@@ -221,7 +222,7 @@ tables! {
     /// By the keys in `access_policy/sessions.rs`.
     SIGN_IN_TERMS: SignInTerms = 0x0b, since ACCESS_POLICIES, restore OnlyCurrent, times dropped, exempt always;
     /// By policy name, NUL, list, entry.
-    POLICY_REPORT: LastSeen = 0x0c, since ACCESS_POLICIES, restore OnlyCurrent, times dropped, exempt always;
+    POLICY_REPORT: LastSeen = 0x0c, since ACCESS_POLICIES, restore OnlyCurrent, times shift, exempt always;
     /// By client id.
     CLIENT_SENDS_ADDRESS: () = 0x0d, since ACCESS_POLICIES, restore FromBackup, times none;
     /// By user id.
@@ -685,6 +686,14 @@ tables! {
     IMPORT_LINE_ROW: u32 = 0xdd, since IMPORT_DETAILS, restore OnlyCurrent, times dropped;
     /// By import id: how many users it has disabled, if any.
     IMPORT_DISABLED: u64 = 0xde, since IMPORT_DETAILS, restore OnlyCurrent, times dropped;
+    /// By client ID. Read it, and the next two, through [`crate::compatibility`].
+    WITHHOLDS_SCOPES: bool = 0x100, since EARLIER_DEFAULTS, restore FromBackup, times none;
+    /// By provider UID.
+    UNROUTED_PROVIDER: bool = 0x101, since EARLIER_DEFAULTS, restore KeepCurrent, times none;
+    /// By provisioning ID.
+    UNCHECKED_CREATIONS: bool = 0x102, since EARLIER_DEFAULTS, restore KeepCurrent, times none;
+    /// The last restore into a cluster that did not have the account.
+    ARRIVED_AT: Timestamp = 0x103, since EARLIER_DEFAULTS, restore KeepCurrent, times shift;
     /// Keeps the highest tag under test, whatever tables the product has.
     #[cfg(test)]
     WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;
@@ -739,6 +748,8 @@ pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);
 pub(crate) const USES_TRACKED_SINCE: GlobalTable<Timestamp> = GlobalTable::new(0x10);
 /// When the cluster reached the level that stores who has set a username.
 pub(crate) const NAMES_TRACKED_SINCE: GlobalTable<Timestamp> = GlobalTable::new(0xf4);
+/// See [`crate::compatibility::has_earlier_defaults`].
+pub(crate) const HAS_EARLIER_DEFAULTS: GlobalTable<()> = GlobalTable::new(0xf5);
 /// Only in a [test copy](crate::test_copy), at any feature level.
 pub(crate) const TEST_COPY: GlobalTable<()> = GlobalTable::new(0x6f);
 /// See [`crate::restore::inherit_issuer`].

@@ -278,6 +278,8 @@ impl FederationCommand {
             | Self::RefreshCertificates { .. }
             | Self::CreateProviderWithOptions { .. }
             | Self::CreateHiddenProvider { .. }
+            | Self::CreateProviderWithFlags { .. }
+            | Self::UpdateProviderWithFlags { .. }
             | Self::UpdateProviderWithHidden { .. }
             | Self::UpdateProviderWithOptions { .. } => false,
             Self::UpdateProvider { changes, .. } => changes.is_enabled == Some(false),

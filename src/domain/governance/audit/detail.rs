@@ -111,7 +111,9 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
             let Some(row) = provider::find(rows, account, id)? else { return Ok(None) };
             let facts =
                 Facts::of_provider(&row.value, federation::options::of(rows, account, row.value.uid)?);
-            Some(facts.with_flag("hidden", federation::routing::is_hidden(rows, account, row.value.uid)))
+            let is_hidden = federation::routing::is_hidden(rows, account, row.value.uid);
+            let is_routed = federation::routing::is_routed(rows, account, &row.value)?;
+            Some(facts.with_flag("hidden", is_hidden).with_flag("route_by_domain", is_routed))
         }
         Audited::Webhook(id) => {
             let header = webhook::header(rows, account, id)?;
@@ -119,10 +121,13 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
             webhook::find(rows, account, id)?
                 .map(|row| Facts::of_webhook(&row.value, header.as_ref(), options))
         }
-        Audited::Provisioning(id) => provisioning::find(rows, account, id)?.map(|row| {
+        Audited::Provisioning(id) => {
+            let Some(row) = provisioning::find(rows, account, id)? else { return Ok(None) };
             let is_vouched = provisioning::rejects_duplicates(rows, account, row.value.id);
-            Facts::of_provisioning(&row.value).with_flag("rejects_duplicates", is_vouched)
-        }),
+            let is_unchecked = provisioning::allows_unchecked_creations(rows, account, &row.value)?;
+            let facts = Facts::of_provisioning(&row.value).with_flag("rejects_duplicates", is_vouched);
+            Some(facts.with_flag("unchecked_creations", is_unchecked))
+        }
         Audited::EmailTemplate(kind, language) => {
             mail::text::find(rows, account, kind, language.as_str())?.as_ref().map(Facts::of_email_template)
         }

@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 
 use crate::access_policy::PolicyRow;
 use crate::access_policy::references::DeletedClient;
+use crate::access_policy::report::LastSeen;
 use crate::access_request::store::RequestRow;
 use crate::access_request::{AccessRequest, RequestGrant};
 use crate::access_review::{AccessReview, ReviewSettings};
@@ -304,6 +305,12 @@ has_times! {
 impl HasTimes for Timestamp {
     fn each_time(&mut self, change: &mut dyn FnMut(&mut Timestamp)) {
         change(self);
+    }
+}
+
+impl HasTimes for LastSeen {
+    fn each_time(&mut self, change: &mut dyn FnMut(&mut Timestamp)) {
+        change(&mut self.0);
     }
 }
 

@@ -130,6 +130,7 @@ pub(super) fn copy_provider(
         tables::PROVIDER_STATE.key(account, uid),
         tables::PROVIDER_OPTIONS.key(account, uid),
         tables::HIDDEN_PROVIDER.key(account, uid),
+        tables::UNROUTED_PROVIDER.key(account, uid),
         // Only an LDAP provider has one.
         tables::DIRECTORY.key(account, uid),
     ];

@@ -7,6 +7,7 @@ use super::provider::{
     self, GroupMapping, LinkPolicy, MAX_PROVIDERS, Provider, ProviderId, ProviderRef, ProviderState,
 };
 use super::{options, routing, sessions};
+use crate::compatibility::{self, UNROUTED_PROVIDER};
 use crate::configuration::{self, Object};
 use crate::directory::ldap;
 use crate::rows::tables;
@@ -109,7 +110,7 @@ pub(super) fn delete(context: &mut Context<'_>, provider: &ProviderRef) -> Resul
     tables::PROVIDER_STATE.delete(context.rows, context.account, provider.uid.uuid().as_bytes());
     tables::PROVIDER_FAILURE.delete(context.rows, context.account, provider.uid.uuid().as_bytes());
     options::forget(context, provider.uid);
-    routing::forget(context, provider.uid);
+    routing::forget(context, provider.uid)?;
     crate::saml::key::forget(context, &crate::saml::key::Owner::Provider(provider.clone()))?;
     ldap::provider_deleted(context, provider.uid)?;
     sessions::sweep(context, provider.uid, None)?;
@@ -123,6 +124,13 @@ pub(super) fn save(context: &mut Context<'_>, provider: &Provider) -> Result<(),
         if !before.as_ref().is_some_and(|row| row.value.maps(*group)) {
             crate::end_date::guard::check_takeover(context, *group)?;
         }
+    }
+
+    let uid = provider.uid.uuid().as_bytes();
+    if let Some(before) = before {
+        UNROUTED_PROVIDER.keep(context, uid, before.value.updated_at)?;
+    } else {
+        UNROUTED_PROVIDER.set(context, uid, compatibility::has_earlier_defaults(context.rows)?)?;
     }
 
     ldap::provider_saved(context, provider)?;

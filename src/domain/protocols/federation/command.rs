@@ -7,6 +7,7 @@ use super::changes::{self, NewProvider, ProviderChanges};
 use super::failure::RejectedResponse;
 use super::options::{self, ProviderOptions};
 use super::provider::{self, ProviderId, ProviderRef};
+use super::routing::ProviderFlag;
 use super::{connect, failure, former_owner, identity, routing, saml, sessions};
 use crate::authority::{Me, permission, system_only};
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, SESSION, Spec, UNAUDITED};
@@ -88,6 +89,18 @@ pub enum FederationCommand {
         options: Option<ProviderOptions>,
         is_hidden: bool,
     },
+    CreateProviderWithFlags {
+        new: Box<NewProvider>,
+        options: ProviderOptions,
+        flags: Vec<ProviderFlag>,
+    },
+    UpdateProviderWithFlags {
+        provider: ProviderRef,
+        changes: Box<ProviderChanges>,
+        /// `None` keeps them.
+        options: Option<ProviderOptions>,
+        flags: Vec<ProviderFlag>,
+    },
 }
 
 impl FederationCommand {
@@ -139,6 +152,9 @@ impl Rule for FederationCommand {
             Self::CreateHiddenProvider { .. } | Self::UpdateProviderWithHidden { .. } => {
                 Spec::new(level::HIDDEN_PROVIDERS, Callers::SignedIn)
             }
+            Self::CreateProviderWithFlags { .. } | Self::UpdateProviderWithFlags { .. } => {
+                Spec::new(level::EARLIER_DEFAULTS, Callers::SignedIn)
+            }
         }
     }
 
@@ -151,6 +167,8 @@ impl Rule for FederationCommand {
             | Self::UpdateProviderWithOptions { .. }
             | Self::CreateHiddenProvider { .. }
             | Self::UpdateProviderWithHidden { .. }
+            | Self::CreateProviderWithFlags { .. }
+            | Self::UpdateProviderWithFlags { .. }
             | Self::DeleteProvider { .. } => me.need(permission::EVERYTHING),
             Self::AddIdentity { user, .. } => {
                 me.need(permission::EVERYTHING)?;
@@ -176,6 +194,8 @@ impl Rule for FederationCommand {
             | Self::CreateProviderWithOptions { .. }
             | Self::CreateHiddenProvider { .. }
             | Self::UpdateProviderWithHidden { .. }
+            | Self::CreateProviderWithFlags { .. }
+            | Self::UpdateProviderWithFlags { .. }
             | Self::UpdateProviderWithOptions { .. } => true,
             // It has its own check, in which the provider can replace an email code.
             Self::Confirm { .. }
@@ -190,6 +210,7 @@ impl Rule for FederationCommand {
         match self {
             Self::CreateProvider(new)
             | Self::CreateProviderWithOptions { new, .. }
+            | Self::CreateProviderWithFlags { new, .. }
             | Self::CreateHiddenProvider { new, .. } => {
                 vec![Effect::creates_or_deletes(NamedObject::Provider(&new.id))]
             }
@@ -199,6 +220,7 @@ impl Rule for FederationCommand {
             Self::UpdateProvider { provider, .. }
             | Self::UpdateProviderWithOptions { provider, .. }
             | Self::UpdateProviderWithHidden { provider, .. }
+            | Self::UpdateProviderWithFlags { provider, .. }
             | Self::RefreshCertificates { provider, .. } => {
                 vec![Effect::Changes(Audited::Provider(&provider.id))]
             }
@@ -223,17 +245,16 @@ impl Rule for FederationCommand {
                 options::update_provider(context, provider, changes, *options)
             }
             Self::CreateHiddenProvider { new, options } => {
-                let reply = options::create_provider(context, new, *options)?;
-                routing::set_hidden(context, &ProviderRef { id: new.id.clone(), uid: new.uid }, true)?;
-                Ok(reply)
+                create_with_flags(context, new, *options, &[ProviderFlag::Hidden(true)])
+            }
+            Self::CreateProviderWithFlags { new, options, flags } => {
+                create_with_flags(context, new, *options, flags)
             }
             Self::UpdateProviderWithHidden { provider, changes, options, is_hidden } => {
-                let reply = match options {
-                    Some(options) => options::update_provider(context, provider, changes, *options)?,
-                    None => changes::update(context, provider, changes)?,
-                };
-                let is_changed = routing::set_hidden(context, provider, *is_hidden)?;
-                Ok(if is_changed { Reply::Changed(true) } else { reply })
+                update_with_flags(context, provider, changes, *options, &[ProviderFlag::Hidden(*is_hidden)])
+            }
+            Self::UpdateProviderWithFlags { provider, changes, options, flags } => {
+                update_with_flags(context, provider, changes, *options, flags)
             }
             Self::DeleteProvider { provider } => changes::delete(context, provider),
             Self::AddIdentity { user, provider, subject } => {
@@ -273,9 +294,11 @@ impl Rule for FederationCommand {
         match self {
             Self::CreateProvider(new)
             | Self::CreateProviderWithOptions { new, .. }
+            | Self::CreateProviderWithFlags { new, .. }
             | Self::CreateHiddenProvider { new, .. } => ("identity-provider.create", of(&new.id)),
             Self::UpdateProvider { provider, .. }
             | Self::UpdateProviderWithOptions { provider, .. }
+            | Self::UpdateProviderWithFlags { provider, .. }
             | Self::UpdateProviderWithHidden { provider, .. } => {
                 ("identity-provider.update", of(&provider.id))
             }
@@ -297,4 +320,30 @@ impl Rule for FederationCommand {
             }
         }
     }
+}
+
+fn create_with_flags(
+    context: &mut Context<'_>,
+    new: &NewProvider,
+    options: ProviderOptions,
+    flags: &[ProviderFlag],
+) -> Result<Reply, Rejection> {
+    let reply = options::create_provider(context, new, options)?;
+    routing::set_flags(context, &ProviderRef { id: new.id.clone(), uid: new.uid }, flags)?;
+    Ok(reply)
+}
+
+fn update_with_flags(
+    context: &mut Context<'_>,
+    provider: &ProviderRef,
+    changes: &ProviderChanges,
+    options: Option<ProviderOptions>,
+    flags: &[ProviderFlag],
+) -> Result<Reply, Rejection> {
+    let reply = match options {
+        Some(options) => options::update_provider(context, provider, changes, options)?,
+        None => changes::update(context, provider, changes)?,
+    };
+    let is_changed = routing::set_flags(context, provider, flags)?;
+    Ok(if is_changed { Reply::Changed(true) } else { reply })
 }

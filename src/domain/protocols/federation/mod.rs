@@ -36,6 +36,7 @@ pub use oauth::{GITHUB_API, MAX_SCOPES, OAuth, OAuthChanges, OAuthKind};
 pub use options::ProviderOptions;
 pub use protocol::{Protocol, ProtocolChanges, ProviderKind};
 pub use provider::{GroupMapping, LinkPolicy, Provider, ProviderId, ProviderRef, ProviderUrl};
+pub use routing::ProviderFlag;
 pub use saml::{AttributeNames, Saml, SamlChanges};
 pub use sessions::Via;
 pub use sign_in::{ProviderProof, Step, Wanted, parse_detail};

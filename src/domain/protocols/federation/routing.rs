@@ -2,10 +2,21 @@
 //!
 //! Neither grants nor denies a sign-in: see [`super::exclusive`] for that.
 
+use serde::{Deserialize, Serialize};
+
 use super::changes;
 use super::provider::{self, Provider, ProviderRef};
+use crate::compatibility::UNROUTED_PROVIDER;
 use crate::rows::tables;
 use crate::{AccountId, Context, ProviderUid, Read, Rejection};
+
+/// A change of how the sign-in page leads to a provider. New variants go at the end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ProviderFlag {
+    Hidden(bool),
+    /// See [`is_routed`].
+    Routed(bool),
+}
 
 /// The enabled providers that have a sign-in page, ordered by ID.
 pub fn list_reachable(rows: &dyn Read, account: AccountId) -> Result<Vec<Provider>, Rejection> {
@@ -27,12 +38,41 @@ pub fn is_hidden(rows: &dyn Read, account: AccountId, provider: ProviderUid) -> 
     tables::HIDDEN_PROVIDER.has(rows, account, provider.uuid().as_bytes())
 }
 
-/// Returns whether that is a change.
-pub(super) fn set_hidden(
+/// Whether the hosted forms send the addresses in its domains to the provider, if it is exclusive. A `login_hint` always leads there.
+pub fn is_routed(rows: &dyn Read, account: AccountId, provider: &Provider) -> Result<bool, Rejection> {
+    Ok(!UNROUTED_PROVIDER.is_on(rows, account, provider.uid.uuid().as_bytes(), provider.updated_at)?)
+}
+
+/// Returns whether any is a change.
+pub(super) fn set_flags(
     context: &mut Context<'_>,
     provider: &ProviderRef,
-    hides: bool,
+    flags: &[ProviderFlag],
 ) -> Result<bool, Rejection> {
+    let mut is_changed = false;
+    for flag in flags {
+        is_changed |= match *flag {
+            ProviderFlag::Hidden(hides) => set_hidden(context, provider, hides)?,
+            ProviderFlag::Routed(routes) => set_routed(context, provider, routes)?,
+        };
+    }
+    Ok(is_changed)
+}
+
+fn set_routed(context: &mut Context<'_>, provider: &ProviderRef, routes: bool) -> Result<bool, Rejection> {
+    let provider = provider::existing(context.rows, context.account, provider)?;
+    if routes == is_routed(context.rows, context.account, &provider)? {
+        return Ok(false);
+    }
+
+    UNROUTED_PROVIDER.set(context, provider.uid.uuid().as_bytes(), !routes)?;
+    let updated_at = context.at;
+    changes::save(context, &Provider { updated_at, ..provider })?;
+    Ok(true)
+}
+
+/// Returns whether that is a change.
+fn set_hidden(context: &mut Context<'_>, provider: &ProviderRef, hides: bool) -> Result<bool, Rejection> {
     let provider = provider::existing(context.rows, context.account, provider)?;
     if hides == is_hidden(context.rows, context.account, provider.uid) {
         return Ok(false);
@@ -50,8 +90,9 @@ pub(super) fn set_hidden(
     Ok(true)
 }
 
-pub(super) fn forget(context: &mut Context<'_>, provider: ProviderUid) {
+pub(super) fn forget(context: &mut Context<'_>, provider: ProviderUid) -> Result<(), Rejection> {
     if is_hidden(context.rows, context.account, provider) {
         tables::HIDDEN_PROVIDER.delete(context.rows, context.account, provider.uuid().as_bytes());
     }
+    UNROUTED_PROVIDER.forget(context, provider.uuid().as_bytes())
 }

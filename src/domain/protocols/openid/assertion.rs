@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::expiry::{self, Expires};
 use crate::rows::tables;
-use crate::{AccountId, Context, Read, Rejection, Reply, Rows, Timestamp};
+use crate::{AccountId, Context, Read, Rejection, Reply, Timestamp};
 
 /// A digest of the account, the client and the `jti` of an assertion.
 pub type AssertionId = [u8; 16];
@@ -19,15 +19,6 @@ impl Expires for UsedAssertion {
     fn expires_at(&self) -> Timestamp {
         self.expires_at
     }
-}
-
-/// Lets the rows expire in a new cluster, which keeps them but not their index.
-pub(crate) fn index_all(rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
-    for (id, row) in tables::USED_ASSERTION.scan(rows, account, &[], None, usize::MAX)? {
-        let key = expiry::index_key(&tables::USED_ASSERTION, &id, &row.value);
-        tables::OPENID_EXPIRY.put(rows, account, &key, &())?;
-    }
-    Ok(())
 }
 
 /// Whether an assertion with this id was accepted and has not expired.

@@ -10,6 +10,7 @@ use super::options::{self, ClientOption, Options};
 use super::redirect::RedirectUri;
 use super::secret::{self, NewClientSecret, SecretTerms};
 use super::{cutoff, legacy_id, plain_http, profile, resource, settings};
+use crate::compatibility::{self, WITHHOLDS_SCOPES};
 use crate::configuration::{self, Object};
 use crate::credential::clients::{self, Cause};
 use crate::credential::redirects::RedirectTarget;
@@ -182,6 +183,12 @@ pub enum ClientSetting {
 
 /// The feature level that these settings require.
 pub fn level_of(settings: &[ClientSetting]) -> u32 {
+    if settings
+        .iter()
+        .any(|setting| matches!(setting, ClientSetting::Option(ClientOption::WithholdsScopes(_))))
+    {
+        return level::EARLIER_DEFAULTS;
+    }
     if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::ContactUrl(_)))) {
         return level::CONTACT_URLS;
     }
@@ -319,7 +326,13 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewClient) -> Result<Reply
         return Err(Rejection::invalid("id", "a client id must not have the form of a user's id"));
     }
     legacy_id::check_client(context, &new.id)?;
-    let (client, options) = new.build(context.at)?;
+    let (client, mut options) = new.build(context.at)?;
+    let defaults = Options {
+        withholds_scopes: compatibility::has_earlier_defaults(context.rows)?,
+        ..Options::default()
+    };
+    options.withholds_scopes = defaults.with(&new.settings).withholds_scopes;
+
     profile::check(&client, &options, true)?;
     save(context, &client)?;
     plain_http::check(context, &client, &options, None)?;
@@ -462,6 +475,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: &ClientId) -> Result<Reply, 
     let client = existing(context, id)?;
     resource::release(context, id, &client.resources)?;
     options::save(context, id, &Options::default())?;
+    WITHHOLDS_SCOPES.forget(context, id.as_str().as_bytes())?;
     provisioning::forget_client(context, id, "the client was deleted")?;
     crate::access_policy::references::forget_client(context, &client)?;
     configuration::forget(context, &Object::Client(id.clone()))?;
@@ -478,13 +492,13 @@ pub(super) fn delete(context: &mut Context<'_>, id: &ClientId) -> Result<Reply, 
 /// Gives the client a new revision, after a change of its options.
 pub(crate) fn touch(context: &mut Context<'_>, id: &ClientId) -> Result<(), Rejection> {
     let client = Client { updated_at: context.at, ..existing(context, id)? };
-    tables::OPENID_CLIENT.put(context.rows, context.account, id.as_str().as_bytes(), &client)
+    put(context, &client)
 }
 
 /// Removes `jwks` or `jwks_uri`.
 pub(crate) fn remove_keys(context: &mut Context<'_>, id: &ClientId) -> Result<(), Rejection> {
     let client = Client { keys: ClientKeys::None, updated_at: context.at, ..existing(context, id)? };
-    tables::OPENID_CLIENT.put(context.rows, context.account, id.as_str().as_bytes(), &client)
+    put(context, &client)
 }
 
 /// Unlike an update, it also works if another setting has become invalid.
@@ -502,7 +516,7 @@ pub(crate) fn remove_redirects(
     options.remove_grants(&mut client, &[])?;
 
     options::store(context, id, &options)?;
-    tables::OPENID_CLIENT.put(context.rows, context.account, id.as_str().as_bytes(), &client)
+    put(context, &client)
 }
 
 pub(super) fn existing(context: &Context<'_>, id: &ClientId) -> Result<Client, Rejection> {
@@ -513,7 +527,15 @@ pub(super) fn existing(context: &Context<'_>, id: &ClientId) -> Result<Client, R
 fn save(context: &mut Context<'_>, client: &Client) -> Result<(), Rejection> {
     check(context, client)?;
     resource::claim(context, &client.id, &client.resources)?;
-    tables::OPENID_CLIENT.put(context.rows, context.account, client.id.as_str().as_bytes(), client)
+    put(context, client)
+}
+
+fn put(context: &mut Context<'_>, client: &Client) -> Result<(), Rejection> {
+    let key = client.id.as_str().as_bytes();
+    if let Some(before) = find(context.rows, context.account, &client.id)? {
+        WITHHOLDS_SCOPES.keep(context, key, before.value.updated_at)?;
+    }
+    tables::OPENID_CLIENT.put(context.rows, context.account, key, client)
 }
 
 fn check(context: &Context<'_>, client: &Client) -> Result<(), Rejection> {

@@ -36,6 +36,18 @@ pub(crate) fn delete<V: Expires>(
     Ok(())
 }
 
+/// Lets the rows of a table expire in a new cluster, which keeps them but not their index.
+pub(crate) fn index_all<V: Expires>(
+    rows: &mut dyn Rows,
+    account: AccountId,
+    table: &Table<V>,
+) -> Result<(), Rejection> {
+    for (key, row) in table.scan(rows, account, &[], None, usize::MAX)? {
+        tables::OPENID_EXPIRY.put(rows, account, &index_key(table, &key, &row.value), &())?;
+    }
+    Ok(())
+}
+
 /// Deletes at most `limit` rows that expired before `at`. Returns whether there were any.
 pub(crate) fn prune(
     rows: &mut dyn Rows,

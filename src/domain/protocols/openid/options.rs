@@ -16,7 +16,9 @@ use super::prefix::{self, Prefixes};
 use super::profile::{self, SecurityProfile};
 use super::proxy::{self, Proxy, ProxyChanges};
 use super::redirect::RedirectUri;
+use super::resource;
 use crate::authority::{Me, permission};
+use crate::compatibility::WITHHOLDS_SCOPES;
 use crate::ldap::{self, Ldap, LdapChanges};
 use crate::rows::tables;
 use crate::saml::application::{self as saml, Saml, SamlSetting};
@@ -26,6 +28,7 @@ use crate::{
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct Options {
     pub access: Option<Access>,
     pub shared_groups: Option<SharedGroups>,
@@ -49,6 +52,8 @@ pub struct Options {
     pub profile: Option<SecurityProfile>,
     /// See [`contact_url`].
     pub contact_url: Option<Label>,
+    /// Whether dynamic clients get none of its scopes, even if it is only an API.
+    pub withholds_scopes: bool,
 }
 
 /// The groups that an application is told about. New variants go at the end.
@@ -109,6 +114,7 @@ pub enum ClientOption {
     Profile(Option<SecurityProfile>),
     SendsAddress(bool),
     ContactUrl(Option<Label>),
+    WithholdsScopes(bool),
 }
 
 impl Options {
@@ -158,6 +164,7 @@ impl Options {
             ClientOption::Keycloak(setting) => self.keycloak.get_or_insert_default().set(setting),
             ClientOption::Profile(profile) => self.profile = profile,
             ClientOption::ContactUrl(url) => self.contact_url = url,
+            ClientOption::WithholdsScopes(does) => self.withholds_scopes = does,
             ClientOption::AllowsPreflights(does) => self.allows_preflights = does,
             ClientOption::SendsAddress(does) => self.sends_address = does,
             ClientOption::KeycloakExtra(setting) => {
@@ -334,6 +341,7 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         keycloak_extras: keycloak::extras_of(rows, account, client)?,
         profile: profile::of(rows, account, client)?,
         contact_url: contact_url(rows, account, client)?,
+        withholds_scopes: resource::withholds_scopes(rows, account, client)?,
     })
 }
 
@@ -540,7 +548,7 @@ pub(super) fn save(context: &mut Context<'_>, client: &ClientId, options: &Optio
     store(context, client, options)
 }
 
-/// A default has no row.
+/// A default has no row, unless it depends on the release.
 pub(super) fn store(
     context: &mut Context<'_>,
     client: &ClientId,
@@ -567,7 +575,9 @@ pub(super) fn store(
         keycloak_extras,
         profile,
         contact_url,
+        withholds_scopes,
     } = options;
+    WITHHOLDS_SCOPES.set(context, client.as_str().as_bytes(), *withholds_scopes)?;
     saml::store(context, client, saml.as_ref())?;
     keycloak::subject::set_source(context, client, keycloak_extras.subject.as_ref())?;
     let (rows, account, key) = (&mut *context.rows, context.account, client.as_str().as_bytes());

@@ -5,8 +5,9 @@ use serde::{Deserialize, Serialize};
 use super::client::{self, Client, ClientId, ClientSetting, GrantType};
 use super::options::{self, Options};
 use crate::authority::permission;
+use crate::compatibility::WITHHOLDS_SCOPES;
 use crate::rows::{self, tables};
-use crate::{AccountId, Context, Label, Permission, Read, Rejection};
+use crate::{AccountId, Context, Label, Permission, Read, Rejection, level};
 
 /// The clients that represent a resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,12 +56,40 @@ pub fn offered_scopes(
     account: AccountId,
     resources: &[Label],
 ) -> Result<Vec<Permission>, Rejection> {
+    if level::of(rows)? < level::OFFERED_SCOPES {
+        return Ok(Vec::new());
+    }
+
     let mut scopes = list_common_scopes(rows, account, resources, |api| {
         let is_offered = !api.scopes.is_empty() && has_offer(&api, &options::of(rows, account, &api.id)?);
         Ok(if is_offered { api.scopes } else { Vec::new() })
     })?;
     scopes.retain(|scope| !permission::is_administrative(scope.as_str()) && !scope.as_str().ends_with('*'));
     Ok(scopes)
+}
+
+/// Whether only `withhold_scopes` keeps dynamic clients from getting the `scopes` of this client.
+pub fn withholds_offer(rows: &dyn Read, account: AccountId, client: &Client) -> Result<bool, Rejection> {
+    if client.scopes.is_empty() || client.resources.is_empty() {
+        return Ok(false);
+    }
+
+    let options = options::of(rows, account, &client.id)?;
+    Ok(options.withholds_scopes && has_offer(client, &Options { withholds_scopes: false, ..options }))
+}
+
+/// See [`Options::withholds_scopes`]. It is off below the level that can store it.
+pub(super) fn withholds_scopes(
+    rows: &dyn Read,
+    account: AccountId,
+    id: &ClientId,
+) -> Result<bool, Rejection> {
+    if level::of(rows)? < level::EARLIER_DEFAULTS {
+        return Ok(false);
+    }
+
+    let Some(row) = client::find(rows, account, id)? else { return Ok(false) };
+    WITHHOLDS_SCOPES.is_on(rows, account, id.as_str().as_bytes(), row.value.updated_at)
 }
 
 /// Whether these settings turn the `scopes` of a client into an offer to dynamic clients.
@@ -75,6 +104,7 @@ pub(crate) fn starts_offer(client: &Client, options: &Options, settings: &[Clien
 /// Whether the client has `scopes`, and is only an API. Otherwise they are meant for its own tokens.
 fn has_offer(client: &Client, options: &Options) -> bool {
     !client.scopes.is_empty()
+        && !options.withholds_scopes
         && !client.resources.is_empty()
         && client.redirect_uris.is_empty()
         && client.exchanges_for.is_empty()

@@ -181,6 +181,21 @@ mod tests {
     }
 
     #[test]
+    fn an_api_that_withholds_its_scopes_starts_no_offer_until_it_stops_that() {
+        let id = ClientId::parse("orders").unwrap();
+        let api = Client {
+            resources: vec![Label::parse("https://api.example.com").unwrap()],
+            ..Client::new(id, Label::parse("Orders").unwrap(), ClientType::Confidential, Timestamp(1))
+        };
+        let withholding = options::Options { withholds_scopes: true, ..options::Options::default() };
+
+        let mut settings = vec![ClientSetting::Scopes(vec![Permission::parse("orders:read").unwrap()])];
+        assert!(!resource::starts_offer(&api, &withholding, &settings));
+        settings.push(ClientSetting::Option(options::ClientOption::WithholdsScopes(false)));
+        assert!(resource::starts_offer(&api, &withholding, &settings));
+    }
+
+    #[test]
     fn an_application_may_lose_something_or_get_what_it_has() {
         let uri = |path: &str| RedirectUri::parse(&format!("https://app.example.com/{path}")).unwrap();
         let scope = |text: &str| Permission::parse(text).unwrap();

@@ -5,16 +5,18 @@
 
 use super::{MAX_ENTRIES, evidence_of, list, list_user_links, orphans};
 use crate::authority::Caller;
-use crate::{AccountId, Context, ProvisioningId, Read, Rejection, level};
+use crate::{AccountId, Context, ProvisioningId, Read, Rejection, compatibility, level};
 
-/// Rejects the root user's closing of the account while a provisioned account may be active.
+/// Rejects the root user's closing of the account while a provisioned account may be active. Release 0.5.0 allowed that, so
+/// provisioning that it has set up does not count.
 pub(crate) fn check_closing(context: &Context<'_>) -> Result<(), Rejection> {
     if context.level < level::EVIDENCE || *context.caller == Caller::System {
         return Ok(());
     }
 
     for (client, row) in list(context.rows, context.account)? {
-        if may_have_active(context.rows, context.account, row.value.id)? {
+        let is_earlier = compatibility::is_earlier(context.rows, context.account, row.value.created_at)?;
+        if is_earlier != Some(true) && may_have_active(context.rows, context.account, row.value.id)? {
             return Err(Rejection::Misplaced(format!(
                 "users may still be active in the application `{client}`, so delete its provisioning first; to deactivate \
                  them before that, let its access rule allow nobody"

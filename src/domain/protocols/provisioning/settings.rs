@@ -11,6 +11,7 @@ use super::{
     AttributeMapping, MAX_ATTRIBUTES, MAX_CLIENTS, MAX_GROUPS, Profile, Provisioning, ProvisioningUrl, State,
     Status, find, is_used, list, status,
 };
+use crate::compatibility::UNCHECKED_CREATIONS;
 use crate::configuration::{self, Object};
 use crate::leader_work::{self, Work};
 use crate::openid::client::{self, ClientId};
@@ -63,7 +64,12 @@ pub(super) fn set(
     let mut after = apply_changes(context, before.as_ref(), new_id, changes)?;
     let was_vouched = super::rejects_duplicates(context.rows, context.account, after.id);
     let switched = rejects_duplicates.filter(|is_vouched| *is_vouched != was_vouched);
-    if before.as_ref() == Some(&after) && switched.is_none() {
+    let was_unchecked = match before.as_ref().filter(|before| before.url == after.url) {
+        Some(before) => super::allows_unchecked_creations(context.rows, context.account, before)?,
+        None => false,
+    };
+    let is_unchecked = was_unchecked && rejects_duplicates.is_none();
+    if before.as_ref() == Some(&after) && switched.is_none() && is_unchecked == was_unchecked {
         return Ok(Reply::Changed(false));
     }
 
@@ -79,7 +85,9 @@ pub(super) fn set(
         tables::REJECTS_DUPLICATES.set(context.rows, context.account, after.id.uuid().as_bytes(), row)?;
     }
 
-    // The revision of the settings covers that row too.
+    UNCHECKED_CREATIONS.set(context, after.id.uuid().as_bytes(), is_unchecked)?;
+
+    // The revision of the settings covers these rows too.
     after.updated_at = context.at;
     save(context.rows, context.account, client, &after)?;
     note_work(context.rows, context.account)?;
@@ -143,6 +151,7 @@ pub(crate) fn note_work(rows: &mut dyn Rows, account: AccountId) -> Result<(), R
 fn forget_links(context: &mut Context<'_>, client: &ClientId, id: ProvisioningId) -> Result<(), Rejection> {
     status::edit(context, client, |status| *status = Status::default())?;
     tables::REJECTS_DUPLICATES.set(context.rows, context.account, id.uuid().as_bytes(), None)?;
+    UNCHECKED_CREATIONS.forget(context, id.uuid().as_bytes())?;
     purge::begin(context, Purge::Links(id))
 }
 

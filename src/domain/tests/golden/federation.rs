@@ -9,8 +9,8 @@ use crate::federation::sessions::Sweep;
 use crate::federation::{
     AssertedEmail, Assertion, AttributeNames, Denial, FederationCommand, GroupMapping, Identity, LinkPolicy,
     NewProvider, OAuth, OAuthChanges, OAuthKind, Protocol, ProtocolChanges, Provider, ProviderChanges,
-    ProviderId, ProviderKind, ProviderOptions, ProviderProof, ProviderRef, ProviderUrl, Saml, SamlChanges,
-    Step, Via, Wanted,
+    ProviderFlag, ProviderId, ProviderKind, ProviderOptions, ProviderProof, ProviderRef, ProviderUrl, Saml,
+    SamlChanges, Step, Via, Wanted,
 };
 use crate::saml::Certificate;
 use crate::saml::application::Binding;
@@ -159,6 +159,8 @@ pub(super) const DENIALS: [Denial; 10] = [
     Denial::EndDatePassed,
 ];
 
+pub(super) const FLAGS: [ProviderFlag; 2] = [ProviderFlag::Hidden(true), ProviderFlag::Routed(true)];
+
 pub(super) fn commands() -> Vec<FederationCommand> {
     let ProviderRef { id, uid } = reference();
     let settings = ProviderChanges {
@@ -191,12 +193,23 @@ pub(super) fn commands() -> Vec<FederationCommand> {
         },
         FederationCommand::create_provider(new.clone(), Some(options())),
         FederationCommand::update_provider(reference(), ProviderChanges::default(), Some(options())),
-        FederationCommand::CreateHiddenProvider { new: Box::new(new), options: options() },
+        FederationCommand::CreateHiddenProvider { new: Box::new(new.clone()), options: options() },
         FederationCommand::UpdateProviderWithHidden {
             provider: reference(),
             changes: Box::default(),
             options: Some(options()),
             is_hidden: true,
+        },
+        FederationCommand::CreateProviderWithFlags {
+            new: Box::new(new),
+            options: options(),
+            flags: FLAGS.into(),
+        },
+        FederationCommand::UpdateProviderWithFlags {
+            provider: reference(),
+            changes: Box::default(),
+            options: Some(options()),
+            flags: FLAGS.into(),
         },
     ]
 }

@@ -110,6 +110,7 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::Profile(Some(SecurityProfile::Fapi2)),
         ClientOption::SendsAddress(true),
         ClientOption::ContactUrl(Some(label())),
+        ClientOption::WithholdsScopes(true),
     ]
 }
 

@@ -283,6 +283,10 @@ pub(super) fn lines(text: &mut String) {
         POLICY_REPORT(b"key") = crate::access_policy::report::LastSeen(sample::at());
         CLIENT_SENDS_ADDRESS(b"id") = ();
         CLIENT_CONTACT(b"id") = sample::label();
+        WITHHOLDS_SCOPES(b"id") = true;
+        UNROUTED_PROVIDER(b"id") = true;
+        UNCHECKED_CREATIONS(b"id") = true;
+        ARRIVED_AT(&[]) = sample::at();
         WIDE_SAMPLE(b"id") = 300;
     }
     cluster_rows(rows, text);
@@ -365,6 +369,8 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("USES_TRACKED_SINCE", rows, text);
     tables::NAMES_TRACKED_SINCE.put(rows, &[], &sample::at()).unwrap();
     put("NAMES_TRACKED_SINCE", rows, text);
+    tables::HAS_EARLIER_DEFAULTS.put(rows, &[], &()).unwrap();
+    put("HAS_EARLIER_DEFAULTS", rows, text);
     tables::TEST_COPY.put(rows, &[], &()).unwrap();
     put("TEST_COPY", rows, text);
     tables::INHERITED_ISSUER.put(rows, &[], &uuid::Uuid::from_u128(1)).unwrap();

@@ -153,7 +153,9 @@ class AccessPolicyReport(TypedDict):
     details: NotRequired[AccessPolicyReportDetails]
     """What was counted. Absent without `iam:audit:read`."""
     is_complete: bool
-    """`false` if a count has reached its limit of 1,000."""
+    """`false` if a count has reached its limit of 1,000, or for 7 days after the account has come from another
+    cluster.
+    """
     users: int
     """How many users and service accounts have violated it."""
     would_end: AccessPolicyForecast
@@ -1223,6 +1225,8 @@ class Client(TypedDict):
     """SAML 2.0, for an application that signs its users in that way."""
     shared_groups: NotRequired[SharedGroups]
     """The groups that the application is told about. Default: those in `access`; all, if it names none."""
+    withhold_scopes: NotRequired[bool]
+    """Whether dynamic clients get none of its `scopes`, even if it is only an API."""
     access_token_seconds: NotRequired[int]
     """The lifetime of access tokens, in seconds: 60 to 86400, by default 900. It also limits all access tokens for
     the client's `resources`.
@@ -1459,7 +1463,7 @@ class ClientPatch(TypedDict):
     """
     scopes: NotRequired[list[str] | None]
     """Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
-    requests no tokens itself: those that dynamic clients may request for it.
+    requests no tokens itself: those that dynamic clients may request for it, unless it has `withhold_scopes`.
     """
     service_account: NotRequired[str | None]
     """The ID or name of the service account that the client acts as with client credentials."""
@@ -1472,6 +1476,10 @@ class ClientPatch(TypedDict):
     token_format: NotRequired[TokenFormat | None]
     """`standard` (the default), or `keycloak`: tokens have `realm_access`, `resource_access` and other claims of
     Keycloak. Writing it requires the same as `claims`.
+    """
+    withhold_scopes: NotRequired[bool | None]
+    """Whether dynamic clients get none of the client's `scopes`, even if it is only an API. A configuration that
+    omits it keeps it. Default: `false`, except after an upgrade from a release that offered no scopes.
     """
 
 
@@ -2394,6 +2402,8 @@ class IdentityProvider(TypedDict):
     """For LDAP: `openldap` or `active_directory`."""
     redirect_uri: NotRequired[str]
     """The URL to register at the provider. Missing while the cluster has no public URL."""
+    route_by_domain: bool
+    """With `exclusive`: whether the sign-in page sends each address in `domains` to it."""
     scopes: NotRequired[list[str]]
     """The scopes that a sign-in requests."""
     service_provider: NotRequired[SamlServiceProvider]
@@ -2546,6 +2556,10 @@ class IdentityProviderSettings(TypedDict):
     """
     private_key: NotRequired[str | None]
     """Required for Apple: the content of the `.p8` file. It is stored encrypted and never shown."""
+    route_by_domain: NotRequired[bool | None]
+    """With `exclusive`: whether the sign-in page sends each address in `domains` to it. A configuration that omits
+    it keeps it. Default: `true`, except after an upgrade from a release that did not route.
+    """
     scopes: NotRequired[list[str] | None]
     """The scopes that a sign-in requests. Default: `openid`, `email` and `profile`, or what GitHub and Apple have
     instead.
@@ -3637,7 +3651,7 @@ class NewClient(TypedDict):
     """SAML 2.0, for an application that signs its users in that way. It requires `access`."""
     scopes: NotRequired[list[str]]
     """Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
-    requests no tokens itself: those that dynamic clients may request for it.
+    requests no tokens itself: those that dynamic clients may request for it, unless it has `withhold_scopes`.
     """
     service_account: NotRequired[str | None]
     """The ID or name of the service account that the client acts as with client credentials."""
@@ -3654,6 +3668,10 @@ class NewClient(TypedDict):
     type: NotRequired[TypeRequest | None]
     """`confidential` (the default) has a secret or another credential. `public` has none: for browser, mobile and
     command-line applications.
+    """
+    withhold_scopes: NotRequired[bool | None]
+    """Whether dynamic clients get none of the client's `scopes`, even if it is only an API. A configuration that
+    omits it keeps it. Default: `false`, except after an upgrade from a release that offered no scopes.
     """
 
 
@@ -3705,6 +3723,8 @@ class NewClientWithSecret(TypedDict):
     """SAML 2.0, for an application that signs its users in that way."""
     shared_groups: NotRequired[SharedGroups]
     """The groups that the application is told about. Default: those in `access`; all, if it names none."""
+    withhold_scopes: NotRequired[bool]
+    """Whether dynamic clients get none of its `scopes`, even if it is only an API."""
     access_token_seconds: NotRequired[int]
     """The lifetime of access tokens, in seconds: 60 to 86400, by default 900. It also limits all access tokens for
     the client's `resources`.
@@ -3971,6 +3991,10 @@ class NewIdentityProvider(TypedDict):
     """
     private_key: NotRequired[str | None]
     """Required for Apple: the content of the `.p8` file. It is stored encrypted and never shown."""
+    route_by_domain: NotRequired[bool | None]
+    """With `exclusive`: whether the sign-in page sends each address in `domains` to it. A configuration that omits
+    it keeps it. Default: `true`, except after an upgrade from a release that did not route.
+    """
     scopes: NotRequired[list[str] | None]
     """The scopes that a sign-in requests. Default: `openid`, `email` and `profile`, or what GitHub and Apple have
     instead.
@@ -4122,7 +4146,7 @@ class NewProvisioning(TypedDict):
     """Whose rules the requests follow: `generic` (the default), `aws`, `slack`, `github` or `atlassian`."""
     rejects_duplicates: NotRequired[bool | None]
     """Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. Default:
-    `false`.
+    `false`. Either value ends `unchecked_creations`.
     """
     state: NotRequired[str | None]
     """`active`, `paused` or `removals_only`. Without it, a new `url` means `paused`, and the same one keeps the
@@ -5055,6 +5079,10 @@ class Provisioning(TypedDict):
     """`active`, `paused`, or `removals_only`, which a restore sets."""
     sync_pending: bool
     """Whether a requested sync has not finished yet."""
+    unchecked_creations: bool
+    """Whether users are created without evidence that no hidden account is overwritten. Only settings from before an
+    upgrade have this, until you set `rejects_duplicates` to either value.
+    """
     updated_at: str
     """When the settings were last changed (RFC 3339)."""
     url: str
@@ -5105,7 +5133,7 @@ class ProvisioningPatch(TypedDict):
     """`generic`, `aws`, `slack`, `github` or `atlassian`."""
     rejects_duplicates: NotRequired[bool | None]
     """Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. A new
-    `url` resets it.
+    `url` resets it. Either value ends `unchecked_creations`.
     """
     state: NotRequired[str | None]
     """`active` sends everything, `paused` nothing, `removals_only` deactivations and removals from groups."""
@@ -5551,6 +5579,10 @@ class RevokedCertificates(TypedDict):
     """The serial number of the node's new certificate. Missing if the node did not respond."""
     node: int
     """The node ID."""
+    unconfirmed: NotRequired[list[int]]
+    """The members that did not confirm the revocation, if any. They accept the certificates until they have caught
+    up.
+    """
 
 
 class RevokedCredentials(TypedDict):

@@ -85,6 +85,10 @@ impl Kind for Clients {
             let mut entry =
                 Entry::new(client.id.as_str(), Some(Object::Client(client.id.clone())), fields, &defaults);
             saml::hide_published_certificates(&mut entry.exported);
+            if client.resources.is_empty() {
+                // Every client from before an upgrade has it, but only that of an API needs it.
+                entry = entry.unexported("withhold_scopes");
+            }
             entries.push(entry.with_secret("client_secret", secrets::read(scope, &client.id)?.as_deref()));
         }
         Ok(entries)
@@ -233,8 +237,11 @@ fn warn_of_groups_claim(
 /// The update that makes the client like a new one with these settings. It has only the fields that differ, because each field
 /// may require permissions of its own.
 fn update(scope: Scope<'_>, stored: &Client, new: &NewClient) -> Result<Vec<OpenIdCommand>, Problem> {
-    let (client, options) = new.build(scope.now)?;
+    let (client, mut options) = new.build(scope.now)?;
     let old_options = options::of(scope.rows, scope.account, &stored.id)?;
+    // A file that does not know the field must not start to offer scopes.
+    options.withholds_scopes = old_options.with(&new.settings).withholds_scopes;
+
     let old = view(stored, &old_options);
     if stored.client_type != client.client_type {
         let rule =

@@ -46,6 +46,7 @@ impl Kind for Providers {
         for provider in provider::list(scope.rows, scope.account)?.into_iter().map(|row| row.value) {
             let shown = into_fields(json!(ProviderView::without_url(scope.rows, scope.account, &provider)?));
             let mut fields = without(shown, &["id", "last_failure", "created_at", "updated_at"]);
+            remove_defaults(&mut fields, &json!({"route_by_domain": true}));
             if let Some(preset) = provider.ldap().map(|ldap| ldap.preset) {
                 let filters =
                     json!({"users_filter": preset.users_filter(), "groups_filter": preset.groups_filter()});
@@ -57,7 +58,12 @@ impl Kind for Providers {
             mapped_groups(fields.get_mut("groups")).try_for_each(|(_, group)| scope.name_groups(group))?;
             let has_secret = !scope.app.open_provider_secret(scope.account, &provider)?.expose().is_empty();
             let object = Some(Object::Provider(provider.reference()));
-            let entry = Entry::new(provider.id.as_str(), object, fields.into(), &defaults(provider.kind()));
+            let mut entry =
+                Entry::new(provider.id.as_str(), object, fields.into(), &defaults(provider.kind()));
+            if !provider.is_exclusive || !provider.has_sign_in_page() {
+                // Every provider from before an upgrade has it, but it has no effect on these.
+                entry = entry.unexported("route_by_domain");
+            }
             entries.push(match secret_field(provider.kind()).zip(provider.protocol.secret()) {
                 Some((field, sealed)) => entry.with_secret(field, has_secret.then_some(sealed.as_bytes())),
                 None => entry,

@@ -46,6 +46,8 @@ impl Kind for ProvisionedClients {
         let mut entries = Vec::new();
         for (client, row) in provisioning::list(scope.rows, scope.account)? {
             let settings = row.value;
+            let is_unchecked =
+                provisioning::allows_unchecked_creations(scope.rows, scope.account, &settings)?;
             let fields = json!({
                 "url": settings.url.as_str(),
                 "profile": settings.profile.name(),
@@ -53,10 +55,14 @@ impl Kind for ProvisionedClients {
                 "groups": scope.group_names(settings.groups.iter().copied())?,
                 "attributes": settings.attributes.iter().map(AttributeBody::new).collect::<Vec<_>>(),
                 "rejects_duplicates": provisioning::rejects_duplicates(scope.rows, scope.account, settings.id),
+                // A file cannot set it, but a plan must show its end.
+                "unchecked_creations": is_unchecked.then_some(true),
             });
             let entry =
                 Entry::new(client.as_str(), Some(Object::Provisioning(client.clone())), fields, &defaults);
-            entries.push(entry.with_secret("token", Some(settings.token.as_bytes())));
+            entries.push(
+                entry.unexported("unchecked_creations").with_secret("token", Some(settings.token.as_bytes())),
+            );
         }
         Ok(entries)
     }

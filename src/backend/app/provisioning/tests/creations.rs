@@ -6,7 +6,8 @@ use super::actors::HELP_DESK;
 use super::rate_limits::limit;
 use super::{MINUTE, World, change_email, email, emails, mentions, new_user, pass};
 use crate::domain::Action;
-use crate::domain::provisioning::{HoldReason, State};
+use crate::domain::level::{EVIDENCE, LEVEL};
+use crate::domain::provisioning::{HoldReason, Profile, State};
 
 fn find_reason(world: &World, number: usize) -> Option<HoldReason> {
     world.evidence_of(number).hold.map(|hold| hold.reason)
@@ -119,4 +120,48 @@ async fn steady_arrivals_share_lists_and_starve_nobody() {
     assert_eq!(world.active_users(), emails(0..90));
     let lists = world.take_sent().iter().filter(|(_, request)| mentions(request, "startIndex=1&")).count();
     assert!(lists <= 30, "{lists}");
+}
+
+/// Provisioning that release 0.5.0 has set up, after upgrades to these levels.
+async fn upgrade(levels: &[u32]) -> World {
+    let world = World::at_level(Profile::Generic, EVIDENCE - 1);
+    for level in levels {
+        pass(1).await;
+        world.node.raise_level(*level);
+    }
+    world.create_help_desk();
+    world
+}
+
+#[tokio::test(start_paused = true)]
+async fn earlier_settings_need_no_evidence_unless_the_cluster_has_required_it() {
+    for (levels, reason) in [(&[LEVEL][..], None), (&[EVIDENCE, LEVEL], Some(HoldReason::UncheckedCreation))]
+    {
+        let world = upgrade(levels).await;
+        world.try_as(HELP_DESK, Action::CreateUser(new_user(0, &email(0)))).unwrap();
+        pass(MINUTE).await;
+
+        assert_eq!(find_reason(&world, 0), reason);
+        assert_eq!(world.active_users().contains(&email(0)), reason.is_none());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn earlier_settings_still_hold_matches_and_restored_users() {
+    let world = upgrade(&[LEVEL]).await;
+    world.application.set_quirks(&[Quirk::NoEmailFilter, Quirk::UpsertsByEmail]);
+    world.insert_own_account(0);
+    let before = world.application.user("user0");
+
+    world.try_as(HELP_DESK, Action::CreateUser(new_user(0, &email(0)))).unwrap();
+    pass(MINUTE).await;
+    assert_eq!(world.application.user("user0"), before);
+    assert_eq!(find_reason(&world, 0), Some(HoldReason::Match));
+
+    world.set_state(State::Paused);
+    world.create_user(1);
+    world.restore(&world.back_up());
+    world.set_state(State::Active);
+    pass(2 * MINUTE).await;
+    assert_eq!(find_reason(&world, 1), Some(HoldReason::RestoredCreation));
 }

@@ -39,6 +39,22 @@ fn only_another_cluster_gets_the_policies_of_the_backup() {
 }
 
 #[test]
+fn a_report_is_incomplete_for_a_week_in_another_cluster() {
+    let is_complete =
+        |world: &World, now| report::of(&world.rows, acme(), &office_only().name, now).unwrap().is_complete();
+    let mut world = World::new();
+    world.change(SetPolicy(office_only())).unwrap();
+
+    let mut other = World::without_account();
+    other.restore(world.back_up());
+    let restored_at = crate::compatibility::find_arrival(&other.rows, acme()).unwrap().unwrap();
+    assert!(!is_complete(&other, restored_at) && is_complete(&other, restored_at.plus(report::PERIOD)));
+
+    world.restore(world.back_up());
+    assert!(is_complete(&world, restored_at));
+}
+
+#[test]
 fn a_client_comes_back_with_its_policies_and_a_group_without_its_exemption() {
     let mut world = World::new();
     world.join(ANN, 1);

@@ -158,6 +158,7 @@ fn of_options(options: &Options) -> Facts {
         keycloak_extras,
         profile,
         contact_url,
+        withholds_scopes,
     } = options;
     let no_rule = Access { everyone: true, ..Access::default() };
     let shared_groups = match shared_groups {
@@ -186,6 +187,7 @@ fn of_options(options: &Options) -> Facts {
         .with_list("always_scopes", always_scopes)
         .with_optional("refresh_idle_seconds", refresh_idle.map(Lifetime::seconds))
         .with_flag("allow_http", *allows_http)
+        .with_flag("withhold_scopes", *withholds_scopes)
         .with_optional("profile", profile.map(SecurityProfile::name))
         .with_value("contact_url", contact_url.as_ref().map(Value::public_url))
         .with_optional("recipe", recipe.as_ref())

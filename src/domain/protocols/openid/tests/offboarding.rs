@@ -490,6 +490,8 @@ fn offline_tokens_outlast_a_restore_that_deletes_their_sessions() {
     for (level, is_known) in [(level::LASTING_USES - 1, false), (level::LASTING_USES, true)] {
         let mut world = World::new(Vec::new());
         tables::LEVEL.put(&mut world.rows, &[], &level).unwrap();
+        // A backup of these levels has no such row.
+        tables::WITHHOLDS_SCOPES.delete(&mut world.rows, account(), b"orders");
         world.use_orders(1);
         let expiry = Timestamp(world.now + 60 * SECOND);
         world.switch(DISABLE);

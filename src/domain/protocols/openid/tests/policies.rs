@@ -300,6 +300,14 @@ fn a_report_only_policy_has_a_forecast_and_a_report() {
         report::of(&world.rows, account(), &name, now.plus(report::PERIOD)).unwrap().principals.is_empty()
     );
 
+    let mut restored = world.rows.clone();
+    let why = crate::restore::Renewal::Restored { keep_api_keys: false };
+    crate::restore::renew(&mut restored, now, 1_000, why, "").unwrap();
+    assert_eq!(report::of(&restored, account(), &name, now), Ok(found), "a new cluster has the same report");
+    expiry::prune(&mut restored, account(), now.plus(report::PERIOD).plus(report::PERIOD), usize::MAX)
+        .unwrap();
+    assert_eq!(tables::POLICY_REPORT.count(&restored, account(), &[], 1), 0);
+
     world.act(delete_policy());
     assert_eq!(tables::POLICY_REPORT.count(&world.rows, account(), &[], 1), 0);
 }

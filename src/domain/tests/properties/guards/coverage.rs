@@ -26,6 +26,8 @@ const REASONS: [(&str, &[&str]); 9] = [
             "Federation UpdateProviderWithOptions",
             "Federation CreateHiddenProvider",
             "Federation UpdateProviderWithHidden",
+            "Federation CreateProviderWithFlags",
+            "Federation UpdateProviderWithFlags",
         ],
     ),
     (

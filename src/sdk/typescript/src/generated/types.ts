@@ -136,7 +136,10 @@ export interface AccessPolicyReport {
   applications: number;
   /** What was counted. Absent without `iam:audit:read`. */
   details?: AccessPolicyReportDetails;
-  /** `false` if a count has reached its limit of 1,000. */
+  /**
+   * `false` if a count has reached its limit of 1,000, or for 7 days after the account has come from another
+   * cluster.
+   */
   is_complete: boolean;
   /** How many users and service accounts have violated it. */
   users: number;
@@ -1162,6 +1165,8 @@ export interface Client {
   saml?: ClientSaml;
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
   shared_groups?: SharedGroups;
+  /** Whether dynamic clients get none of its `scopes`, even if it is only an API. */
+  withhold_scopes?: boolean;
   /**
    * The lifetime of access tokens, in seconds: 60 to 86400, by default 900. It also limits all access tokens for
    * the client's `resources`.
@@ -1408,7 +1413,7 @@ export interface ClientPatch {
   saml?: ClientSamlSettings | null;
   /**
    * Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
-   * requests no tokens itself: those that dynamic clients may request for it.
+   * requests no tokens itself: those that dynamic clients may request for it, unless it has `withhold_scopes`.
    */
   scopes?: string[] | null;
   /** The ID or name of the service account that the client acts as with client credentials. */
@@ -1425,6 +1430,11 @@ export interface ClientPatch {
    * Keycloak. Writing it requires the same as `claims`.
    */
   token_format?: TokenFormat | null;
+  /**
+   * Whether dynamic clients get none of the client's `scopes`, even if it is only an API. A configuration that
+   * omits it keeps it. Default: `false`, except after an upgrade from a release that offered no scopes.
+   */
+  withhold_scopes?: boolean | null;
 }
 
 /**
@@ -2355,6 +2365,8 @@ export interface IdentityProvider {
   preset?: string;
   /** The URL to register at the provider. Missing while the cluster has no public URL. */
   redirect_uri?: string;
+  /** With `exclusive`: whether the sign-in page sends each address in `domains` to it. */
+  route_by_domain: boolean;
   /** The scopes that a sign-in requests. */
   scopes?: string[];
   /** For SAML: the values to enter at the provider. Missing while the cluster has no public URL. */
@@ -2514,6 +2526,11 @@ export interface IdentityProviderSettings {
   preset?: string | null;
   /** Required for Apple: the content of the `.p8` file. It is stored encrypted and never shown. */
   private_key?: string | null;
+  /**
+   * With `exclusive`: whether the sign-in page sends each address in `domains` to it. A configuration that omits
+   * it keeps it. Default: `true`, except after an upgrade from a release that did not route.
+   */
+  route_by_domain?: boolean | null;
   /**
    * The scopes that a sign-in requests. Default: `openid`, `email` and `profile`, or what GitHub and Apple have
    * instead.
@@ -3561,7 +3578,7 @@ export interface NewClient {
   saml?: ClientSamlSettings | null;
   /**
    * Permissions that the client may request as scopes. A token gets those that its user holds. For an API that
-   * requests no tokens itself: those that dynamic clients may request for it.
+   * requests no tokens itself: those that dynamic clients may request for it, unless it has `withhold_scopes`.
    */
   scopes?: string[];
   /** The ID or name of the service account that the client acts as with client credentials. */
@@ -3583,6 +3600,11 @@ export interface NewClient {
    * command-line applications.
    */
   type?: TypeRequest | null;
+  /**
+   * Whether dynamic clients get none of the client's `scopes`, even if it is only an API. A configuration that
+   * omits it keeps it. Default: `false`, except after an upgrade from a release that offered no scopes.
+   */
+  withhold_scopes?: boolean | null;
 }
 
 /** A new client secret, shown only once. */
@@ -3632,6 +3654,8 @@ export interface NewClientWithSecret {
   saml?: ClientSaml;
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
   shared_groups?: SharedGroups;
+  /** Whether dynamic clients get none of its `scopes`, even if it is only an API. */
+  withhold_scopes?: boolean;
   /**
    * The lifetime of access tokens, in seconds: 60 to 86400, by default 900. It also limits all access tokens for
    * the client's `resources`.
@@ -3912,6 +3936,11 @@ export interface NewIdentityProvider {
   /** Required for Apple: the content of the `.p8` file. It is stored encrypted and never shown. */
   private_key?: string | null;
   /**
+   * With `exclusive`: whether the sign-in page sends each address in `domains` to it. A configuration that omits
+   * it keeps it. Default: `true`, except after an upgrade from a release that did not route.
+   */
+  route_by_domain?: boolean | null;
+  /**
    * The scopes that a sign-in requests. Default: `openid`, `email` and `profile`, or what GitHub and Apple have
    * instead.
    */
@@ -4065,7 +4094,7 @@ export interface NewProvisioning {
   profile?: string | null;
   /**
    * Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. Default:
-   * `false`.
+   * `false`. Either value ends `unchecked_creations`.
    */
   rejects_duplicates?: boolean | null;
   /**
@@ -4988,6 +5017,11 @@ export interface Provisioning {
   state: string;
   /** Whether a requested sync has not finished yet. */
   sync_pending: boolean;
+  /**
+   * Whether users are created without evidence that no hidden account is overwritten. Only settings from before an
+   * upgrade have this, until you set `rejects_duplicates` to either value.
+   */
+  unchecked_creations: boolean;
   /** When the settings were last changed (RFC 3339). */
   updated_at: string;
   /** The base URL of the application's SCIM API. */
@@ -5028,7 +5062,7 @@ export interface ProvisioningPatch {
   profile?: string | null;
   /**
    * Vouches that the application rejects a duplicate instead of overwriting it, so no creation is held. A new
-   * `url` resets it.
+   * `url` resets it. Either value ends `unchecked_creations`.
    */
   rejects_duplicates?: boolean | null;
   /** `active` sends everything, `paused` nothing, `removals_only` deactivations and removals from groups. */
@@ -5463,6 +5497,11 @@ export interface RevokedCertificates {
   kept?: string | null;
   /** The node ID. */
   node: number;
+  /**
+   * The members that did not confirm the revocation, if any. They accept the certificates until they have caught
+   * up.
+   */
+  unconfirmed?: number[];
 }
 
 /** The numbers of revoked credentials. */
