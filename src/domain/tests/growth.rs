@@ -12,7 +12,7 @@ mod heavy;
 mod products;
 mod purges;
 mod restores;
-mod trial;
+pub(super) mod trial;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,10 @@
 //! Remembers what a command has overwritten, so that guards can compare the rows before and after it.
 
+#[cfg(test)]
+mod unwatched;
+
+#[cfg(test)]
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use serde::Serialize;
@@ -79,6 +84,9 @@ pub(super) struct Journal<'r> {
     overwritten: Changes,
     /// Prefixes that have no rows. Tables look at them on most accesses, which would double the lookups of a command.
     vacant: Vec<Vec<u8>>,
+    /// The written tables that are not watched.
+    #[cfg(test)]
+    unwatched: BTreeSet<TableTag>,
 }
 
 /// The rows of an account before and after a command.
@@ -86,6 +94,8 @@ pub(crate) struct Diff<'d> {
     pub(crate) account: AccountId,
     pub(crate) after: &'d dyn Read,
     overwritten: &'d Changes,
+    #[cfg(test)]
+    unwatched: &'d BTreeSet<TableTag>,
 }
 
 /// A row whose value has changed. `None` if it does not exist.
@@ -100,7 +110,15 @@ impl<'r> Journal<'r> {
     pub(super) fn new(rows: &'r mut dyn Rows, account: AccountId, level: u32) -> Self {
         let mut vacant = vec![gate_of(account).to_vec(), tables::VOID.key(account, &[])];
         vacant.retain(|prefix| rows.count(prefix, 1) == 0);
-        Self { rows, account, level, overwritten: Changes::default(), vacant }
+        Self {
+            rows,
+            account,
+            level,
+            overwritten: Changes::default(),
+            vacant,
+            #[cfg(test)]
+            unwatched: BTreeSet::new(),
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -108,7 +126,13 @@ impl<'r> Journal<'r> {
     }
 
     pub(super) fn diff(&self) -> Diff<'_> {
-        Diff { account: self.account, after: self, overwritten: &self.overwritten }
+        Diff {
+            account: self.account,
+            after: self,
+            overwritten: &self.overwritten,
+            #[cfg(test)]
+            unwatched: &self.unwatched,
+        }
     }
 
     /// Whole prefixes only: their length settles most comparisons.
@@ -132,13 +156,22 @@ impl<'r> Journal<'r> {
         if is_watched {
             self.overwritten.keep_first(key, || self.rows.get(key).map(|row| row.value.to_vec()));
         }
+
+        // The decisions of earlier levels are fixed, whatever their guards have missed.
+        #[cfg(test)]
+        if !is_watched && self.level == level::LEVEL {
+            self.unwatched.extend(split_key_of(self.account, key).map(|(tag, _)| tag));
+        }
     }
 }
 
 impl Diff<'_> {
     /// The rows with the earlier values of all watched tables.
     pub(crate) fn before(&self) -> impl Read + '_ {
-        Overlay { base: self.after, changes: self.overwritten, revision: 0 }
+        let rows = Overlay { base: self.after, changes: self.overwritten, revision: 0 };
+        #[cfg(test)]
+        let rows = unwatched::Checked { rows, written: self.unwatched };
+        rows
     }
 
     /// Whether the command has written to the table.

@@ -699,6 +699,11 @@ tables! {
     WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;
 }
 
+#[cfg(test)]
+pub(crate) fn name_of(tag: TableTag) -> &'static str {
+    OF_ACCOUNTS.iter().find(|table| table.tag == tag).map_or("no table", |table| table.name)
+}
+
 /// By folded email address of a root user.
 pub(crate) const ROOT_EMAIL: GlobalTable<AccountId> = GlobalTable::new(0x01);
 pub(crate) const CLUSTER_SECRETS: GlobalTable<ClusterSecrets> = GlobalTable::new(0x02);

@@ -30,7 +30,7 @@ struct Counter<'c> {
 }
 
 /// The steps that the leader sends while an account has this work.
-const JOBS: [(Work, Action); 6] = [
+pub(in crate::tests) const JOBS: [(Work, Action); 6] = [
     (Work::Purges, Action::Purge(PurgeCommand::Continue)),
     (Work::Revocations, Action::OpenId(OpenIdCommand::ContinueRevocation)),
     (Work::Logouts, Action::OpenId(OpenIdCommand::ContinueLogouts)),

@@ -9,6 +9,7 @@ mod administration;
 mod chores;
 mod company;
 mod coverage;
+mod deletions;
 mod end_dates;
 mod governance;
 mod governance_histories;
