@@ -75,7 +75,11 @@ pub fn connected(
     user: UserId,
     now: Timestamp,
 ) -> Result<BTreeMap<ClientId, Consent>, Rejection> {
-    let mut found: BTreeMap<ClientId, Consent> = list(rows, account, user)?.into_iter().collect();
+    let mut found = BTreeMap::new();
+    for (id, _) in list(rows, account, user)? {
+        found.extend(find(rows, account, user, &id)?.map(|consent| (id, consent)));
+    }
+
     for one in sessions::list(rows, account, &Principal::User(user), now)? {
         let Some(own) = session::find(rows, account, one.id)? else { continue };
         // A client without a row always needs a consent, so the list already contains it.

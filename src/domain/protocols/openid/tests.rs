@@ -287,6 +287,7 @@ fn a_client_that_asks_gets_what_its_user_allows_as_long_as_it_is_allowed() {
     world.system(OpenIdCommand::DeleteClient { client: orders() }).unwrap();
     world.system(OpenIdCommand::CreateClient(new_client(vec![ClientSetting::AsksConsent(true)]))).unwrap();
     assert_eq!(world.redeem(&world.code(11, 1, &["openid"])), Err(Rejection::BadCredentials));
+    assert!(consent::connected(&world.rows, account(), user(2), Timestamp(world.now)).unwrap().is_empty());
 }
 
 #[test]
