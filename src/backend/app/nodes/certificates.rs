@@ -110,7 +110,7 @@ impl App {
     }
 
     /// Revokes all certificates of a node except the one that it keeps. If the node can be reached, it gets a new certificate
-    /// first, and continues with it. Every member that responds rejects them when this returns.
+    /// first, and continues with it. The result names the members that did not confirm that they reject them.
     ///
     /// # Errors
     /// [`Failure::Rejected`] if a rule refuses it; [`Failure::Endangers`] if it would cost the majority; or if the cluster is

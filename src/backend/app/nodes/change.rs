@@ -135,7 +135,15 @@ impl App {
             changed.map_err(|failure| if may_have_begun { after_a_try(failure) } else { failure })?;
 
         if let Some(removed) = gives_up(change) {
-            self.enforce_roster(Some(removed), deadline).await;
+            let unconfirmed = self.enforce_roster(Some(removed), deadline).await;
+            // The members reject a removed node before they can respond to it.
+            if !unconfirmed.is_empty() && removed != self.own_number() {
+                tracing::warn!(
+                    removed,
+                    ?unconfirmed,
+                    "members accept a removed node until they have caught up"
+                );
+            }
         }
         Ok(changed)
     }

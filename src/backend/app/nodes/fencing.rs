@@ -25,21 +25,20 @@ impl App {
         let requests = members
             .filter(|node| Some(node.0) != shut_out)
             .map(|node| async move { (!self.confirm_roster(node, until).await).then_some(node.0) });
-        let unconfirmed: Vec<u64> = future::join_all(requests).await.into_iter().flatten().collect();
-
-        if !unconfirmed.is_empty() {
-            tracing::warn!(?unconfirmed, "not all members confirmed a revoked certificate or a removed node");
-        }
-        unconfirmed
+        future::join_all(requests).await.into_iter().flatten().collect()
     }
 
     async fn confirm_roster(&self, node: NodeId, until: Instant) -> bool {
+        let mut failed_connections = 0;
         loop {
             let may_succeed = match self.ask_node(Some(node), &NodeRequest::FollowRoster, until).await {
                 Ok(NodeResponse::RosterFollowed) => return true,
                 Ok(NodeResponse::NotNow { .. }) => true,
                 // The request itself closes its connection, if that has a revoked certificate.
-                Err(Failure::Unavailable(cause)) => cause.is_outcome_unknown(),
+                Err(Failure::Unavailable(cause)) => {
+                    failed_connections += u32::from(!cause.is_outcome_unknown());
+                    failed_connections < MAX_FAILED_CONNECTIONS
+                }
                 Ok(_) | Err(_) => false,
             };
             if !may_succeed || Instant::now() + PAUSE >= until {
@@ -58,3 +57,5 @@ impl App {
 }
 
 const PAUSE: Duration = Duration::from_millis(20);
+/// A member that is down must not delay the command, but a busy one can miss the first handshake after a revocation.
+const MAX_FAILED_CONNECTIONS: u32 = 4;
