@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest, Sha256};
 
-use crate::rows::{split_key, tables};
+use crate::rows::{TableTag, split_key, tables};
 use crate::testing::{Before, MemoryRows};
 use crate::{Command, Rejection, Reply, Timestamp, level};
 use recording::{History, Recording, list_releases};
@@ -95,6 +95,28 @@ fn replay(release: &str) {
             }
         }
     }
+}
+
+/// The hashes show that the stored cursor has the bytes that 0.6.0 gave it. From `0x80` on, a tag as a number would have others.
+#[test]
+fn a_restore_that_was_stopped_at_a_high_tag_by_0_6_0_finishes() {
+    let recording = Recording::read("0.6.0");
+    let mut restores = recording.histories.iter().filter(|history| history.name.contains("restore"));
+
+    assert!(restores.any(|history| {
+        let mut rows = rows_at(recording.levels[1]);
+        let mut has_stopped = false;
+        history.commands.iter().enumerate().any(|(number, recorded)| {
+            rows.revision += 1;
+            let (decision, changed) = decide(&mut rows, recorded.at, &command_of(history, number));
+            assert_eq!(hash(&decision, &changed, &rows), recorded.decided[1]);
+
+            let running = tables::RESTORE_PROGRESS.scan(&rows, &[]).unwrap();
+            let high_tags = tables::GROUP.tag()..TableTag::END;
+            has_stopped |= running.iter().any(|(_, row)| high_tags.contains(&row.value.next.table));
+            has_stopped && running.is_empty()
+        })
+    }));
 }
 
 /// Records the decisions of this release, if `CONCLAVE_GOLDEN` is `release`. Otherwise it only checks that recording

@@ -8,10 +8,16 @@ use crate::rows::{TableTag, split_key, tables};
 use crate::{RawRow, Read};
 
 /// The tables whose current rows a guard may take for the earlier ones, each with the reason.
-const INTENDED: &[(&str, &str)] = &[(
-    "EXPIRY",
-    "A user who has just expired counts as an earlier administrator, which only makes that guard stricter.",
-)];
+const INTENDED: &[(&str, &str)] = &[
+    (
+        "The earlier rules are applied to the current sessions, to find those that had lapsed already.",
+        "SESSION PRINCIPAL_SESSION CLIENT_SESSION LOGOUT_TARGET",
+    ),
+    (
+        "A user who has just expired counts as an earlier administrator, which only makes that guard stricter.",
+        "EXPIRY",
+    ),
+];
 
 /// The earlier rows, of which those in the tables `written` are not available.
 pub(super) struct Checked<'w, R> {
@@ -27,7 +33,7 @@ impl<R> Checked<'_, R> {
         let name = tables::name_of(tag);
 
         assert!(
-            INTENDED.iter().any(|(table, _)| *table == name),
+            INTENDED.iter().any(|(_, tables)| tables.split(' ').any(|table| table == name)),
             "a guard reads {name} as it was before the command, which has written it: watch it, or say in `INTENDED` why not"
         );
     }

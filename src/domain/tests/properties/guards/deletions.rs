@@ -1,13 +1,13 @@
 //! Finds a table that a deletion forgets. It deletes each user, client, group and service account that a history leaves, lets the
 //! leader finish, and searches all keys for the ID.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::company::{Company, acme, command};
 use super::coverage::draw_histories;
 use crate::group::GroupCommand;
 use crate::openid::OpenIdCommand;
-use crate::rows::{split_key_of, tables};
+use crate::rows::{account_of, split_key_of, tables};
 use crate::testing::MemoryRows;
 use crate::tests::growth::trial::JOBS;
 use crate::{Action, Actor, Reply, Timestamp, leader_work};
@@ -109,20 +109,24 @@ fn finish_jobs(rows: &mut MemoryRows, at: Timestamp) {
     }
 }
 
-/// The tables that have the ID of the object after its deletion. None if a rule rejects that.
-fn list_remains(company: &Company, object: &Object) -> Vec<&'static str> {
+/// The tables that have the ID of the object after its deletion; `None` if a rule rejects that.
+fn list_remains(company: &Company, object: &Object) -> Option<Vec<&'static str>> {
     let mut rows = company.world.rows.clone();
-    if rows.apply(company.world.at, &command(&Actor::System, object.deletion.clone())).is_err() {
-        return Vec::new();
-    }
+    rows.apply(company.world.at, &command(&Actor::System, object.deletion.clone())).ok()?;
     finish_jobs(&mut rows, company.world.at);
 
-    let own = rows.rows.keys().filter_map(|key| split_key_of(acme(), key));
-    own.filter(|(_, rest)| object.is_in(rest)).map(|(tag, _)| tables::name_of(tag)).collect()
+    let tables = rows.rows.keys().filter_map(|key| match split_key_of(acme(), key) {
+        Some((tag, rest)) => object.is_in(rest).then(|| tables::name_of(tag)),
+        // Other accounts have objects with the same IDs, and the operators are users of `default`.
+        None if account_of(key).is_some() || key.starts_with(&tables::OPERATOR.key(&[])) => None,
+        None => object.is_in(key).then_some("a table of the cluster"),
+    });
+    Some(tables.collect())
 }
 
 #[test]
 fn a_deleted_object_stays_only_in_the_keys_that_have_a_reason() {
+    let mut deleted = BTreeSet::new();
     let mut remains = BTreeMap::new();
     for (number, history) in draw_histories().take(4 * super::super::config().cases as usize).enumerate() {
         let mut company = Company::new();
@@ -131,7 +135,9 @@ fn a_deleted_object_stays_only_in_the_keys_that_have_a_reason() {
         }
 
         for object in list_objects(&company.world.rows) {
-            for table in list_remains(&company, &object) {
+            let Some(tables) = list_remains(&company, &object) else { continue };
+            deleted.insert(object.kind);
+            for table in tables {
                 remains.entry((object.kind, table)).or_insert(number);
             }
         }
@@ -142,6 +148,7 @@ fn a_deleted_object_stays_only_in_the_keys_that_have_a_reason() {
             .iter()
             .any(|(kinds, _, tables)| kinds.contains(kind) && tables.split(' ').any(|kept| kept == *table))
     });
+    assert_eq!(deleted, BTreeSet::from([User, Client, Group, Service]));
     assert!(
         remains.is_empty(),
         "delete these rows, or say in `KEPT` why not (each with the number of a history): {remains:?}"
