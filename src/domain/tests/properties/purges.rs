@@ -313,7 +313,7 @@ fn histories_write_into_hidden_ranges_and_hide_them_again() {
 
             has_marks |= tables::VOID_KEPT.count(rows, account(0), &[], 1) > 0;
             for (path, row) in tables::VOID.scan(rows, account(0), &[], None, usize::MAX).unwrap() {
-                tables_with_voids.insert(path[0]);
+                tables_with_voids.insert(TableTag::split(&path).unwrap().0);
                 is_hidden_again |= row.value.generation > 0;
             }
         }

@@ -153,7 +153,7 @@ fn trail() -> (MemoryRows, Vec<Vec<u8>>) {
     for step in core_history().new_tree(&mut runner).unwrap().current() {
         world.take(&step);
     }
-    let head = [b"a".as_slice(), account(0).as_bytes(), &[0x71]].concat();
+    let head = tables::AUDIT.key(account(0), &[]);
     let keys: Vec<_> = world.rows.rows.keys().filter(|key| key.starts_with(&head)).cloned().collect();
     assert!(keys.len() > 8 && is_whole(&world.rows, account(0)));
     (world.rows, keys)
