@@ -250,14 +250,15 @@ impl App {
             self.check_is_failing(account, origin).await?;
         }
 
-        let has_steps = self.level()? >= STEPPED_RESTORE;
+        let level = self.level()?;
+        let has_steps = level >= STEPPED_RESTORE;
         let max_rows = if has_steps { u64::MAX } else { restore::MAX_ROWS };
         let keys = Arc::clone(&self.keyring);
         let (to, chunks) = mpsc::channel(1);
         let wanted = options.clone();
         let reading = tokio::task::spawn_blocking(move || {
             let archive = Archive::open(In::new(upload), &*keys)?;
-            read_account(archive, account, (keeps_trails, &wanted), max_rows, &to)
+            read_account(archive, account, (keeps_trails, &wanted), (max_rows, level), &to)
         });
 
         let begin = if replaces {
@@ -281,10 +282,10 @@ impl App {
             restore::takes_everything(&before, account, parts).unwrap_or(!keeps_trails),
         )?;
 
-        let whole = WholeRestore { id, parts, rows: read.rows, backup: read.header.revision };
+        let whole = WholeRestore { id, parts, rows: read.sent_rows, backup: read.header.revision };
         let most = usize::try_from(rows_at_once).unwrap_or(usize::MAX);
         let is_large =
-            read.rows > rows_at_once || before.count(&prefix_of(account), most.saturating_add(1)) > most;
+            read.sent_rows > rows_at_once || before.count(&prefix_of(account), most.saturating_add(1)) > most;
         let rows_per_step = (has_steps && is_large).then_some(limits.rows_per_step);
         let action = match rows_per_step {
             _ if has_options => Action::Restore(RestoreCommand::complete(whole, options, rows_per_step)),

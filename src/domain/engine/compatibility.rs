@@ -5,7 +5,8 @@
 //! | any, below level 8 | 0.5.0, like the other nodes |
 //! | any, at level 8 | 0.6.0, like the other nodes |
 //! | written at [`level::EARLIER_DEFAULTS`] or later | what its `Switch` has stored |
-//! | in an account from another cluster | the safer one: the backup does not say when that cluster was upgraded |
+//! | in an account that [0.6.0 has saved](SavedSwitches) in another cluster | 0.6.0, as it did there |
+//! | in any other account from there | the safer one: the backup does not say when that cluster was upgraded |
 //! | last changed before the cluster reached level 8 | 0.5.0 |
 //! | last changed after that | 0.6.0 |
 //! | new | 0.5.0 if the cluster [has skipped 0.6.0](has_earlier_defaults), otherwise 0.6.0 |
@@ -19,7 +20,8 @@
 #[cfg(test)]
 mod tests;
 
-use crate::rows::{Table, tables};
+use crate::restore::RestoredRow;
+use crate::rows::{Table, TableTag, encode, is_row, tables};
 use crate::{AccountId, Context, Read, Rejection, Rows, Timestamp, level};
 
 /// A behavior of 0.5.0 that each object of one kind has, or has not.
@@ -35,6 +37,12 @@ pub(crate) const WITHHOLDS_SCOPES: Switch = Switch { table: tables::WITHHOLDS_SC
 pub(crate) const UNROUTED_PROVIDER: Switch = Switch { table: tables::UNROUTED_PROVIDER, is_safer: false };
 /// By provisioning ID: see [`crate::provisioning::allows_unchecked_creations`], which has a further condition.
 pub(crate) const UNCHECKED_CREATIONS: Switch = Switch { table: tables::UNCHECKED_CREATIONS, is_safer: false };
+
+/// The switches that a backup of 0.6.0 lacks, for a cluster that does not have the account.
+///
+/// Only clients need them: for the other objects, the safer behavior is that of 0.6.0 anyway.
+#[derive(Debug)]
+pub struct SavedSwitches(Option<Vec<RestoredRow>>);
 
 /// The only level of release 0.6.0.
 const LEVEL_OF_0_6: u32 = 8;
@@ -75,6 +83,35 @@ impl Switch {
 
     pub(crate) fn forget(&self, context: &mut Context<'_>, key: &[u8]) -> Result<(), Rejection> {
         self.table.set(context.rows, context.account, key, None)
+    }
+}
+
+impl SavedSwitches {
+    /// `release` has saved the backup, and `level` is that of the cluster that restores it.
+    pub fn new(release: &str, level: u32) -> Self {
+        Self((release == "0.6.0" && level >= level::EARLIER_DEFAULTS).then(Vec::new))
+    }
+
+    /// Call this for each row of the account, in key order.
+    pub fn note(&mut self, row: &RestoredRow) -> Result<(), Rejection> {
+        let Some(switches) = &mut self.0 else { return Ok(()) };
+        match TableTag::split(&row.key) {
+            Some((tag, id)) if tag == tables::OPENID_CLIENT.tag() => {
+                switches.push(RestoredRow {
+                    key: tables::WITHHOLDS_SCOPES.tag().path(&[id]),
+                    value: encode(&false)?,
+                });
+            }
+            // A build between two releases has the version of the earlier one.
+            Some(_) | None if !is_row(&row.key, &row.value, LEVEL_OF_0_6) => self.0 = None,
+            Some(_) | None => {}
+        }
+        Ok(())
+    }
+
+    /// In key order, after all rows of the backup.
+    pub fn into_rows(self) -> Vec<RestoredRow> {
+        self.0.unwrap_or_default()
     }
 }
 

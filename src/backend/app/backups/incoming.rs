@@ -8,6 +8,7 @@ use tokio::sync::mpsc;
 
 use super::{Failure, NotRestored};
 use crate::domain::audit::block::block_of;
+use crate::domain::compatibility::SavedSwitches;
 use crate::domain::restore::{self, RestoreOptions, RestoredRow};
 use crate::domain::rows::prefix_of;
 use crate::domain::{AccountId, Sealed};
@@ -23,6 +24,8 @@ pub(super) enum Chunk {
 pub(super) struct Summary {
     pub(super) header: Header,
     pub(super) rows: u64,
+    /// With the [`SavedSwitches`].
+    pub(super) sent_rows: u64,
     pub(super) sealed: Vec<(String, Sealed)>,
     /// Those of the providers that the options name.
     pub(super) sealed_of_providers: Vec<(String, Sealed)>,
@@ -34,7 +37,7 @@ pub(super) fn read_account<R: Read>(
     mut archive: Archive<R>,
     account: AccountId,
     (is_known, options): (bool, &RestoreOptions),
-    max_rows: u64,
+    (max_rows, level): (u64, u32),
     to: &mpsc::Sender<Chunk>,
 ) -> Result<Summary, NotRestored> {
     let header = archive.header().clone();
@@ -48,7 +51,9 @@ pub(super) fn read_account<R: Read>(
         }
     }
     let prefix = prefix_of(account);
-    let mut found = Summary { header, rows: 0, sealed: Vec::new(), sealed_of_providers: Vec::new() };
+    let mut switches = (!is_known).then(|| SavedSwitches::new(&header.program, level));
+    let mut found =
+        Summary { header, rows: 0, sent_rows: 0, sealed: Vec::new(), sealed_of_providers: Vec::new() };
     let (mut part, mut bytes) = (Vec::new(), 0);
     while let Some(row) = archive.next_row()? {
         let Some(below) = row.key().strip_prefix(&prefix[..]) else { continue };
@@ -70,12 +75,21 @@ pub(super) fn read_account<R: Read>(
         if options.brings_back(&row) {
             found.sealed_of_providers.extend(restore::sealed_in(&row));
         }
+        if let Some(switches) = &mut switches {
+            switches.note(&row).map_err(Failure::from)?;
+        }
         part.push(row);
     }
     if found.rows == 0 {
         return Err(NotRestored::Absent);
     }
     send(to, Chunk::Rows(part))?;
+
+    let switches = switches.map(SavedSwitches::into_rows).unwrap_or_default();
+    for part in switches.chunks(SWITCHES_PER_PART) {
+        send(to, Chunk::Rows(part.to_vec()))?;
+    }
+    found.sent_rows = found.rows + switches.len() as u64;
     Ok(found)
 }
 
@@ -115,5 +129,7 @@ impl Read for In {
 
 /// Bytes of the rows in one command: half of the maximum for a command.
 const MAX_PART_BYTES: usize = conclave_cluster::Proposal::MAX_COMMAND_BYTES / 2;
+/// Each has less than 256 bytes: a client ID and a flag.
+const SWITCHES_PER_PART: usize = MAX_PART_BYTES / 256;
 /// Bytes for the lengths of a row's key and value.
 const ROW_OVERHEAD: usize = 8;

@@ -34,12 +34,13 @@ impl App {
         let is_known = account::find(&view, account).map_err(Failure::from)?.is_some();
         drop(view);
 
+        let level = self.level()?;
         let keys = Arc::clone(&self.keyring);
         let (to, mut chunks) = mpsc::channel(1);
         let wanted = options.clone();
         let reading = tokio::task::spawn_blocking(move || {
             let archive = Archive::open(In::new(upload), &*keys)?;
-            read_account(archive, account, (is_known, &wanted), u64::MAX, &to)
+            read_account(archive, account, (is_known, &wanted), (u64::MAX, level), &to)
         });
         let mut saved = Vec::new();
         while let Some(chunk) = chunks.recv().await {

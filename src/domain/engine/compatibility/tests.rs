@@ -278,6 +278,25 @@ fn another_cluster_takes_the_safer_behavior_unless_the_backup_has_a_switch() {
 }
 
 #[test]
+fn another_cluster_keeps_the_offers_in_a_backup_of_0_6() {
+    for (release, level, expected) in
+        [("0.6.0", 8, AS_IN_0_6), ("0.5.0", 7, [true, false, false]), ("0.6.0", LEVEL, AS_IN_0_6)]
+    {
+        let mut backup = World::new(level).back_up();
+        let mut switches = SavedSwitches::new(release, LEVEL);
+        for row in &backup {
+            switches.note(row).unwrap();
+        }
+        backup.extend(switches.into_rows());
+        assert!(backup.is_sorted_by(|one, next| one.key < next.key));
+
+        let mut target = World::without_account(LEVEL);
+        target.restore(backup);
+        assert_eq!(target.read_switches(1), expected, "{release} at level {level}");
+    }
+}
+
+#[test]
 fn only_provisioning_from_a_later_release_keeps_an_account_from_closing() {
     for (first, may_close) in [(7, true), (8, false)] {
         let mut world = World::new(first);
