@@ -315,13 +315,23 @@ fn paths(code: &str, module: &[String]) -> Vec<String> {
             expand("", &tree, &mut found);
         }
     }
-    let local: Vec<&str> = code
+    let mut local: Vec<String> = code
         .lines()
-        .filter_map(|line| line.trim().strip_suffix(';')?.rsplit_once("mod ").map(|(_, name)| name))
+        .filter_map(|line| {
+            line.trim().strip_suffix(';')?.rsplit_once("mod ").map(|(_, name)| name.to_owned())
+        })
         .collect();
+    // What a file imports from its own modules is local too.
+    let imported = found.iter().filter_map(|path| path.split_once("::"));
+    let imported: Vec<_> = imported
+        .filter(|(root, _)| local.iter().any(|name| name == root))
+        .map(|(_, name)| name.to_owned())
+        .collect();
+    local.extend(imported);
+
     found.retain(|path| {
         let root = path.split("::").next().unwrap_or_default();
-        root != "self" && !local.contains(&root) && !root.starts_with(char::is_uppercase)
+        root != "self" && !local.iter().any(|name| name == root) && !root.starts_with(char::is_uppercase)
     });
     let mut found: Vec<String> = found.iter().map(|path| absolute(path, module)).collect();
     // A log target is no dependency, alone or after the comma of a filter.
