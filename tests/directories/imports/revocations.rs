@@ -343,3 +343,19 @@ async fn a_list_with_addresses_reports_one_that_stays() {
         assert_eq!(update["codes"]["protection_lost"], count, "{update}");
     }
 }
+
+#[tokio::test]
+async fn a_switch_from_an_upgrade_is_no_difference_from_the_source() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut realm = realm();
+    import(&world, &account, "", &realm).await;
+    realm["clients"][0]["name"] = json!("Store");
+    assert_eq!(import(&world, &account, "update=true", &realm).await["codes"]["client_changed"], 1);
+
+    let patch = json!({"name": "Store", "withhold_scopes": true});
+    account.send(&world, 0, "PATCH", "/clients/shop", patch).await.is(200);
+
+    let update = import(&world, &account, "update=true", &realm).await;
+    assert_eq!(update["codes"]["client_changed"], Value::Null, "{update}");
+}

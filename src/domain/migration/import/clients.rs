@@ -342,7 +342,10 @@ impl Step<'_> {
             updated_at: here.updated_at,
             ..stated.clone()
         };
-        if comparable == *here && options == *stated_options {
+        // No source states this switch, which is on for the clients of an earlier release.
+        let comparable_options =
+            Options { withholds_scopes: options.withholds_scopes, ..stated_options.clone() };
+        if comparable == *here && options == comparable_options {
             known.settings = settings;
         } else if here.is_enabled && is_wider((here, &options), (stated, stated_options)) {
             self.report(here.id.as_str(), Reason::Unfollowed(Lost::Settings));
