@@ -40,4 +40,10 @@ async fn a_provider_without_routing_says_so_until_the_switch_is_set() {
     let form = ada.get("/identity-providers/corp/edit").await.form("/edit");
     let saved = form.with(&[("route_by_domain", "true")]).submit(&mut ada).await.says("was saved");
     assert!(!saved.text.contains(NOTICE));
+
+    // The form of an earlier release has neither field.
+    let mut form = ada.get("/identity-providers/corp/edit").await.form("/edit");
+    form.values.retain(|(name, _)| !["route_by_domain", "has_routing"].contains(&name.as_str()));
+    let saved = form.with(&[("name", "Corporate")]).submit(&mut ada).await.says("was saved");
+    assert!(!saved.text.contains(NOTICE));
 }

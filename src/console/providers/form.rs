@@ -49,6 +49,13 @@ struct EditForm {
     revision: u64,
 }
 
+/// Tells a routing switch that is off from the form of an earlier release, which has none.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct RoutingMarker {
+    has_routing: bool,
+}
+
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Selected {
@@ -178,6 +185,9 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
     }
     if fields.iter().all(|field| field.name != CLAIM.name) {
         typed.set(CLAIM.name, stored.text(CLAIM.name));
+    }
+    if !read_form::<RoutingMarker>(page)?.has_routing {
+        typed.set(fields::ROUTE_BY_DOMAIN.name, stored.text(fields::ROUTE_BY_DOMAIN.name));
     }
     let has_mapping = fields.iter().any(|field| field.name == MAP.name);
     let of_api: Vec<Field> = fields

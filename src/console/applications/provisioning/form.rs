@@ -46,7 +46,8 @@ struct Input {
     url: String,
     token: Option<Secret<String>>,
     rejects_duplicates: bool,
-    unchecked_creations: bool,
+    /// The box ends unchecked creations, so that the form of an earlier release, which lacks it, keeps them.
+    checks_creations: bool,
     revision: u64,
 }
 
@@ -60,7 +61,7 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
         token: None,
         rejects_duplicates: stored
             .is_some_and(|stored| provisioning::rejects_duplicates(&target.rows, page.account, stored.id)),
-        unchecked_creations: true,
+        checks_creations: false,
         revision: found.as_ref().map_or(0, |row| row.revision),
     };
 
@@ -165,8 +166,7 @@ impl ProvisioningForm {
         let changes = ProvisioningChanges { url, token: None, profile, state: None, groups, attributes };
         // The box may still be checked for the old URL.
         let is_vouched = self.input.rejects_duplicates && !is_moved;
-        let stays_unchecked =
-            self.allows_unchecked_creations && self.input.unchecked_creations && !is_vouched;
+        let stays_unchecked = self.allows_unchecked_creations && !self.input.checks_creations && !is_vouched;
         let rejects_duplicates = (!stays_unchecked).then_some(is_vouched);
         Ok(token.filter(|_| is_valid).map(|token| SettingsUpdate { changes, token, rejects_duplicates }))
     }
