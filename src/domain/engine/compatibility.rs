@@ -120,6 +120,12 @@ pub fn has_earlier_defaults(rows: &dyn Read) -> Result<bool, Rejection> {
     Ok(level::of(rows)? < LEVEL_OF_0_6 || tables::HAS_EARLIER_DEFAULTS.revision(rows, &[]).is_some())
 }
 
+/// Whether an export must state a switch, because some cluster would give a new object the other value. `is_on` is the behavior of
+/// 0.5.0. Never during an upgrade, when a file with the switch could not be applied.
+pub fn must_export_switch(rows: &dyn Read, is_on: bool) -> Result<bool, Rejection> {
+    Ok(level::of(rows)? >= level::EARLIER_DEFAULTS && (is_on || has_earlier_defaults(rows)?))
+}
+
 /// Whether what was configured at that time behaves as in 0.5.0. `None` if that cannot be told.
 pub(crate) fn is_earlier(
     rows: &dyn Read,

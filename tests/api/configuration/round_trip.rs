@@ -235,6 +235,7 @@ async fn a_file_that_omits_a_switch_from_an_upgrade_keeps_it() {
     assert_eq!(root.ask("GET", "/identity-providers/corp").await.json["route_by_domain"], false);
 
     root.apply(&with_switches(false)).await.is(200);
+    root.must_match(&with_switches(false)).await;
     assert!(root.ask("GET", "/clients/notes").await.json["withhold_scopes"].is_null());
     assert_eq!(root.ask("GET", "/identity-providers/corp").await.json["route_by_domain"], true);
 }

@@ -63,6 +63,13 @@ impl Entry {
         self
     }
 
+    /// Exports a field whose default depends on the release with this value, or not at all.
+    pub(super) fn with_switch(mut self, field: &str, value: Option<bool>) -> Self {
+        let Some(value) = value else { return self.unexported(field) };
+        self.exported.insert(field.to_owned(), value.into());
+        self
+    }
+
     pub(super) fn with_secret(mut self, field: &'static str, stored: Option<&[u8]>) -> Self {
         self.secrets.extend(stored.map(|bytes| (field, bytes.to_vec())));
         self

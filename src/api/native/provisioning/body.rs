@@ -11,7 +11,7 @@ use crate::domain::openid::mapping::Source;
 use crate::domain::provisioning::{
     self, AttributeMapping, MAX_GROUPS, Profile, ProvisioningChanges, ProvisioningUrl, State,
 };
-use crate::domain::{AccountId, GroupId, Label, Read, Rejection};
+use crate::domain::{AccountId, GroupId, Label, Read, Rejection, compatibility};
 use crate::fields::{HttpUrlText, ProvisioningTokenText};
 use crate::http::Patch;
 use crate::http::problem::Problem;
@@ -138,7 +138,7 @@ impl ProvisioningPatch {
 
         let rejects_duplicates = match self.rejects_duplicates {
             // A program that does not know the field must not start to hold creations.
-            Patch::Remove if allows_unchecked_creations(rows, account, client)? => None,
+            Patch::Remove if compatibility::has_earlier_defaults(rows)? => None,
             patch @ (Patch::Keep | Patch::Remove | Patch::Set(_)) => patch.or(false),
         };
         Ok(SettingsUpdate { changes, token, rejects_duplicates })
@@ -167,15 +167,6 @@ impl AttributeBody {
         };
         Ok(AttributeMapping { name: Label::parse(&name)?, source })
     }
-}
-
-fn allows_unchecked_creations(
-    rows: &dyn Read,
-    account: AccountId,
-    client: &ClientId,
-) -> Result<bool, Rejection> {
-    let Some(stored) = provisioning::find(rows, account, client)? else { return Ok(false) };
-    provisioning::allows_unchecked_creations(rows, account, &stored.value)
 }
 
 fn parse_attributes(entries: Vec<AttributeBody>) -> Result<Vec<AttributeMapping>, Problem> {
@@ -207,58 +198,35 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::domain::account::DefaultAccount;
-    use crate::domain::key::{KeyAlgorithm, NewSigningKey};
-    use crate::domain::openid::OpenIdCommand;
-    use crate::domain::openid::client::{ClientSetting, ClientType, NewClient};
-    use crate::domain::provisioning::{ProvisioningCommand, Token};
     use crate::domain::testing::MemoryRows;
-    use crate::domain::{Action, Actor, Command, Origin, ProvisioningId, Sealed, Timestamp, level};
+    use crate::domain::{Action, Actor, Command, Origin, Timestamp, level};
 
     const URL: &str = "https://scim.example.com";
 
-    /// Sets up provisioning at this level, and upgrades the cluster.
-    fn provision(client: &ClientId, first_level: u32) -> MemoryRows {
-        let private = Sealed::new(Vec::new());
-        let key =
-            NewSigningKey { id: "k".to_owned(), algorithm: KeyAlgorithm::EdDsa, public: Vec::new(), private };
-        let default = DefaultAccount { key, roles: Vec::new(), registered: Vec::new() };
-        let settings = vec![ClientSetting::Name(Label::parse("Wiki").unwrap())];
-        let new =
-            NewClient { id: client.clone(), client_type: ClientType::Confidential, settings, secret: None };
-        let url = ProvisioningUrl::parse(URL).unwrap();
-        let token = Token { url: url.clone(), sealed: Sealed::new(vec![1]) };
-        let changes =
-            ProvisioningChanges { url: Some(url), token: Some(token), ..ProvisioningChanges::default() };
-        let id = ProvisioningId::new(uuid::Uuid::nil());
-
+    fn upgrade_from(first_level: u32) -> MemoryRows {
         let mut rows = MemoryRows::of_the_first_release();
-        for (account, action) in [
-            (AccountId::CLUSTER, Action::RaiseLevel { to: first_level }),
-            (AccountId::DEFAULT, Action::OpenDefaultAccount(default)),
-            (AccountId::DEFAULT, Action::OpenId(OpenIdCommand::CreateClient(new))),
-            (
-                AccountId::DEFAULT,
-                Action::Provisioning(ProvisioningCommand::Set { client: client.clone(), id, changes }),
-            ),
-            (AccountId::CLUSTER, Action::RaiseLevel { to: level::LEVEL }),
-        ] {
-            let command =
-                Command { account, by: Actor::System, origin: Origin::default(), expect: Vec::new(), action };
+        for to in [first_level, level::LEVEL] {
+            let command = Command {
+                account: AccountId::CLUSTER,
+                by: Actor::System,
+                origin: Origin::default(),
+                expect: Vec::new(),
+                action: Action::RaiseLevel { to },
+            };
             rows.apply(Timestamp(1), &command).unwrap();
         }
         rows
     }
 
     #[test]
-    fn a_replacement_ends_unchecked_creations_only_if_it_names_rejects_duplicates() {
+    fn a_replacement_keeps_an_omitted_rejects_duplicates_only_where_no_program_of_0_6_0_has_run() {
         let client = ClientId::parse("wiki").unwrap();
         for (first_level, body, expected) in [
             (level::PROVISIONING, json!({"url": URL}), None),
             (level::PROVISIONING, json!({"url": URL, "rejects_duplicates": false}), Some(false)),
             (level::EVIDENCE, json!({"url": URL}), Some(false)),
         ] {
-            let rows = provision(&client, first_level);
+            let rows = upgrade_from(first_level);
             let request: ProvisioningRequest = serde_json::from_value(body).unwrap();
 
             let update = ProvisioningPatch::from(request).parse(&rows, AccountId::DEFAULT, &client).unwrap();

@@ -361,3 +361,17 @@ fn provider_of(number: u128) -> ProviderRef {
 fn label(text: &str) -> Label {
     Label::parse(text).unwrap()
 }
+
+#[test]
+fn an_export_states_a_switch_after_the_upgrade_unless_it_is_off_by_default() {
+    let list_exported =
+        |world: &World| [true, false].map(|is_on| must_export_switch(&world.rows, is_on).unwrap());
+
+    for (first_level, exported) in [(LEVEL_OF_0_6 - 1, [true, true]), (LEVEL_OF_0_6, [true, false])] {
+        let mut world = World::without_account(first_level);
+        assert_eq!(list_exported(&world), [false, false]);
+
+        world.upgrade(LEVEL);
+        assert_eq!(list_exported(&world), exported);
+    }
+}

@@ -8,7 +8,7 @@ use crate::authority::Caller;
 use crate::{AccountId, Context, ProvisioningId, Read, Rejection, compatibility, level};
 
 /// Rejects the root user's closing of the account while a provisioned account may be active. Release 0.5.0 allowed that, so
-/// provisioning that it has set up does not count.
+/// provisioning that was set up with its defaults does not count.
 pub(crate) fn check_closing(context: &Context<'_>) -> Result<(), Rejection> {
     if context.level < level::EVIDENCE || *context.caller == Caller::System {
         return Ok(());

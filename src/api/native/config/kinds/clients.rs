@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 use crate::app::openid::profile::check_profile_keys;
 use crate::app::saml::check_encryption;
 use crate::domain::authority::permission;
+use crate::domain::compatibility::must_export_switch;
 use crate::domain::configuration::Object;
 use crate::domain::openid::client::{self, Client, ClientId, ClientType, NewClient};
 use crate::domain::openid::keycloak::KeycloakFormat;
@@ -78,17 +79,19 @@ impl Kind for Clients {
         for client in
             client::list(scope.rows, scope.account, None, usize::MAX)?.into_iter().map(|row| row.value)
         {
-            let mut fields = Value::from(view(&client, &options::of(scope.rows, scope.account, &client.id)?));
+            let options = options::of(scope.rows, scope.account, &client.id)?;
+            let mut fields = Value::from(view(&client, &options));
             use_names(scope, &client, &mut fields)?;
             shorten(&mut fields, &nested_defaults);
             set(&mut fields, "federated_credentials", federated::read(scope, &client.id)?);
             let mut entry =
                 Entry::new(client.id.as_str(), Some(Object::Client(client.id.clone())), fields, &defaults);
             saml::hide_published_certificates(&mut entry.exported);
-            if client.resources.is_empty() {
-                // Every client from before an upgrade has it, but only that of an API needs it.
-                entry = entry.unexported("withhold_scopes");
-            }
+
+            // Every client from before an upgrade has the switch, but it has an effect only on that of an API.
+            let withholds = options.withholds_scopes;
+            let is_exported = !client.resources.is_empty() && must_export_switch(scope.rows, withholds)?;
+            let entry = entry.with_switch("withhold_scopes", is_exported.then_some(withholds));
             entries.push(entry.with_secret("client_secret", secrets::read(scope, &client.id)?.as_deref()));
         }
         Ok(entries)

@@ -5,10 +5,11 @@ use serde_json::{Value, json};
 use crate::app::federation::saml::ProviderMetadata;
 use crate::auth::token;
 use crate::domain::authority::permission;
+use crate::domain::compatibility::must_export_switch;
 use crate::domain::configuration::Object;
 use crate::domain::directory::ldap::{Ldap, Preset};
 use crate::domain::federation::{
-    GITHUB_API, OAuthKind, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind, provider,
+    GITHUB_API, OAuthKind, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind, provider, routing,
 };
 use crate::domain::{Action, ProviderUid, Rejection, Sealed};
 use crate::http::problem::Problem;
@@ -58,12 +59,12 @@ impl Kind for Providers {
             mapped_groups(fields.get_mut("groups")).try_for_each(|(_, group)| scope.name_groups(group))?;
             let has_secret = !scope.app.open_provider_secret(scope.account, &provider)?.expose().is_empty();
             let object = Some(Object::Provider(provider.reference()));
-            let mut entry =
-                Entry::new(provider.id.as_str(), object, fields.into(), &defaults(provider.kind()));
-            if !provider.is_exclusive || !provider.has_sign_in_page() {
-                // Every provider from before an upgrade has it, but it has no effect on these.
-                entry = entry.unexported("route_by_domain");
-            }
+            let entry = Entry::new(provider.id.as_str(), object, fields.into(), &defaults(provider.kind()));
+
+            let is_routed = routing::is_routed(scope.rows, scope.account, &provider)?;
+            let has_effect = provider.is_exclusive && provider.has_sign_in_page();
+            let is_exported = has_effect && must_export_switch(scope.rows, !is_routed)?;
+            let entry = entry.with_switch("route_by_domain", is_exported.then_some(is_routed));
             entries.push(match secret_field(provider.kind()).zip(provider.protocol.secret()) {
                 Some((field, sealed)) => entry.with_secret(field, has_secret.then_some(sealed.as_bytes())),
                 None => entry,
