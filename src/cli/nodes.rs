@@ -349,7 +349,7 @@ pub(super) async fn certs(config: &Config, command: &CertsCommand) -> Result<(),
             });
             for member in unconfirmed {
                 terminal::note(&format!(
-                    "warning: node {member} did not confirm this, and accepts them until it has caught up"
+                    "warning: node {member} did not confirm this, and may accept them until it has caught up"
                 ));
             }
             Ok(())

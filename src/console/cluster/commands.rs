@@ -352,7 +352,9 @@ pub(super) async fn execute(page: &Page<'_>, operator: &Operator, verb: &str) ->
             let revoked = page.app.revoke_certificates(node, &request).await;
             revoked.map(|revoked| {
                 let warnings = revoked.unconfirmed.iter().map(|member| {
-                    format!(" Node {member} did not confirm this, and accepts them until it has caught up.")
+                    format!(
+                        " Node {member} did not confirm this, and may accept them until it has caught up."
+                    )
                 });
                 format!(
                     "The earlier certificates of node {node} are revoked.{}",
