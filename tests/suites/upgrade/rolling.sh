@@ -273,6 +273,7 @@ if ! is_before_openid; then
     expect_upgrading PATCH "/groups/$team" "$requests"
     expect_upgrading POST /access-reviews "$review"
   fi
+  [ -n "${SAME_LEVEL:-}" ] || expect_upgrading PATCH /clients/wiki '{"withhold_scopes":true}'
   expect 204 DELETE "${urls[0]}$there/groups/$team" "$carol" > /dev/null
   expect 204 DELETE "${urls[1]}$there/clients/wiki" "$carol" > /dev/null
 fi
