@@ -5,7 +5,8 @@ set -euo pipefail
 
 case ${1:-} in
   dev) ;;
-  start | join) exec "$NEW" "$@" ;;
+  # These read stored data, which an earlier release cannot after the feature level has risen.
+  start | join | backup | recover) exec "$NEW" "$@" ;;
   *) exec -a conclave "$CLIENT" "$@" ;;
 esac
 
