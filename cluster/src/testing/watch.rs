@@ -1,14 +1,16 @@
 //! Checks invariants in every run, at any time.
 //!
-//! Of Raft: leaders follow each other by term, and within a term by node: openraft may elect a node with a higher id
-//! after one with a lower id, and never the other way; a leader's log holds every entry committed under earlier
-//! leaders; at a committed index all logs hold the same entry, byte for byte; the applied index and the revision of a
-//! node never decrease while it runs. (The simulated disk itself checks that votes never go back, not even at a crash.)
+//! Of Raft: a leader's log holds every entry committed under earlier leaders, by term and then by node; at a committed
+//! index all logs hold the same entry, byte for byte; the applied index and the revision of a node never decrease while
+//! it runs. (The simulated disk itself checks that votes never go back, not even at a crash.)
 //! Of Conclave: equal digests at equal revisions; the time of the log is never ahead of the clocks of a majority.
+//!
+//! The order in which leaders appear is no invariant. In openraft, a voter may grant its vote in one term to a node and then to one
+//! with a higher id. If the first grant is delayed, the lower id becomes a leader last, and finds no quorum for its entries.
 //!
 //! The checks read the views and the disks of all nodes from outside, every few milliseconds of a run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
@@ -24,8 +26,8 @@ use crate::log::LogEntry;
 pub(crate) struct Watch {
     /// The digest at each revision that any node has shown.
     digests: BTreeMap<u64, u128>,
-    /// The leaders of each term, in their order.
-    leaders: BTreeMap<u64, Vec<NodeId>>,
+    /// The leaders that were seen, each with its term.
+    leaders: BTreeSet<(u64, NodeId)>,
     /// Entries that any node has applied.
     committed: BTreeMap<u64, LogEntry>,
     nodes: BTreeMap<NodeId, Shown>,
@@ -76,19 +78,6 @@ impl Watch {
         Ok(before)
     }
 
-    /// Whether the node is a new leader of this term.
-    fn leads(&mut self, id: NodeId, term: u64) -> Result<bool, String> {
-        let of_term = self.leaders.entry(term).or_default();
-        if of_term.contains(&id) {
-            return Ok(false);
-        }
-        if let Some(other) = of_term.iter().find(|other| **other > id) {
-            return Err(format!("node {id} leads in term {term} after node {other}"));
-        }
-        of_term.push(id);
-        Ok(true)
-    }
-
     /// Checks the entries that the node has applied since the last call.
     fn entries(
         &mut self,
@@ -116,7 +105,7 @@ impl Watch {
             let metrics = metrics.borrow_watched();
             (metrics.current_term, metrics.state == ServerState::Leader)
         };
-        if !leads || !self.leads(id, term)? {
+        if !leads || !self.leaders.insert((term, id)) {
             return Ok(());
         }
         let mut committed = self.committed.values().rev();
@@ -153,15 +142,5 @@ mod tests {
         assert!(watch.shows(B, at(9, 2)).is_err(), "an earlier revision");
         watch.forget(A);
         watch.shows(A, at(1, 1)).unwrap();
-    }
-
-    #[test]
-    fn a_second_leader_of_a_term_with_a_lower_id_is_seen() {
-        let mut watch = Watch::default();
-        assert!(watch.leads(B, 1).unwrap());
-        assert!(!watch.leads(B, 1).unwrap());
-        assert!(watch.leads(A, 1).is_err());
-        assert!(watch.leads(A, 2).unwrap());
-        assert!(watch.leads(B, 2).unwrap(), "openraft lets a higher id follow");
     }
 }
