@@ -409,14 +409,23 @@ async fn probes_are_answered_when_clients_have_taken_all_files() {
     command.current_dir(folder.path()).env_clear().stdin(Stdio::null()).stderr(log);
     let mut node = Running(command.spawn().unwrap(), http);
     node.until("/ready", |status| status == Some(200)).await;
-    let idle: Vec<_> = (0..100).map(|_| std::net::TcpStream::connect(http).unwrap()).collect();
-    // As the simplest of load balancers ask.
-    for path in ["/health", "/ready", "/readyz", "/ping", "/metrics"] {
-        let request = format!("GET {path} HTTP/1.0\r\n\r\n");
-        let answered = async || send(http, request.as_bytes()).await.filter(|answer| answer.status == 200);
-        eventually(path, answered).await;
-    }
-    assert_eq!(ask(http, "GET", "/openapi.json", None).await.unwrap().status, 503);
+    let connect = || std::net::TcpStream::connect(http).unwrap();
+    let mut idle: Vec<_> = (0..100).map(|_| connect()).collect();
+    eventually("probes are answered while all places are taken", async || {
+        // As the simplest of load balancers ask.
+        for path in ["/health", "/ready", "/readyz", "/ping", "/metrics"] {
+            let request = format!("GET {path} HTTP/1.0\r\n\r\n");
+            let answered =
+                async || send(http, request.as_bytes()).await.filter(|answer| answer.status == 200);
+            eventually(path, answered).await;
+        }
+
+        // An earlier connection may have released its place only after the idle ones came.
+        let status = ask(http, "GET", "/openapi.json", None).await.ok()?.status;
+        idle.extend((status == 200).then(connect));
+        (status == 503).then_some(())
+    })
+    .await;
     drop(idle);
     let said = std::fs::read_to_string(folder.path().join("log")).unwrap();
     assert!(said.contains("the open file limit is too low for 4096 connections"), "{said}");
