@@ -23,6 +23,8 @@ use names::{Kind, Name, Named, Names, capitalized};
 pub(crate) const FAILURES_REPORT: &str = "sign-in failures";
 /// The same for a user's offboarding.
 pub(crate) const OFFBOARDING_REPORT: &str = "offboarding";
+/// The same for the list of offboardings.
+pub(crate) const OFFBOARDINGS_REPORT: &str = "offboardings";
 
 /// A record for people. In a template, it renders as HTML with the names in bold.
 #[derive(Template)]
@@ -211,6 +213,7 @@ impl Values<'_> {
             "users" => alert::parse_detail(detail)?.0.to_string(),
             "attempts" => alert::parse_detail(detail)?.1.to_string(),
             "report" if detail == FAILURES_REPORT || detail == OFFBOARDING_REPORT => detail.clone(),
+            "list" if detail == OFFBOARDINGS_REPORT => detail.clone(),
             "invitation" if self.changes.cause == Some(BY_INVITATION) => "an invitation".to_owned(),
             "topic" => topic(&self.record.action, self.changes)?.to_owned(),
             "order" => {

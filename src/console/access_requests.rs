@@ -9,6 +9,7 @@ use super::listed::PAGE;
 use super::me::decision::{self, RequestPanel};
 use super::me::request_entry::{RequestEntry, open_reader};
 use super::page::{Page, page};
+use super::period::{Period, PeriodDialog};
 use super::time::Moment;
 use super::users::{Chip, with};
 use super::{groups, members};
@@ -37,6 +38,9 @@ struct ListPage {
     path: String,
     query: ListQuery,
     chips: Vec<Chip>,
+    period: PeriodDialog,
+    /// The filters that a search by user keeps.
+    kept: Vec<(&'static str, String)>,
     is_filtered: bool,
     /// Each request, and when it was sent.
     rows: Vec<(RequestEntry, Moment)>,
@@ -74,6 +78,7 @@ impl ListQuery {
             state: self.state.as_deref().map(RequestState::parse).transpose()?,
             group: self.group.as_deref().map(str::parse::<GroupId>).transpose().map_err(|_| bad_id())?,
             user: self.user.as_deref().map(|text| resolve_user(page, text)).transpose()?,
+            period: Period::of(page)?.parse()?,
             is_decidable: false,
         })
     }
@@ -97,7 +102,8 @@ async fn list(page: &Page<'_>) -> Answer {
     let found = reader.list(filter, query.before, PAGE).await?;
 
     let path = list_url(page);
-    let pairs = query.list_pairs();
+    let period = Period::of(page)?;
+    let pairs = [query.list_pairs(), period.list_pairs()].concat();
     let rows = found.requests.into_iter().map(|named| {
         let created = Moment::new(named.request.created_at, page.now());
         (RequestEntry::new(english(), named, page.now()), created)
@@ -106,6 +112,8 @@ async fn list(page: &Page<'_>) -> Answer {
     page.show(&ListPage {
         frame: Frame::new(page, Section::Governance, "Access requests")?,
         chips: list_chips(page, &path, &pairs)?,
+        period: period.into_dialog(&path, query.list_pairs()),
+        kept: pairs.iter().filter(|(name, _)| *name != "user").cloned().collect(),
         is_filtered: !pairs.is_empty(),
         rows: rows.collect(),
         decidable: reader.count_decidable()?,

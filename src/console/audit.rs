@@ -30,7 +30,7 @@ use crate::http::problem::Problem;
 pub(super) use event::{Day, days};
 use filters::Filters;
 use query::AuditQuery;
-pub(super) use query::FAILED_SIGN_INS;
+pub(super) use query::{FAILED_SIGN_INS, moment};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

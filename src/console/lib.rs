@@ -47,6 +47,7 @@ mod offboarding;
 mod overview;
 mod own_names;
 mod page;
+mod period;
 mod picker;
 mod preview;
 mod providers;

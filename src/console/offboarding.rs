@@ -1,4 +1,4 @@
-//! `/console/{account}/offboardings`: the leavers who may still have access somewhere, and the panel that shows one of them.
+//! `/console/{account}/offboardings`: the leavers who may still have access somewhere, or all of a period, and the panel that shows one of them.
 //!
 //! The panel is a tab of the user's page. A deleted user has no such page, and so gets one with only the panel.
 
@@ -9,9 +9,11 @@ use serde::Deserialize;
 
 use super::frame::{Frame, Section};
 use super::page::{Page, page};
+use super::period::{Period, PeriodDialog};
 use super::time::Moment;
+use super::users::with;
 use crate::api::call::bad_id;
-use crate::api::native::offboarding::{Details, OffboardingFormat, download};
+use crate::api::native::offboarding::{Details, OffboardingFormat, download, download_list};
 use crate::api::openid::redirect;
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadUsers;
@@ -27,6 +29,7 @@ use item::ItemRow;
 pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/offboardings", permission::READ_USERS => list),
+        page!(GET "/console/{account}/offboardings.csv", permission::READ_USERS => export_list),
         page!(GET "/console/{account}/users/{user}/offboarding", permission::READ_USERS => show, user),
         page!(GET "/console/{account}/users/{user}/offboarding/export", permission::READ_USERS => export, user),
         page!(POST "/console/{account}/users/{user}/confirm-offboarding", by_apply => confirm, user),
@@ -59,8 +62,10 @@ struct DeletedUserPage {
 struct ListPage {
     frame: Frame,
     leavers: Vec<Leaver>,
-    /// The last user on this page, if more follow.
-    next: Option<UserId>,
+    path: String,
+    period: PeriodDialog,
+    next: Option<String>,
+    export: String,
 }
 
 struct Leaver {
@@ -71,6 +76,7 @@ struct Leaver {
     application: String,
     others: usize,
     has_failed: bool,
+    is_complete: bool,
     ended: Option<Moment>,
 }
 
@@ -136,6 +142,7 @@ impl Leaver {
             application: open.first().map(|item| item.name.clone()).unwrap_or_default(),
             others: open.len().saturating_sub(1),
             has_failed,
+            is_complete: report.is_complete(),
             ended: report.ended_at.map(|at| Moment::new(at, page.now())),
         }
     }
@@ -147,15 +154,30 @@ async fn list(page: &Page<'_>) -> Answer {
     let after = query.after.map(|id| id.parse::<UserId>().map_err(|_| bad_id())).transpose()?;
     page.app.needs_level(level::OFFBOARDING, page.deadline).await?;
 
-    let found = Details::list(page.app, permit.rows(), permit.account(), after, PAGE + 1).await?;
-    let leavers: Vec<_> = found.iter().take(PAGE).map(|details| Leaver::new(page, details)).collect();
-    let next = leavers.last().filter(|_| found.len() > PAGE).map(|leaver| leaver.id);
+    let period = Period::of(page)?;
+    let range = period.parse()?;
+    let found = Details::list(page.app, permit.rows(), permit.account(), range, (after, PAGE)).await?;
 
+    let path = format!("/console/{}/offboardings", page.account);
+    let pairs = period.list_pairs();
+    let title = if range.is_limited() { "Offboardings" } else { "Incomplete offboardings" };
     page.show(&ListPage {
-        frame: Frame::new(page, Section::Users, "Incomplete offboardings")?,
-        leavers,
-        next,
+        frame: Frame::new(page, Section::Users, title)?,
+        leavers: found.leavers.iter().map(|details| Leaver::new(page, details)).collect(),
+        period: period.into_dialog(&path, Vec::new()),
+        next: found
+            .next
+            .map(|last| with(&path, &[pairs.clone(), vec![("after", last.to_string())]].concat())),
+        export: with(&format!("{path}.csv"), &pairs),
+        path,
     })
+}
+
+async fn export_list(page: &Page<'_>) -> Answer {
+    let period = Period::of(page)?.parse()?;
+    page.app.needs_level(level::OFFBOARDING, page.deadline).await?;
+
+    download_list(page.api, page.call, page.caller, (page.view, page.view), period)
 }
 
 async fn show(page: &Page<'_>, user: &str) -> Answer {

@@ -208,6 +208,7 @@ impl Kind {
                 String::new(),
                 "Any credential or email address that a lesser administrator has set",
             ),
+            Privilege::Exemption(policy) => ("shield", "Policy exemption", String::new(), policy.as_str()),
             Privilege::Application { name, .. } => ("apps", "Application", String::new(), name.as_str()),
             Privilege::ProvisionedAccount { name, .. } => ("apps", PROVISIONED, String::new(), name.as_str()),
             Privilege::Role { on, name } if on.is_all() => ("role", "Role", String::new(), name.as_str()),
@@ -259,8 +260,12 @@ impl<'w> Wording<'w> {
         };
 
         let mut lines = Vec::new();
-        for (tone, predicate, tally) in [("bad", loss, &difference.lost), ("good", gain, &difference.gained)]
-        {
+        for (tone, predicate, tally) in [
+            ("bad", loss, &difference.lost),
+            ("bad", ("Lose", " the right to activate"), &difference.lost_eligibility),
+            ("good", gain, &difference.gained),
+            ("good", ("Gain", " the right to activate"), &difference.gained_eligibility),
+        ] {
             if tally.count() > 0 {
                 lines.push(self.line(tone, predicate, tally)?);
             }

@@ -88,7 +88,7 @@ use setup::SetupCommand;
 use sign_in::SignInSetting;
 use subject_key::NewSubjectKey;
 pub use text::{Email, Label, Permission, RoleName, UserName};
-pub use time::{Lifetime, Timestamp};
+pub use time::{Lifetime, TimeRange, Timestamp};
 use upkeep::Leftovers;
 use user::{Login, NewUser, UserChanges, UserCommand, UserStatus};
 

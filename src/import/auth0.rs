@@ -120,8 +120,8 @@ fn index(profiles: &[Option<Json<'_>>]) -> Result<BTreeMap<String, usize>, Error
             .list(IDENTITIES)
             .iter()
             .filter(|identity| member(identity, "provider").as_deref() == Some("auth0"));
-        let linked = linked.filter_map(|identity| member(identity, "user_id"));
-        by_id.extend(profile.text(ID).into_iter().chain(linked).map(|id| (with_prefix(id), index)));
+        let linked = linked.filter_map(|identity| member(identity, "user_id")).map(in_database);
+        by_id.extend(profile.text(ID).map(with_prefix).into_iter().chain(linked).map(|id| (id, index)));
     }
     Ok(by_id)
 }
@@ -246,7 +246,12 @@ fn is_in_connection(name: &str, profile: &Record<'_>, hash: &Record<'_>) -> bool
 fn hash_id(hash: &Record<'_>) -> Option<String> {
     let id =
         hash.text(&["alt_id"]).or_else(|| member(hash.get(&["_id"]), "$oid")).or_else(|| hash.text(&["_id"]));
-    id.map(|id| format!("auth0|{id}"))
+    id.map(in_database)
+}
+
+/// The user ID of a database account, whose own ID may contain `|`.
+fn in_database(id: String) -> String {
+    if id.starts_with("auth0|") { id } else { format!("auth0|{id}") }
 }
 
 fn with_prefix(id: String) -> String {

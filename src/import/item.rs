@@ -79,6 +79,8 @@ pub struct User {
     pub awaited_password: Option<AwaitedPassword>,
     /// If the source has the user from a directory: the ID of the entry, or empty.
     pub directory_entry: Option<String>,
+    /// If the source knows that entry only by its login.
+    pub directory_login: Option<String>,
 }
 
 /// What the password source knows a user by, who waits for lazy migration.

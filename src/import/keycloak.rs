@@ -16,6 +16,7 @@ mod saml;
 mod scopes;
 #[cfg(test)]
 mod tests;
+mod uncopied;
 mod unread;
 mod users;
 
@@ -56,6 +57,12 @@ pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), E
     let mut reader = users::Reader::new(&mut roles, &groups, has_users);
     for user in listed() {
         reader.read(user, &flows, out)?;
+    }
+    if has_users {
+        let storage = uncopied::Storage::read(&realm);
+        for user in user_files.iter().chain([&realm]).flat_map(|document| document.list("federatedUsers")) {
+            reader.read_uncopied(user, &storage, &flows, out)?;
+        }
     }
     let (people, mut services) = reader.finish();
     if has_users && people == 0 {
@@ -132,11 +139,6 @@ fn documents<'a>(
     if all.iter().any(|one| one.name != MASTER) && all.iter().any(|one| one.name == MASTER) {
         all.retain(|one| one.name != MASTER);
         out.note("The realm `master` is left out.");
-    }
-    if all.iter().any(|one| one.list("federatedUsers").next().is_some()) {
-        out.note(
-            "Users whom Keycloak has not copied from LDAP are not in the export. Import them from LDIF.",
-        );
     }
     let (mut batches, mut realms): (Vec<_>, Vec<_>) = all.into_iter().partition(Document::has_only_users);
     let is_batch_file = sources.iter().any(|source| source.name.contains("-users-"));

@@ -130,6 +130,10 @@ async fn many_are_approved_at_once_except_those_with_a_warning() {
     ada.get("/search?q=governance").await.says("Access requests").says("Access reviews");
     ada.get("/access-requests?state=pending&user=cleo").await.says(">Decide<");
     ada.get("/access-requests?user=nobody").await.says("No matching requests");
+    ada.get("/access-requests?until=2020-01-01")
+        .await
+        .says("No matching requests")
+        .says("through 2020-01-01");
     assert_eq!(ada.get("/access-requests.csv?state=approved").await.text.lines().count(), 3);
     let page = ada.get(&format!("/access-requests/{risky}")).await;
     page.form(&risky).with(&[("verdict", "deny")]).submit(&mut ada).await.says("Denied: cleo");
@@ -152,7 +156,8 @@ async fn an_eligible_user_is_marked_and_keeps_the_input_while_verifying_a_factor
         .answers(422, "only members of chosen groups")
         .answers(422, "5 minutes to 1 day");
     let form = form.with(&[("who", "groups"), ("eligible", "Staff"), ("max_duration", "2h")]);
-    form.submit(&mut ada).await.says("users activate it with MFA").says("Up to 2 hours");
+    let question = form.submit(&mut ada).await.says("Gains the right to activate").says("deployer");
+    question.confirm(&mut ada).await.says("users activate it with MFA").says("Up to 2 hours");
     ada.get("/roles/deployer/users").await.says(">Eligible<").says("May activate");
     let page = ada.get(&format!("/users/{}", user.id)).await.says(">Eligible<").says("/roles/deployer");
     assert!(!page.text.contains("Remove from the group AWS"), "{}", page.text);

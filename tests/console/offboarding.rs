@@ -21,6 +21,9 @@ async fn disabling_shows_the_applications_that_were_not_notified() {
     let disabled = disabled.says("A session there may continue").says("verify access tokens offline");
     admin.get("").await.says("1 offboarding is incomplete");
     admin.get("/offboardings").await.says("<bdi>ann</bdi>").says("<bdi>Orders</bdi>");
+    admin.get("/offboardings?since=2020-01-01&until=").await.says("<bdi>ann</bdi>").says("from 2020-01-01");
+    admin.get("/offboardings?until=2020-01-01").await.says("No leavers");
+    admin.get("/offboardings.csv?since=2020-01-01").await.says("Orders");
 
     account.role(&world, "reader", &["iam:users:read"]).await;
     account.user(&world, "ben", &["reader"]).await;

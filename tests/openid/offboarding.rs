@@ -158,3 +158,34 @@ async fn only_a_sign_in_to_the_application_is_a_use_of_it() {
     account.send(&world, 0, "POST", "/clients", successor).await.is(201);
     assert!(list("search=ursula".to_owned()).await.is(200).items()[0]["last_used_at"].is_null());
 }
+
+#[tokio::test]
+async fn a_period_lists_all_its_leavers_with_the_time_at_which_access_ended() {
+    let world = World::new();
+    let account = world.account().await;
+    let get = async |path: &str| account.ask(&world, 1, "GET", path).await.is(200);
+    account.user(&world, "ann", &[]).await;
+    account.ask(&world, 0, "POST", "/users/ann/disable").await.is(200);
+    let orders = create_applications(&world, &account).await;
+    hire(&world, &account, &orders, "ben").await;
+    account.ask(&world, 0, "POST", "/users/ben/disable").await.is(200);
+    let first = get("/users/ann/offboarding").await.text("ended_at");
+    let second = get("/users/ben/offboarding").await.text("ended_at");
+
+    for (query, login) in
+        [(String::new(), "ben"), (format!("since={second}"), "ben"), (format!("until={second}"), "ann")]
+    {
+        let list = get(&format!("/offboardings?{query}")).await;
+        assert!(list.items().len() == 1 && list.items()[0]["login"] == login, "{query}: {}", list.json);
+    }
+
+    let page = get(&format!("/offboardings?since={first}&limit=1")).await;
+    let last = get(&format!("/offboardings?since={first}&limit=1&cursor={}", page.text("next"))).await;
+    assert!(last.json["next"].is_null() && last.items()[0] != page.items()[0], "{}", last.json);
+
+    let file = get(&format!("/offboardings?since={first}&format=csv")).await;
+    let file = String::from_utf8_lossy(&file.body).replace('"', "");
+    assert!(file.contains(&format!(",ann,disabled,{first},true,")), "{file}");
+    assert!(file.contains(&format!(",ben,disabled,{second},false,")), "{file}");
+    assert!(file.lines().all(|line| line.split(',').count() == 21), "{file}");
+}

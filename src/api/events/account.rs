@@ -42,7 +42,7 @@ const EVENTS: &[Event] = &[
         .target("client/ID")
         .done("{actor} exported the users of {the client} | {actor} exported the users of {the group} | \
                {actor} exported the users of {the role} | {actor} exported the {report} of {user} | \
-               {actor} exported the access of {user} | \
+               {actor} exported the access of {user} | {actor} exported the list of {list} | \
                {actor} exported the list of administrators"),
     Event::new("account.abandon-restore", "Restore canceled", "building")
         .target("restore/ID")

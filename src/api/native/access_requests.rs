@@ -7,6 +7,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
 
+use super::audit::parse_period;
 use super::export::begin_long_read;
 use super::{Answer, Api, Call, Operation, csv_file, end_dates, find_user, resolve_group, route};
 use crate::app::Caller;
@@ -17,7 +18,7 @@ use crate::domain::access_request::{
 };
 use crate::domain::openid::client::ClientId;
 use crate::domain::{AccessRequestId, Action, GroupId, Lifetime, Noun, Principal, Rejection, UserId};
-use crate::fields::PageSizeText;
+use crate::fields::{PageSizeText, Rfc3339};
 use crate::handler::{Issued, Json, JsonOrCsv, Listed, OptionalJson, Query, Shown};
 use crate::http::problem::Problem;
 use crate::reply::{self, Page, PageQuery};
@@ -121,6 +122,10 @@ struct RequestQuery {
     group: Option<String>,
     /// Only requests of this user: an ID, a username, an email address, or `me`.
     user: Option<String>,
+    /// Only requests that were sent from this time on (RFC 3339).
+    since: Option<Rfc3339>,
+    /// Only requests that were sent before this time (RFC 3339).
+    until: Option<Rfc3339>,
     /// `true`: only requests that you may decide now.
     decidable: Option<bool>,
     /// `csv` streams the whole list as a file, and is audited as `access-request.export`.
@@ -194,13 +199,15 @@ async fn list(
     call: &Call,
     query: Query<'_, RequestQuery>,
 ) -> Result<JsonOrCsv<Listed<RequestView>>, Problem> {
-    let RequestQuery { state, group, user, decidable, format, limit, cursor } = query.parse()?;
+    let RequestQuery { state, group, user, since, until, decidable, format, limit, cursor } =
+        query.parse()?;
     let group = group.map(|text| resolve_group(&by.rows, by.caller.account(), &text)).transpose()?;
     let filter = RequestFilter {
         state: state.as_deref().map(RequestState::parse).transpose()?,
         group: group.map(|found| found.unwrap_or(NO_GROUP)),
         user: user
             .map(|text| find_user(&by.rows, &by.caller, &text).or_else(|_| text.parse()).unwrap_or(NO_USER)),
+        period: parse_period(since.as_ref(), until.as_ref())?,
         is_decidable: decidable == Some(true),
     };
     let reader = open_reader(api, &by);

@@ -18,7 +18,7 @@ use crate::domain::audit::{self, Chain, Observation};
 use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::user::deleted_logins;
-use crate::domain::{AccountId, Actor, Noun, Principal, Rejection, Timestamp, UserId, account};
+use crate::domain::{AccountId, Actor, Noun, Principal, Rejection, TimeRange, Timestamp, UserId, account};
 use crate::event_format::describe;
 use crate::fields::{PageSizeText, Rfc3339};
 use crate::handler::{Listed, Query, Shown};
@@ -529,6 +529,13 @@ impl Filters<'_> {
             involves: None,
         })
     }
+}
+
+pub(super) fn parse_period(since: Option<&Rfc3339>, until: Option<&Rfc3339>) -> Result<TimeRange, Problem> {
+    Ok(TimeRange {
+        since: moment("since", since.map(Rfc3339::as_str))?,
+        until: moment("until", until.map(Rfc3339::as_str))?,
+    })
 }
 
 fn moment(name: &str, text: Option<&str>) -> Result<Option<Timestamp>, Problem> {

@@ -11,6 +11,7 @@
 //! the API's own, and a plan cannot promise what the command does not do.
 
 mod access_warnings;
+mod adoption;
 mod blame;
 mod body;
 mod change;

@@ -1,5 +1,6 @@
 //! The offboarding of a user: for each application, whether access has ended, and by what.
 
+mod export;
 mod views;
 
 use std::collections::BTreeSet;
@@ -10,22 +11,26 @@ use utoipa::{IntoParams, ToSchema};
 use warp::Reply;
 use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 
+use super::audit::parse_period;
 use super::factors::named;
-use super::{Answer, Api, Call, Operation, find_user, route};
+use super::{Answer, Api, Call, Operation, csv_file, find_user, route};
 use crate::app::permit::ReadUsers;
 use crate::app::{App, Caller};
 use crate::call::{REVISION, bad_id};
 use crate::domain::audit::{Observation, Trail};
+use crate::domain::offboarding::leavers::{self, LeaverPage};
 use crate::domain::offboarding::record::{self, Report};
 use crate::domain::offboarding::{OffboardingCommand, tokens};
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::user::{self, UserStatus, deleted_logins};
-use crate::domain::{AccountId, Action, Principal, Read, Rejection, Timestamp, UserId, level};
+use crate::domain::{AccountId, Action, Principal, Read, Rejection, TimeRange, Timestamp, UserId, level};
+use crate::fields::{PageSizeText, Rfc3339};
 use crate::handler::{JsonOrCsv, Listed, Query, Shown};
 use crate::http::problem::Problem;
-use crate::reply::{Page, PageQuery};
+use crate::reply::{self, Page, PageQuery};
 use crate::sentence::OFFBOARDING_REPORT;
 use crate::signed::{Reader, WriteUsers, Writer};
+pub use export::download_list;
 use views::OffboardingView;
 pub use views::{OffboardingVisibility, describe_coverage, describe_error};
 
@@ -45,8 +50,11 @@ pub(super) fn operations() -> Vec<Operation> {
                  for its client ID.",
             ),
         route!(GET "/v1/accounts/{account}/offboardings" => list)
-            .read("listOffboardings", "Lists the incomplete offboardings")
-            .about("They are ordered by user ID."),
+            .read("listOffboardings", "Lists the incomplete offboardings, or all of a period")
+            .about(
+                "They are ordered by user ID. A user who is active again is not listed, nor one who was deleted more than 90 \
+                 days ago.",
+            ),
     ]
 }
 
@@ -58,6 +66,24 @@ struct OffboardingQuery {
     /// always does.
     strict: Option<bool>,
     /// `csv` gives a file with one row for each item, and is audited as `access.export`.
+    #[param(inline)]
+    format: Option<OffboardingFormat>,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct OffboardingListQuery {
+    /// The page size: 1 to 200, by default 50. With a period, a page can be short or empty and still have a `next`.
+    #[param(value_type = Option<PageSizeText>)]
+    limit: Option<String>,
+    /// `next` from the previous page.
+    cursor: Option<String>,
+    /// Lists all users who were disabled or deleted from this time on (RFC 3339), also if their offboarding is complete.
+    since: Option<Rfc3339>,
+    /// The same for those before this time (RFC 3339).
+    until: Option<Rfc3339>,
+    /// `csv` streams the whole list as a file with one row for each item, and is audited as `access.export`.
     #[param(inline)]
     format: Option<OffboardingFormat>,
 }
@@ -95,21 +121,29 @@ impl Details {
         Ok(app.scans.run(account, read).await??)
     }
 
-    /// At most `limit` incomplete offboardings that follow `after`.
+    /// As [`leavers::list`].
     pub async fn list(
         app: &App,
         view: &View,
         account: AccountId,
-        after: Option<UserId>,
-        limit: usize,
-    ) -> Result<Vec<Self>, Problem> {
+        period: TimeRange,
+        paging: (Option<UserId>, usize),
+    ) -> Result<LeaverPage<Self>, Problem> {
         let rows = view.clone();
         let now = app.now(view);
-        let read = move || -> Result<Vec<Self>, Rejection> {
-            let reports = record::list_incomplete(&rows, account, after, limit, now)?;
-            reports.into_iter().map(|report| Self::new(&rows, account, report, now)).collect()
-        };
-        Ok(app.scans.run(account, read).await??)
+        Ok(app.scans.run(account, move || Self::read_page(&rows, account, period, paging, now)).await??)
+    }
+
+    fn read_page(
+        rows: &dyn Read,
+        account: AccountId,
+        period: TimeRange,
+        paging: (Option<UserId>, usize),
+        now: Timestamp,
+    ) -> Result<LeaverPage<Self>, Rejection> {
+        let page = leavers::list(rows, account, period, paging, now)?;
+        let details = page.leavers.into_iter().map(|report| Self::new(rows, account, report, now));
+        Ok(LeaverPage { leavers: details.collect::<Result<_, _>>()?, next: page.next })
     }
 
     fn new(rows: &dyn Read, account: AccountId, report: Report, now: Timestamp) -> Result<Self, Rejection> {
@@ -232,23 +266,28 @@ async fn list(
     by: Reader<ReadUsers>,
     api: &Api,
     call: &Call,
-    query: Query<'_, PageQuery>,
-) -> Result<Listed<OffboardingView>, Problem> {
+    query: Query<'_, OffboardingListQuery>,
+) -> Result<JsonOrCsv<Listed<OffboardingView>>, Problem> {
     let Reader { signed, permit } = &by;
-    let query = query.parse()?;
+    let OffboardingListQuery { limit, cursor, since, until, format } = query.parse()?;
+    let query = PageQuery { limit, cursor };
     let limit = query.limit()?;
     let after = query.after()?;
+    let period = parse_period(since.as_ref(), until.as_ref())?;
     api.app.needs_level(level::OFFBOARDING, call.context.deadline).await?;
 
+    if format == Some(OffboardingFormat::Csv) {
+        csv_file::reject_paging(query.limit.as_deref(), query.cursor.as_deref())?;
+        return download_list(api, call, &signed.caller, (&signed.now, permit.rows()), period)
+            .map(JsonOrCsv::Csv);
+    }
+
     let visibility = OffboardingVisibility::of(&signed.caller, &signed.now)?;
-    let found = Details::list(&api.app, permit.rows(), permit.account(), after, limit + 1).await?;
-    let page = Page::new(
-        found,
-        limit,
-        |details| details.report.user.to_string(),
-        |details| OffboardingView::new(&api.app, permit.rows(), details, visibility),
-    );
-    Ok(Listed::new(signed.rows.revision(), &page))
+    let found = Details::list(&api.app, permit.rows(), permit.account(), period, (after, limit)).await?;
+    let show = |details| OffboardingView::new(&api.app, permit.rows(), details, visibility);
+    let items: Vec<_> = found.leavers.into_iter().map(show).collect();
+    let page = Page { items, next: found.next.map(reply::cursor) };
+    Ok(JsonOrCsv::Json(Listed::new(signed.rows.revision(), &page)))
 }
 
 /// `now` decides about permissions, and `rows` are shown.

@@ -60,15 +60,17 @@ pub fn start_timer() -> impl Fn() -> bool {
     move || started.elapsed() < TIME_LIMIT && has_room()
 }
 
-/// Removes the applications, or the roles with all that follows from them, if the caller may not read these.
+/// Removes the applications, the access policies, or the roles with all that follows from them, if the caller may not read these.
 pub fn keep_readable(mut preview: Preview, caller: &Caller, rows: &View) -> Result<Preview, Rejection> {
     let reads_applications = caller.holds(rows, permission::READ_CLIENTS)?;
     let reads_roles = caller.holds(rows, permission::READ_ROLES)?;
+    let reads_policies = caller.holds(rows, permission::READ_SETTINGS)?;
 
     preview.differences.retain(|privilege, _| match privilege {
         Privilege::Application { .. } | Privilege::ProvisionedAccount { .. } => reads_applications,
         // The manager of a group may read no roles, and must still be warned.
         Privilege::Credentials => true,
+        Privilege::Exemption(_) => reads_policies,
         Privilege::Administration
         | Privilege::Role { .. }
         | Privilege::Permission(_)

@@ -70,11 +70,12 @@ const MAX_EARLIER: usize = 10;
 const PREVIEW_TIME: Duration = Duration::from_secs(1);
 
 impl Briefing {
+    /// Includes what the user could then activate.
     pub fn gains(&self) -> impl Iterator<Item = &Privilege> {
         self.preview
             .differences
             .iter()
-            .filter(|(_, one)| one.gained.count() > 0)
+            .filter(|(_, one)| one.count_gains() > 0)
             .map(|(privilege, _)| privilege)
     }
 

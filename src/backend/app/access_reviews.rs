@@ -112,11 +112,12 @@ impl App {
                 }
                 Privilege::Role { .. }
                 | Privilege::Credentials
+                | Privilege::Exemption(_)
                 | Privilege::Permission(_)
                 | Privilege::ResourcePermission(_) => continue,
             };
             let kept = difference.kept.values().map(Tally::count).sum();
-            losses.push(PreviewedLoss { kind, name, lost: difference.lost.count(), kept });
+            losses.push(PreviewedLoss { kind, name, lost: difference.count_losses(), kept });
         }
         Ok(DecisionPreview { states, losses, is_complete: preview.is_complete })
     }

@@ -7,6 +7,7 @@ use hyper::Method;
 use serde_json::{Value, json};
 
 use super::access::print_csv;
+use super::audit::complete_time;
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::durations::{format_seconds, parse_seconds};
 use super::end_dates::local_time;
@@ -72,6 +73,12 @@ pub(crate) struct ListArgs {
     /// Only requests of this user: a username, an email address, an ID, or `me`.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     user: Option<String>,
+    /// Only requests from this time on: an RFC 3339 time, or a date for its start in UTC.
+    #[arg(long, value_name = "TIME", value_parser = NonEmptyStringValueParser::new())]
+    since: Option<String>,
+    /// Only requests before this time.
+    #[arg(long, value_name = "TIME", value_parser = NonEmptyStringValueParser::new())]
+    until: Option<String>,
     /// Only requests that you can approve or deny now.
     #[arg(long)]
     decidable: bool,
@@ -134,11 +141,13 @@ pub(super) async fn run(api: &mut Connection, command: RequestCommand) -> Result
             listing.finish()
         }
         RequestCommand::Create { group, duration, reason } => create(api, &group, duration, &reason).await,
-        RequestCommand::List(ListArgs { state, group, user, decidable, csv, limit }) => {
+        RequestCommand::List(ListArgs { state, group, user, since, until, decidable, csv, limit }) => {
             let request = get(&[COLLECTION])
                 .query("state", state)
                 .query("group", group)
                 .query("user", user)
+                .query("since", since.map(complete_time))
+                .query("until", until.map(complete_time))
                 .query("decidable", decidable.then_some(true));
             if csv { print_csv(api, request).await } else { api.list(request, limit, COLUMNS).await }
         }

@@ -118,7 +118,8 @@ impl AuditListArgs {
     }
 }
 
-fn complete_time(text: String) -> String {
+/// A date stands for its start in UTC.
+pub(super) fn complete_time(text: String) -> String {
     if text.len() == DATE_LENGTH { format!("{text}T00:00:00Z") } else { text }
 }
 

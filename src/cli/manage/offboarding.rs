@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use conclave_client::native::Request;
 use hyper::Method;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
 use super::access::print_csv;
+use super::audit::complete_time;
 use super::connection::{Connection, Limit, get, items};
 use super::end_dates::local_time;
 use super::print::{self, Columns, Listing, list, text};
@@ -35,8 +37,14 @@ pub(crate) struct OffboardingArgs {
     /// Also require a confirmation for each application that the user was allowed but never opened.
     #[arg(long, requires = "user", conflicts_with = "limit")]
     strict: bool,
+    /// List complete offboardings too, of all who left from this time on: an RFC 3339 time, or a date for its start in UTC.
+    #[arg(long, value_name = "TIME", value_parser = NonEmptyStringValueParser::new(), conflicts_with = "user")]
+    since: Option<String>,
+    /// The same for all who left before this time.
+    #[arg(long, value_name = "TIME", value_parser = NonEmptyStringValueParser::new(), conflicts_with = "user")]
+    until: Option<String>,
     /// Print CSV for a spreadsheet, with one row for each item.
-    #[arg(long, requires = "user", conflicts_with = "limit")]
+    #[arg(long, conflicts_with = "limit")]
     csv: bool,
     #[command(flatten)]
     limit: Limit,
@@ -59,7 +67,8 @@ pub(super) const EXAMPLES: &str = "Examples:
   conclave user offboard maya
   conclave user confirm-offboarding maya crm
   conclave user offboarding maya --strict --csv > maya.csv
-  conclave user offboarding";
+  conclave user offboarding
+  conclave user offboarding --since 2026-01-01 --until 2026-04-01 --csv > leavers.csv";
 
 const ITEM_COLUMNS: Columns = &[
     ("APPLICATION", |item| text(item, "name")),
@@ -111,7 +120,14 @@ pub(super) async fn offboard(api: &mut Connection, args: OffboardArgs) -> Result
 
 pub(super) async fn show(api: &mut Connection, args: OffboardingArgs) -> Result<(), Failure> {
     let Some(user) = args.user else {
-        return api.list(get(&["offboardings"]), args.limit, LIST_COLUMNS).await;
+        let request = get(&["offboardings"])
+            .query("since", args.since.map(complete_time))
+            .query("until", args.until.map(complete_time));
+        return if args.csv {
+            print_csv(api, request).await
+        } else {
+            api.list(request, args.limit, LIST_COLUMNS).await
+        };
     };
 
     let request = read_request(&user, args.strict);

@@ -115,6 +115,14 @@ fn describe(preview: &AccessPreview) -> Vec<String> {
         lines.push(title(difference));
         lines.extend(describe_tally(&difference.lost, loss, "", preview.complete));
         lines.extend(describe_tally(&difference.gained, gain, "", preview.complete));
+        for (verb, tally) in
+            [("lose", &difference.lost_eligibility), ("gain", &difference.gained_eligibility)]
+        {
+            let predicate = (verb, "the right to activate it");
+            lines.extend(
+                tally.as_ref().and_then(|tally| describe_tally(tally, predicate, "", preview.complete)),
+            );
+        }
         for kept in &difference.kept {
             lines.extend(describe_tally(&kept.by, ("keep", "it"), &way(kept), preview.complete));
         }
@@ -145,6 +153,7 @@ pub(super) fn name_privilege(kind: &str, name: &str, on: Option<&str>) -> String
         ("credentials", _) => {
             "Any credential or email address that a lesser administrator has set".to_owned()
         }
+        ("exemption", _) => format!("Exemption from the access policy {name}"),
         ("application", _) => format!("Application {name}"),
         ("provisioned_account", _) => format!("Provisioned application {name}"),
         ("role", None | Some("*")) => format!("Role {name}"),

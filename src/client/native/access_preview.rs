@@ -33,12 +33,12 @@ pub struct AccessPreview {
 #[serde(default)]
 #[non_exhaustive]
 pub struct AccessDifference {
-    /// `administration`, `application`, `provisioned_account`, `role`, `permission` or `resource_permission`.
+    /// `administration`, `exemption`, `application`, `provisioned_account`, `role`, `permission` or `resource_permission`.
     /// Those who lose a `provisioned_account` are deactivated in that application.
     pub kind: String,
     /// The client ID of an application.
     pub id: Option<String>,
-    /// The name of the application, the role or the permission.
+    /// The name of the access policy, the application, the role or the permission.
     pub name: Option<String>,
     /// Where a role applies.
     pub on: Option<String>,
@@ -46,6 +46,10 @@ pub struct AccessDifference {
     pub gained: AccessTally,
     /// Those who have it now, and would not.
     pub lost: AccessTally,
+    /// Users who would not have it, but could newly get it by activating a group.
+    pub gained_eligibility: Option<AccessTally>,
+    /// Users who can get it now by activating a group, and then could not.
+    pub lost_eligibility: Option<AccessTally>,
     /// Those who would lose one way to it, by a way that remains.
     pub kept: Vec<KeptAccess>,
 }

@@ -217,6 +217,10 @@ pub struct AccessRequestFilter {
     pub user: Option<String>,
     /// Only requests that the caller may decide now.
     pub decidable: bool,
+    /// Only requests that were sent from this time on.
+    pub since: Option<SystemTime>,
+    /// Only requests that were sent before this time.
+    pub until: Option<SystemTime>,
 }
 
 impl GroupRequests {
@@ -322,6 +326,8 @@ impl AccessRequests {
             .query("state", filter.state.as_ref())
             .query("group", filter.group.as_ref())
             .query("user", filter.user.as_ref())
+            .query("since", filter.since.map(wire::moment))
+            .query("until", filter.until.map(wire::moment))
             .query("decidable", filter.decidable.then_some(true))
     }
 }

@@ -99,6 +99,12 @@ impl Users {
         Pages::new(&self.0, self.0.below("offboardings"))
     }
 
+    /// Lists all who were disabled or deleted in a period, also if their offboarding is complete.
+    pub fn offboardings_between(&self, since: SystemTime, until: SystemTime) -> Pages<Offboarding> {
+        let target = self.0.below("offboardings").query("since", Some(wire::moment(since)));
+        Pages::new(&self.0, target.query("until", Some(wire::moment(until))))
+    }
+
     /// Records that the access of a disabled or deleted user to an application was ended by hand.
     pub fn confirm_offboarding(
         &self,

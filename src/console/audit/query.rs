@@ -296,7 +296,7 @@ async fn users(page: &Page<'_>, text: &str) -> Result<Vec<Principal>, Problem> {
 }
 
 /// A time, or the time `within` after the start of a day in UTC.
-pub(super) fn moment(text: &str, within: Lifetime) -> Result<Timestamp, Problem> {
+pub(crate) fn moment(text: &str, within: Lifetime) -> Result<Timestamp, Problem> {
     let day = clock::moment(&format!("{text}T00:00:00"), 0).map(|day| Timestamp(day.0).plus(within));
     let exact = || clock::parse_rfc3339(text).map(|at| Timestamp(at.0));
     day.filter(|_| text.len() == DATE_LENGTH).or_else(exact).ok_or_else(|| {

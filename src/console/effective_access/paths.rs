@@ -29,8 +29,9 @@ struct ShownPath {
     grants: Vec<Grant>,
     /// The grant that completed the path, and so gave the access. It stands for all until they are unfolded.
     newest: Option<Grant>,
-    /// When the membership ends with which the path begins.
+    /// When the path ends, and whether that is the end of the membership with which it begins.
     end: Option<Moment>,
+    ends_with_membership: bool,
     is_eligible: bool,
 }
 
@@ -47,8 +48,6 @@ struct Grant {
     /// `None` if it was never recorded; the same for `at`.
     by: Option<String>,
     at: Option<Moment>,
-    /// Nobody has granted it: the user may activate it.
-    is_eligible: bool,
 }
 
 impl Paths {
@@ -89,7 +88,11 @@ impl Paths {
                 tags: tags(&path.steps),
                 grants: steps.clone().map(grant).collect(),
                 newest: steps.find(|(step, _)| Some(*step) == latest).map(grant),
-                end: path.steps.iter().find_map(|step| step.expires_at).map(Moment::with_zone),
+                end: path.find_end().map(Moment::with_zone),
+                ends_with_membership: path
+                    .steps
+                    .first()
+                    .is_some_and(|step| step.to.kind == Kind::Group && step.expires_at == path.find_end()),
                 is_eligible: path.is_eligible(),
             }
         };
@@ -124,7 +127,7 @@ impl Grant {
         // Unicode isolates keep the direction of a name from changing the rest.
         let name = |step: &Step| format!("\u{2068}{}\u{2069}", name_of(&step.to));
         let what = match (step.to.kind == Kind::Group, previous) {
-            _ if step.is_eligible => format!("May activate {}", name(step)),
+            _ if step.is_eligible => format!("May activate {}, granted", name(step)),
             (true, None) => format!("Added to {}", name(step)),
             (true, Some(inner)) => format!("{} added to {}", name(inner), name(step)),
             (false, None) => "Granted".to_owned(),
@@ -134,7 +137,6 @@ impl Grant {
             what,
             by: step.granted_by.as_ref().map(ToString::to_string),
             at: step.granted_at.map(|at| Moment::new(at, page.now())),
-            is_eligible: step.is_eligible,
         }
     }
 }

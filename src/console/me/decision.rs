@@ -197,6 +197,7 @@ fn describe_gain(t: &Texts, privilege: &Privilege) -> Option<(&'static str, Stri
     Some(match privilege {
         Privilege::Administration => ("shield", t.requests.administration.to_owned()),
         Privilege::Credentials => return None,
+        Privilege::Exemption(policy) => ("shield", format!("{} ({policy})", t.requests.exemption)),
         Privilege::Application { name, .. } | Privilege::ProvisionedAccount { name, .. } => {
             ("apps", name.to_string())
         }

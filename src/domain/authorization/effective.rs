@@ -7,12 +7,14 @@
 //! | which roles apply anywhere | the check that a caller outranks a principal | [`grants_of`] |
 //! | who has an application, a group or a role | auditors | [`users_of`] |
 //! | why, and who granted it | auditors | [`Tracer`], [`access_of`] |
+//! | what a group gets because another object names it | previews, plans, adoption, restore reports | [`GroupRight`] |
 //!
 //! Roles on a type or a resource never reach tokens: the editor of one record is no `editor`.
 
 mod audience;
 pub(crate) mod grantor;
 mod group_graph;
+pub(crate) mod group_right;
 mod mfa;
 mod path;
 pub mod preview;
@@ -24,6 +26,7 @@ use std::sync::Arc;
 
 pub use audience::{Audience, Entitlement, Roster, count_users, users_of};
 pub use grantor::{Granted, Grantor, Source};
+pub use group_right::{GroupRight, has_holders};
 pub use mfa::Mfa;
 #[cfg(any(test, feature = "testing"))]
 pub use path::paths_to;

@@ -227,6 +227,16 @@ pub const ACCESS_REQUESTS: u32 = 8;
 pub const WIDE_TAGS: u32 = 9;
 /// Objects keep the defaults of the release that configured them: see [`crate::compatibility`].
 pub const EARLIER_DEFAULTS: u32 = 9;
+/// An imported user can wait for the LDAP entry with a login.
+pub const AWAITED_LOGINS: u32 = 9;
+/// The right to activate a group has a grantor.
+pub const ELIGIBILITY_GRANTORS: u32 = 9;
+/// A removed member's end date holds if a restore brings the membership back.
+pub const KEPT_MEMBER_DATES: u32 = 9;
+/// Only a trusted import reuses the ID of a user whom a restore has removed.
+pub const FORMER_USER_IDS: u32 = 9;
+/// A configuration must adopt a group again that a lesser administrator has renamed.
+pub const RENAMED_ADOPTIONS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -12,6 +12,7 @@
 //! | [`last_use`] | the day of the last sign-in to each application |
 //! | [`items`] | derives the state of each application from the rows |
 //! | [`record`] | stores what cannot be derived: when access ended, and who confirmed what |
+//! | [`leavers`] | lists them |
 //! | `changes` | the row guard that begins, resets and completes offboardings |
 //! | [`upkeep`] | erases old offboardings, and catches up with changes that affect all users at once |
 //!
@@ -29,6 +30,7 @@ mod changes;
 mod command;
 pub mod items;
 pub mod last_use;
+pub mod leavers;
 mod links;
 pub mod logins;
 pub mod logouts;

@@ -17,15 +17,13 @@ mod store;
 pub use asserted::Asserted;
 pub use command::EndDateCommand;
 pub use expiry::{EXPIRED, MAX_PRINCIPALS, list_due};
-pub(crate) use store::{
-    clear_past, forget, forget_expiry, index_all, inherit, keep_after_deletion, keep_out, note_work,
-};
+pub(crate) use store::{clear, clear_past, index_all, inherit, keep_after_deletion, keep_out, note_work};
 
 use uuid::Uuid;
 
 use crate::credential::promotion;
 use crate::rows::tables;
-use crate::{AccountId, GroupId, Principal, Read, Rejection, Timestamp, UserId, group, user};
+use crate::{AccountId, GroupId, Principal, Read, Rejection, Timestamp, UserId, group, level, user};
 
 /// What can have an end date.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,6 +85,14 @@ impl Expiring {
         account: AccountId,
     ) -> Result<Option<Timestamp>, Rejection> {
         Ok(tables::END_DATE.get(rows, account, &self.key())?.map(|row| row.value))
+    }
+
+    /// Whether its date outlives it at this feature level.
+    pub(crate) const fn is_date_kept_at(&self, level: u32) -> bool {
+        match self {
+            Self::User(_) => level >= level::KEPT_END_DATES,
+            Self::Member(..) => level >= level::KEPT_MEMBER_DATES,
+        }
     }
 
     /// Whether an end date has ended it, and nobody has undone that.

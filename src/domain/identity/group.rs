@@ -20,8 +20,8 @@ use crate::rows::tables;
 use crate::rows::void::{self, Range};
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, Spec};
 use crate::{
-    AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Stored, Timestamp,
-    access_policy, account, address, delegation, directory, level, purge,
+    AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Rows, Stored,
+    Timestamp, access_policy, account, address, delegation, directory, level, purge,
 };
 
 /// A group. Its name is unique in the account, without regard to case.
@@ -156,7 +156,10 @@ impl Rule for GroupCommand {
         }
         match self {
             Self::Create(new) => create(context, new),
-            Self::Update { group, changes } => update(context, *group, changes),
+            Self::Update { group, changes } => {
+                configuration::note_rename(context, *group, changes.name.as_ref())?;
+                update(context, *group, changes)
+            }
             Self::Delete { group } => delete(context, *group),
             Self::AddMember { group, member } => add_member(context, *group, member),
             Self::RemoveMember { group, member } => remove_member(context, *group, member),
@@ -516,8 +519,7 @@ pub(crate) fn add_member(
 
     // A hidden membership may still have its origin and its end date.
     forget_origin(context, group, member);
-    end_date::forget(context, Expiring::Member(group, *member))?;
-    end_date::forget_expiry(context, Expiring::Member(group, *member));
+    end_date::clear(context, Expiring::Member(group, *member))?;
 
     store_member(context, group, member)?;
     Ok(Reply::Changed(true))
@@ -529,9 +531,19 @@ pub(crate) fn store_member(
     group: GroupId,
     member: &Principal,
 ) -> Result<(), Rejection> {
-    let since = Membership { since: context.at };
-    tables::GROUP_MEMBER.put(context.rows, context.account, &member_key(group, member), &since)?;
-    tables::MEMBER_GROUP.put(context.rows, context.account, &group_key(member, group), &())
+    put_member(context.rows, context.account, group, member, context.at)
+}
+
+/// Writes only the membership and its index.
+pub(crate) fn put_member(
+    rows: &mut dyn Rows,
+    account: AccountId,
+    group: GroupId,
+    member: &Principal,
+    since: Timestamp,
+) -> Result<(), Rejection> {
+    tables::GROUP_MEMBER.put(rows, account, &member_key(group, member), &Membership { since })?;
+    tables::MEMBER_GROUP.put(rows, account, &group_key(member, group), &())
 }
 
 fn remove_member(context: &mut Context<'_>, group: GroupId, member: &Principal) -> Result<Reply, Rejection> {
@@ -569,7 +581,7 @@ pub(crate) fn remove(context: &mut Context<'_>, group: GroupId, member: &Princip
     tables::GROUP_MEMBER.delete(context.rows, context.account, &member_key(group, member));
     tables::MEMBER_GROUP.delete(context.rows, context.account, &group_key(member, group));
     forget_origin(context, group, member);
-    end_date::forget(context, Expiring::Member(group, *member))
+    end_date::keep_after_deletion(context, Expiring::Member(group, *member))
 }
 
 /// Whether more members than any request can name would leave the group, if only `staying` of them stayed.

@@ -30,8 +30,8 @@ pub use fingerprint::fingerprint;
 pub(crate) use guesses::forget_guesses;
 pub use guesses::{GuessId, MAX_GUESSES, WrongGuess};
 use lockout::Rights;
-pub(crate) use object::forget;
 pub use object::{Object, Ownership, list_owned, owner_of, ownership_of};
+pub(crate) use object::{forget, note_rename};
 
 /// New variants go at the end: the log stores variants by their number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

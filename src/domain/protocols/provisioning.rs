@@ -51,7 +51,7 @@ pub use link::{
     Fault, GroupLink, Member, Progress, UserLink, find_group_link, find_user_link, group_of_remote_id,
     list_group_links, list_user_links, list_waiting, oldest_waiting, user_of_remote_id,
 };
-pub(crate) use link::{erase_user, parse_user_link_key, purge_links};
+pub(crate) use link::{erase_user, has_link, parse_user_link_key, purge_links};
 pub use record::{ACTIVATE_USER, DEACTIVATE_USER, Entry, HOLD_USER, LINK_USER, MAX_ENTRIES, Record};
 pub use restore::{find_unchecked_restore, is_paused_since_restore};
 pub use settings::{ProvisioningChanges, Token};

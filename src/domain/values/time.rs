@@ -11,6 +11,24 @@ pub struct Timestamp(pub u64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Lifetime(pub u64);
 
+/// The times from `since` on, and before `until`. By default, all.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TimeRange {
+    pub since: Option<Timestamp>,
+    pub until: Option<Timestamp>,
+}
+
+impl TimeRange {
+    pub fn contains(self, at: Timestamp) -> bool {
+        self.since.is_none_or(|since| since <= at) && self.until.is_none_or(|until| at < until)
+    }
+
+    /// Whether it has a beginning or an end.
+    pub const fn is_limited(self) -> bool {
+        self.since.is_some() || self.until.is_some()
+    }
+}
+
 impl Timestamp {
     /// The time `lifetime` later, at most the largest timestamp.
     #[must_use]

@@ -56,10 +56,8 @@ pub(super) fn add(
     must_change: bool,
     out: &mut Output<'_>,
 ) -> Result<(), Error> {
-    for credential in credentials {
+    for credential in credentials.iter().filter(|one| one.is_factor()) {
         match credential.r#type.as_deref().unwrap_or_default() {
-            // Recovery codes only stand in for another factor.
-            "" | "password" | "password-history" | "kerberos" | "recovery-authn-codes" => {}
             "otp" | "totp" => match credential.totp() {
                 Some(secret) => user.totp_secrets.push(secret),
                 None => out.factor_left_out(user)?,
@@ -101,6 +99,12 @@ pub(super) fn find_carried(
 }
 
 impl Credential {
+    /// Recovery codes only stand in for another factor.
+    pub(super) fn is_factor(&self) -> bool {
+        let kind = self.r#type.as_deref().unwrap_or_default();
+        !matches!(kind, "" | "password" | "password-history" | "kerberos" | "recovery-authn-codes")
+    }
+
     /// Keycloak's API lists credentials without their secrets.
     fn is_masked(&self) -> bool {
         let secret = self.parts().and_then(|(secret, _)| secret.value).or_else(|| self.value.clone());

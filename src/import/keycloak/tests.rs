@@ -432,3 +432,37 @@ fn numbers_and_flags_may_be_in_quotes() {
     let unclear = json!({"realm": "r", "users": [{"username": "ann", "enabled": "maybe"}]});
     assert!(read_files(&[("f", &unclear)], None).unwrap_err().contains("should be true or false"));
 }
+
+#[test]
+fn a_user_whom_keycloak_has_not_copied_waits_for_her_login_or_is_named() {
+    let app = json!({
+        "type": "otp",
+        "secretData": json!({"value": "12345678901234567890"}).to_string(),
+        "credentialData": json!({"algorithm": "HmacSHA1", "digits": 6, "period": 30}).to_string(),
+    });
+    let uncopied = json!({"realm": "live", "federatedUsers": [
+        {"id": "f:one:ann", "credentials": [app], "federatedIdentities": [{"identityProvider": "google", "userId": "1"}]},
+        {"id": "f:one:bob", "requiredActions": ["CONFIGURE_TOTP"]},
+        {"id": "f:one:cy", "attributes": {"ENABLED": ["false"]}},
+    ]});
+    let read_with = |providers: Value| {
+        let components = json!({"org.keycloak.storage.UserStorageProvider": providers});
+        let realm = json!({"realm": "live", "components": components, "users": [{"username": "local"}]});
+        read_files(&[("live-realm.json", &realm), ("live-federated-users-0.json", &uncopied)], None).unwrap()
+    };
+    let ldap = |id: &str| json!({"id": id, "providerId": "ldap"});
+
+    let Read { users, lines, .. } = read_with(json!([ldap("one")]));
+    let [_, ann, bob, cy] = &users[..] else { panic!("{users:?}") };
+    assert_eq!((ann.directory_login.as_deref(), ann.totp_secrets.len()), (Some("ann"), 1));
+    assert!(ann.identities.is_empty() && lines.contains(&"identity_left_out ann".to_owned()), "{lines:?}");
+    assert_eq!([ann, bob, cy].map(|user| user.loses_factor), [false, true, false]);
+    assert_eq!([ann, bob, cy].map(|user| user.is_disabled), [false, false, true]);
+
+    for providers in [json!([ldap("one"), ldap("two")]), json!([{"id": "one", "providerId": "custom"}])] {
+        let Read { users, mut lines, .. } = read_with(providers);
+        lines.retain(|line| line.contains("f:one"));
+        assert_eq!(users.len(), 1);
+        assert_eq!(lines, ["protection_lost f:one:ann", "protection_lost f:one:bob"]);
+    }
+}

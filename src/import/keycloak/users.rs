@@ -9,6 +9,7 @@ use super::credentials::{self, Credential};
 use super::flows::Flows;
 use super::groups::Groups;
 use super::roles::{Assigned, Roles, cost};
+use super::uncopied::{self, Storage};
 use super::{lenient_flag, lenient_integer, or_default};
 use crate::end_date::End;
 use crate::export::{
@@ -94,26 +95,11 @@ impl<'r> Reader<'r> {
         }
         let position = json.position();
         let login = record.username.clone().or_else(|| record.email.clone()).unwrap_or_default();
-        let assigned = Assigned {
-            realm: std::mem::take(&mut record.realm_roles),
-            client: std::mem::take(&mut record.client_roles),
-        };
-        let held = self.roles.resolve(json, &assigned)?;
-        held.report(position, &login, out)?;
         let Some(client) = client else {
-            self.people += 1;
-            let groups = record.groups.iter().map(|path| self.groups.name_of(path)).collect();
-            let omits_email = record.email.is_none() && is_partial(json);
-            let carried = Carried { omits_email, ..find_carried(json, &record, out) };
-            let actions = record.required_actions.clone();
-            let user = person(record, position, &login, out)?;
-            let mut user = User { groups, roles: held.roles, unstated: find_unstated(json), carried, ..user };
-
-            flows.restrict_user(&mut user, &actions, self.groups, out)?;
-            out.count_fields(&super::unread::USER, &login, json);
+            let user = self.read_person(json, record, &login, flows, out)?;
             return out.user(user);
         };
-        let mut roles = BTreeSet::from_iter(held.roles);
+        let mut roles = BTreeSet::from_iter(self.take_roles(json, &mut record, &login, out)?);
         for role in record.groups.iter().flat_map(|path| self.groups.roles_of(&self.groups.name_of(path))) {
             self.roles.spend(json, cost(role))?;
             roles.insert(role.clone());
@@ -127,14 +113,87 @@ impl<'r> Reader<'r> {
         Ok(())
     }
 
+    /// Reads an element of `federatedUsers`.
+    pub(super) fn read_uncopied(
+        &mut self,
+        json: Json<'_>,
+        storage: &Storage,
+        flows: &Flows,
+        out: &mut Output<'_>,
+    ) -> Result<(), Error> {
+        let mut record: Record = json.parse()?;
+        let id = record.id.clone().unwrap_or_default();
+        let Some(login) = storage.find_login(&id) else {
+            let has_mfa = record.credentials.iter().any(Credential::is_factor) || record.must_enroll();
+            return uncopied::leave_out(json.position(), &id, has_mfa, out);
+        };
+
+        // Here the status is an attribute, which is missing unless somebody has set it.
+        let status = record.attributes.remove("ENABLED").map(single);
+        let is_enabled = status.as_ref().and_then(Value::as_str).and_then(text::flag);
+        record.enabled = is_enabled.or(record.enabled).or(Some(true));
+        record.username = Some(login.to_owned());
+
+        let user = self.read_person(json, record, login, flows, out)?;
+        uncopied::emit(user, login, out)
+    }
+
     /// The number of people, and the service accounts.
     pub(super) fn finish(self) -> (usize, Services) {
         (self.people, self.services)
+    }
+
+    fn read_person(
+        &mut self,
+        json: Json<'_>,
+        mut record: Record,
+        login: &str,
+        flows: &Flows,
+        out: &mut Output<'_>,
+    ) -> Result<User, Error> {
+        self.people += 1;
+        let roles = self.take_roles(json, &mut record, login, out)?;
+        let groups = record.groups.iter().map(|path| self.groups.name_of(path)).collect();
+        let omits_email = record.email.is_none() && is_partial(json);
+        let carried = Carried { omits_email, ..find_carried(json, &record, out) };
+        let actions = record.required_actions.clone();
+        let user = person(record, json.position(), login, out)?;
+        let mut user = User { groups, roles, unstated: find_unstated(json), carried, ..user };
+
+        flows.restrict_user(&mut user, &actions, self.groups, out)?;
+        out.count_fields(&super::unread::USER, login, json);
+        Ok(user)
+    }
+
+    fn take_roles(
+        &mut self,
+        json: Json<'_>,
+        record: &mut Record,
+        login: &str,
+        out: &mut Output<'_>,
+    ) -> Result<Vec<String>, Error> {
+        let assigned = Assigned {
+            realm: std::mem::take(&mut record.realm_roles),
+            client: std::mem::take(&mut record.client_roles),
+        };
+        let held = self.roles.resolve(json, &assigned)?;
+        held.report(json.position(), login, out)?;
+        Ok(held.roles)
+    }
+}
+
+impl Record {
+    /// Whether Keycloak would have asked for a new factor at the next sign-in.
+    fn must_enroll(&self) -> bool {
+        let is_enrollment =
+            |action: &String| action == "CONFIGURE_TOTP" || action.starts_with("webauthn-register");
+        self.required_actions.iter().any(is_enrollment)
     }
 }
 
 fn person(mut record: Record, position: Position, login: &str, out: &mut Output<'_>) -> Result<User, Error> {
     let some = |value: Option<String>| value.and_then(|value| text::some(&value));
+    let must_enroll = record.must_enroll();
     let email = some(record.email);
     // A realm with "Email as username" has no usernames.
     let name = some(record.username)
@@ -183,10 +242,7 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
     }
     let must_change = record.required_actions.iter().any(|action| action == "UPDATE_PASSWORD");
     credentials::add(&mut user, login, &record.credentials, must_change, out)?;
-    // Keycloak would have asked these users for a factor at their next sign-in.
-    let is_enrollment =
-        |action: &String| action == "CONFIGURE_TOTP" || action.starts_with("webauthn-register");
-    user.loses_factor |= record.required_actions.iter().any(is_enrollment);
+    user.loses_factor |= must_enroll;
     if record.federation_link.is_some() && user.password.is_none() {
         out.note("Some users come from LDAP, and the export has no passwords for them. Add the LDAP provider after the import.");
     }

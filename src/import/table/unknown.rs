@@ -165,11 +165,19 @@ fn list(headings: &Row<'_>, indexes: &[usize]) -> String {
     }
 }
 
-/// A long word may be a hash, in a row that was mistaken for the header. Its column is named by its letter.
+/// A column is named by its letter if its heading may be a hash, in a row that was mistaken for the header.
 fn quote(headings: &Row<'_>, index: usize) -> String {
     let heading = headings.text(index);
-    let has_long_word = heading.split(' ').any(|word| word.len() > MAX_QUOTED_BYTES);
-    if has_long_word { column_name(index) } else { format!("\"{}\"", text::shorten(heading)) }
+    let has_hash = heading.split(' ').any(may_be_hash);
+    if has_hash { column_name(index) } else { format!("\"{}\"", text::shorten(heading)) }
+}
+
+/// A long name, such as `onPremisesExtensionAttributes.extensionAttribute15`, has no symbols, and digits only at its end.
+fn may_be_hash(word: &str) -> bool {
+    let mut others =
+        word.chars().enumerate().filter(|(_, one)| !one.is_alphabetic() && !"_-.".contains(*one));
+    let last_two = word.chars().count().saturating_sub(2);
+    word.len() > MAX_QUOTED_BYTES && others.any(|(at, one)| at < last_two || !one.is_ascii_digit())
 }
 
 /// Whether the first cell is an email address, or most of those that are filled in.

@@ -58,3 +58,29 @@ fn only_a_short_id_in_a_plain_table_with_passwords_is_unproven() {
         assert_eq!(read.users()[0].has_unproven_id, is_unproven, "{heading} {id}");
     }
 }
+
+#[test]
+fn an_auth0_hash_is_joined_whether_its_id_has_the_prefix_or_not() {
+    let profile = r#"{"user_id":"auth0|a1","email":"a@x.io"}"#;
+    for id in ["a1", "auth0|a1"] {
+        let hash = format!(r#"{{"_id":{{"$oid":"{id}"}},"email":"a@x.io","passwordHash":"{BCRYPT}"}}"#);
+        assert_eq!(read_all(&[profile, hash.as_str()]).lines(), ["a@x.io claimed hash"], "{id}");
+    }
+}
+
+#[test]
+fn a_long_heading_is_named_unless_it_may_be_a_hash() {
+    for (heading, is_named) in [
+        ("signInActivityLastSignInDateTime", true),
+        ("onPremisesExtensionAttributes.extensionAttribute15", true),
+        ("5f4dcc3b5aa765d61d8327deb882cf99", false),
+        (BCRYPT, false),
+    ] {
+        let notes = read_all(&[format!("email,{heading}\na@x.io,x\n")]).notes.concat();
+        assert_eq!(
+            (notes.contains(heading), notes.contains("not read: B.")),
+            (is_named, !is_named),
+            "{notes}"
+        );
+    }
+}

@@ -47,9 +47,10 @@ pub(super) struct Rejection {
 }
 
 impl Rejection {
-    /// Whether the application may accept the same change in another form.
+    /// Whether the application may accept the same change in another form. No status is prescribed for a form that it lacks, so
+    /// only a timeout and a conflict rule that out. Rejected credentials and rate limits never come here.
     pub(super) const fn is_about_form(&self) -> bool {
-        matches!(self.status, 400 | 404 | 405 | 501)
+        matches!(self.status, 400..=499 | 501) && !matches!(self.status, 408 | 409)
     }
 
     /// Whether the application may lack the method, provided that the resource exists.

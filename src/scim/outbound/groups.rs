@@ -74,23 +74,30 @@ impl<T: Transport> Client<T> {
 
         let operation = json!({"op": "replace", "path": "displayName", "value": name});
         let patch_error = match self.patch(GROUPS, id, vec![operation]).await? {
-            Written::Shown(_) | Written::NotShown => return Ok(()),
-            Written::Rejected(rejection) if rejection.is_about_form() => rejection.into_error(),
+            Written::Shown(shown) if is_named(&shown.object, name) => return Ok(()),
+            Written::Shown(_) | Written::NotShown => None,
+            Written::Rejected(rejection) if rejection.is_about_form() => Some(rejection.into_error()),
             Written::Rejected(rejection) => return Err(rejection.into_error()),
         };
 
+        // An application may accept the PATCH, and ignore it.
+        let mut resource = match self.read(GROUPS, id).await {
+            Ok(shown) if patch_error.is_none() && is_named(&shown.object, name) => return Ok(()),
+            Err(Error::Rejected { .. }) if patch_error.is_none() => return Ok(()),
+            read => read?,
+        };
+
         // A PUT would remove the members that the application does not show.
-        let mut resource = self.read(GROUPS, id).await?;
         if self.dialect == Dialect::Aws
             || !resource.members_json.as_ref().is_some_and(|json| json.starts_with('['))
         {
-            return Err(patch_error);
+            return patch_error.map_or(Ok(()), Err);
         }
         assign(&mut resource.object, &["displayName"], Some(name.into()));
 
         match self.put(GROUPS, id, resource).await? {
             Written::Shown(_) | Written::NotShown => Ok(()),
-            Written::Rejected(rejection) if rejection.is_about_method() => Err(patch_error),
+            Written::Rejected(rejection) if rejection.is_about_method() => patch_error.map_or(Ok(()), Err),
             Written::Rejected(rejection) => Err(rejection.into_error()),
         }
     }

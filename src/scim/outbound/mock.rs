@@ -67,6 +67,8 @@ pub enum Quirk {
     PatchNotFound,
     /// Every PATCH gets 405.
     PatchNotAllowed,
+    /// Every PATCH gets 422.
+    PatchUnprocessable,
     /// A search by email address gets 400.
     NoEmailFilter,
     /// A search by email address finds nothing.

@@ -20,13 +20,17 @@ impl<T: Transport> Client<T> {
         removed: &[String],
         patch_rejection: Rejection,
     ) -> Result<Written, Error> {
-        if self.dialect == Dialect::Aws || !patch_rejection.is_about_method() {
+        // The vendors have PATCH, but may reject the one that tests for it.
+        let may_lack_patch = patch_rejection.is_about_method()
+            || (self.dialect == Dialect::Generic && patch_rejection.is_about_form());
+        if self.dialect == Dialect::Aws || !may_lack_patch {
             return Ok(Written::Rejected(patch_rejection));
         }
 
         let mut group = self.read(GROUPS, id).await?;
-        // 404 may also be about a member.
-        let has_patch = patch_rejection.status == 404 && self.accepts_patch(id, &group).await?;
+        // Any other status may also be about a member.
+        let status = patch_rejection.status;
+        let has_patch = !matches!(status, 405 | 501) && self.accepts_patch(id, &group, status).await?;
         if has_patch || !self.shows_members(id, &group).await? {
             return Ok(Written::Rejected(patch_rejection));
         }
@@ -41,15 +45,15 @@ impl<T: Transport> Client<T> {
     /// Whether a 404 for a PATCH leaves members that can be neither seen nor changed.
     pub(super) async fn is_out_of_reach(&mut self, id: &str) -> Result<bool, Error> {
         let group = self.read(GROUPS, id).await?;
-        Ok(!self.shows_members(id, &group).await? && !self.accepts_patch(id, &group).await?)
+        Ok(!self.shows_members(id, &group).await? && !self.accepts_patch(id, &group, 404).await?)
     }
 
-    /// Sends a PATCH that changes nothing.
-    async fn accepts_patch(&mut self, id: &str, group: &Document) -> Result<bool, Error> {
+    /// Whether a PATCH that changes nothing gets anything but this status.
+    async fn accepts_patch(&mut self, id: &str, group: &Document, status: u16) -> Result<bool, Error> {
         let name = value::member(&group.object, "displayName");
         let operation = json!({"op": "replace", "path": "displayName", "value": name});
         let written = self.patch(GROUPS, id, vec![operation]).await?;
-        Ok(!matches!(written, Written::Rejected(rejection) if rejection.status == 404))
+        Ok(!matches!(written, Written::Rejected(rejection) if rejection.status == status))
     }
 
     /// A PUT would remove hidden members. A group without the attribute may also be empty, which a search shows.

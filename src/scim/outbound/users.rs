@@ -155,7 +155,7 @@ impl<T: Transport> Client<T> {
         }
     }
 
-    /// Reads the user if a change that may end access got 204 or a partial response, because an application may ignore it.
+    /// Reads the user if a change got 204 or a partial response, because an application may ignore it.
     async fn show_change(
         &mut self,
         id: &str,
@@ -165,14 +165,12 @@ impl<T: Transport> Client<T> {
         let seen = match (written, change) {
             (Written::Rejected(rejection), _) => return Ok(Err(rejection)),
             (Written::Shown(user), _) if change.can_be_judged_by(&user.object) => Seen::Account(user.object),
-            (Written::NotShown, Change::Update(user)) if !user.has_verified_fields() => Seen::Nothing,
             (Written::Shown(_) | Written::NotShown, _) => match self.read(USERS, id).await {
                 Ok(user) => Seen::Account(user.object),
                 // Some applications hide deactivated users.
                 Err(Error::NotFound) => Seen::Gone,
                 Err(Error::Rejected { .. } | Error::Conflict { .. }) => Seen::Nothing,
-                // Some cannot read a deactivated user, however often the change is repeated.
-                Err(Error::Uncertain { .. }) if matches!(change, Change::Deactivation) => Seen::Nothing,
+                Err(Error::Uncertain { .. }) if !change.needs_proof() => Seen::Nothing,
                 Err(error) => return Err(error),
             },
         };
@@ -199,6 +197,11 @@ impl Change<'_> {
             Self::Update(user) => user.merge_into(resource),
             Self::Deactivation => assign(resource, &["active"], Some(false.into())),
         }
+    }
+
+    /// Whether it must be repeated if the account cannot be read. Some applications never show a deactivated user.
+    fn needs_proof(self) -> bool {
+        matches!(self, Self::Update(user) if user.has_verified_fields())
     }
 
     fn can_be_judged_by(self, response: &Object) -> bool {

@@ -1,5 +1,7 @@
 //! The methods for offboarding.
 
+use std::time::Duration;
+
 use conclave_client::Session;
 use conclave_client::native::{
     AccessRule, Account, ApplicationOptions, LdapTree, NewApplication, NewUser, UserStatus,
@@ -27,6 +29,10 @@ pub(super) async fn call_all(account: &Account) {
     let item = &offboarding.items[0];
     assert_eq!((&item.client, item.by.as_str(), item.state.as_str()), (&app, "conclave", "ended"));
     assert!(users.incomplete_offboardings().all().await.unwrap().iter().all(|open| open.user != user));
+    let ended_at = offboarding.ended_at.unwrap();
+    let leavers =
+        users.offboardings_between(ended_at, ended_at + Duration::from_secs(1)).all().await.unwrap();
+    assert!(leavers.iter().any(|leaver| leaver.user == user));
 
     assert_eq!(item.evidence.as_deref(), Some("verified"));
     assert!(users.strict_offboarding(user).await.unwrap().strict);

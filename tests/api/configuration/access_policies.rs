@@ -73,3 +73,44 @@ async fn slips_of_yaml_get_a_hint() {
         has_errors(root.plan(&json!({"access_policies": {"mfa": policy}})).await, &[(path, hint)]);
     }
 }
+
+/// Swaps the names of `Glass` and of `Mine`, to which the caller belongs.
+async fn swap_names(caller: &Pipeline) {
+    for (old, new) in [("Glass", "Old"), ("Mine", "Glass"), ("Old", "Mine")] {
+        caller.ask("PATCH", &format!("/groups/{old}")).json(&json!({"name": new})).await.is(200);
+    }
+}
+
+#[tokio::test]
+async fn a_group_that_takes_the_name_of_an_exempt_one_must_be_adopted() {
+    for is_listed in [false, true] {
+        let root = Pipeline::new().await;
+        root.ask("POST", "/roles").json(&json!({"name": "admin", "template": "administrator"})).await.is(201);
+        let admin = root.by(&root.account.service(&root.client, "admin", &["admin"]).await.token);
+        let policy = json!({"administration": true, "require": "aal2", "except_groups": ["Glass"]});
+        let mut config = json!({"access_policies": {"mfa": policy}});
+        if is_listed {
+            config["groups"] = json!({"Glass": {}, "Mine": {}});
+        }
+        for name in ["Glass", "Mine"] {
+            root.ask("POST", "/groups").json(&json!({"name": name})).await.is(201);
+        }
+        root.apply(&config).await.is(200);
+        root.ask("PUT", "/groups/Glass/members/users/me").await.is(200);
+        admin.ask("PUT", "/groups/Mine/members/service-accounts/me").await.is(200);
+        root.must_match(&config).await;
+
+        swap_names(&admin).await;
+
+        if is_listed {
+            has_errors(root.apply(&config).await, &[("groups.Glass", "adopt"), ("groups.Mine", "adopt")]);
+        } else {
+            has_errors(
+                root.apply(&config).await,
+                &[("access_policies.mfa.except_groups.0", "`adopt: true`")],
+            );
+            config["access_policies"]["mfa"]["adopt"] = true.into();
+            warns(root.apply(&config).await, "access_policies.mfa: 1 service account will gain an exemption");
+        }
+    }
+}

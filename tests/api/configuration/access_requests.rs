@@ -50,3 +50,27 @@ async fn a_mistyped_group_has_its_path() {
         &[("groups.Admins.requests.eligible.1", "no group")],
     );
 }
+
+#[tokio::test]
+async fn what_can_be_activated_counts_for_adoption_plans_and_previews() {
+    let root = Pipeline::new().await;
+    for name in ["Staff", "Responders"] {
+        root.ask("POST", "/groups").json(&json!({"name": name})).await.is(201);
+    }
+    root.account.user(&root.client, "ann", &[]).await;
+    root.ask("PUT", "/groups/Staff/members/users/ann").await.is(200);
+    root.ask("PATCH", "/groups/Responders").json(&activated_by(&["Staff"])).await.is(200);
+
+    let outer = json!({"groups": ["Responders"], "roles": ["ops"]});
+    let mut config = json!({"roles": {"ops": {"permissions": ["deploy"]}}, "groups": {"Outer": outer}});
+    has_errors(root.plan(&config).await, &[("groups.Outer.groups.0", "adopt: true")]);
+    config["groups"]["Outer"]["adopt"] = true.into();
+    warns(root.apply(&config).await, "roles.ops: 1 user will be able to activate this role");
+
+    let leave =
+        json!({"actions": [{"action": "remove_group_member", "group": "Staff", "member": "users/ann"}]});
+    let preview = root.ask("POST", "/access/preview").json(&leave).await.is(200).json;
+    let role = &preview["differences"][0];
+    assert!(role["name"] == "ops" && role["lost"]["users"] == 0, "{preview}");
+    assert_eq!(role["lost_eligibility"]["first"][0]["name"], "ann");
+}

@@ -55,7 +55,7 @@ const OTHERS: &[(&str, &[&str])] = &[
 ];
 
 /// No export has these fields, so `everything.json` cannot. Other tests cover them.
-const NOT_IN_SAMPLE: [&str; 15] = [
+const NOT_IN_SAMPLE: [&str; 16] = [
     "sms.account_sid",
     "sms.api_key_sid",
     "sms.auth_token",
@@ -66,6 +66,7 @@ const NOT_IN_SAMPLE: [&str; 15] = [
     "service_accounts.adopt",
     "service_accounts.resource_bindings",
     "clients.adopt",
+    "access_policies.adopt",
     "openid.mcp",
     "identity_providers.ca_certificates",
     "identity_providers.private_key",

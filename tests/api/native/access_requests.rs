@@ -54,6 +54,21 @@ async fn an_employee_asks_and_a_team_lead_without_permissions_approves() {
         let file = ask(token, "GET", "/access-requests?format=csv").await.is(200);
         assert_eq!(String::from_utf8_lossy(&file.body).lines().count(), lines);
     }
+
+    let sent = shown.text("created_at");
+    for (period, count) in [
+        (format!("since={sent}"), 1),
+        (format!("until={sent}"), 0),
+        ("since=2999-01-01T00:00:00Z".to_owned(), 0),
+    ] {
+        assert_eq!(
+            ask(&lena, "GET", &format!("/access-requests?{period}")).await.is(200).items().len(),
+            count
+        );
+        let file = ask(&lena, "GET", &format!("/access-requests?format=csv&{period}")).await.is(200);
+        assert_eq!(String::from_utf8_lossy(&file.body).lines().count(), 1 + count, "{period}");
+    }
+    ask(&lena, "GET", "/access-requests?since=yesterday").await.says(400, "invalid_value");
 }
 
 #[tokio::test]

@@ -27,6 +27,15 @@ impl Corp {
         })
     }
 
+    /// Imports the same users as Keycloak exports them if it has not copied them.
+    async fn import_uncopied(&self, users: &[&Value]) -> Value {
+        let shorten = |user: &&Value| json!({"id": format!("f:ldap:{}", user["username"].as_str().unwrap()), "credentials": user["credentials"]});
+        let file = json!({"realm": "demo", "federatedUsers": users.iter().map(shorten).collect::<Vec<_>>()});
+        let upload = self.account.import(&self.cluster, "");
+        let upload = upload.file("demo-realm.json", json!({"realm": "demo", "enabled": true}).to_string());
+        upload.file("demo-federated-users-0.json", file.to_string()).run().await
+    }
+
     async fn import(&self, query: &str, users: &[&Value]) -> Value {
         self.account.import(&self.cluster, query).file("demo-realm.json", realm(users)).run().await
     }
@@ -152,4 +161,23 @@ async fn an_update_brings_the_name_id_of_a_linked_user() {
     let export = corp.get("/export?format=keycloak").await;
     let exported = export["users"].as_array().unwrap().iter().find(|user| user["id"] == ann["id"]);
     assert_eq!(exported.unwrap()["attributes"][key], json!(["G-one"]));
+}
+
+#[tokio::test]
+async fn a_user_whom_keycloak_has_not_copied_keeps_her_factor() {
+    for corp in [Corp::open_ldap(3).await, Corp::active_directory(3).await] {
+        let early = corp.add_federated("cy", 3);
+        corp.sync(json!({})).await;
+        let ann = corp.add_federated("ann", 1);
+        let bob = corp.add_federated("bob", 2);
+        corp.server.set("ann", "sAMAccountName", &["Ann"]);
+
+        let import = corp.import_uncopied(&[&ann, &bob, &early]).await;
+        assert_eq!(import["codes"]["protection_lost"], 1, "{import}");
+
+        assert_eq!(corp.sign_in_with_app("ann").await["email"], "ann@corp.test");
+        assert_eq!(corp.sync(json!({})).await["skipped"], json!([]));
+        corp.sign_in_with_app("bob").await;
+        corp.assert_needs_factor("cy").await;
+    }
 }

@@ -29,7 +29,7 @@ pub(super) struct PreviewView {
 #[schema(as = AccessDifference)]
 struct DifferenceView {
     /// `administration` (being an administrator), `credentials` (those, and an email address, that a lesser administrator has set, which new
-    /// administrative rights revoke), `application`, `provisioned_account` (an active account in a
+    /// administrative rights revoke), `exemption` (from an access policy; listed only with `iam:settings:read`), `application`, `provisioned_account` (an active account in a
     /// provisioned application: those who lose it are deactivated there), `role`, `permission`, or `resource_permission` for
     /// a permission on at least one type or resource.
     kind: &'static str,
@@ -37,7 +37,7 @@ struct DifferenceView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     id: Option<String>,
-    /// The name of the application, the role or the permission.
+    /// The name of the access policy, the application, the role or the permission.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     name: Option<String>,
@@ -49,6 +49,14 @@ struct DifferenceView {
     gained: TallyView,
     /// Those who have it now, and would not.
     lost: TallyView,
+    /// Users who would not have it, but could newly get it by activating a group. Missing if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    gained_eligibility: Option<TallyView>,
+    /// Users who can get it now by activating a group, and then could not. Missing if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    lost_eligibility: Option<TallyView>,
     /// Those who would lose one way to it, by a way that remains.
     kept: Vec<KeptView>,
 }
@@ -123,6 +131,7 @@ impl Names<'_> {
         let (kind, id, name, on) = match privilege {
             Privilege::Administration => ("administration", None, None, None),
             Privilege::Credentials => ("credentials", None, None, None),
+            Privilege::Exemption(policy) => ("exemption", None, Some(policy.as_str()), None),
             Privilege::Application { name, id } => {
                 ("application", Some(id.as_str()), Some(name.as_str()), None)
             }
@@ -134,6 +143,8 @@ impl Names<'_> {
             Privilege::ResourcePermission(name) => ("resource_permission", None, Some(name.as_str()), None),
         };
         let kept = difference.kept.iter().map(|(way, tally)| self.describe_kept(way, tally));
+        let describe_any =
+            |tally: &Tally| (tally.count() > 0).then(|| self.describe_tally(tally)).transpose();
 
         Ok(DifferenceView {
             kind,
@@ -142,6 +153,8 @@ impl Names<'_> {
             on: on.map(str::to_owned),
             gained: self.describe_tally(&difference.gained)?,
             lost: self.describe_tally(&difference.lost)?,
+            gained_eligibility: describe_any(&difference.gained_eligibility)?,
+            lost_eligibility: describe_any(&difference.lost_eligibility)?,
             kept: kept.collect::<Result<_, _>>()?,
         })
     }

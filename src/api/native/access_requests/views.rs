@@ -123,9 +123,9 @@ struct EarlierView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AccessRequestGain)]
 struct GainView {
-    /// `administration`, `application`, `provisioned_account`, `role`, `permission` or `resource_permission`.
+    /// `administration`, `exemption` (from an access policy), `application`, `provisioned_account`, `role`, `permission` or `resource_permission`.
     kind: &'static str,
-    /// The name of the application, the role or the permission.
+    /// The name of the access policy, the application, the role or the permission.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     name: Option<String>,
@@ -242,6 +242,7 @@ impl GainView {
         let (kind, name, on) = match privilege {
             Privilege::Administration => ("administration", None, None),
             Privilege::Credentials => ("credentials", None, None),
+            Privilege::Exemption(policy) => ("exemption", Some(policy.as_str()), None),
             Privilege::Application { name, .. } => ("application", Some(name.as_str()), None),
             Privilege::ProvisionedAccount { name, .. } => ("provisioned_account", Some(name.as_str()), None),
             Privilege::Role { on, name } => ("role", Some(name.as_str()), Some(on.as_str())),

@@ -28,6 +28,10 @@ pub(super) fn describe(preview: &Preview) -> Vec<String> {
                 warnings.push(format!("{}.", wording.join(difference, "administrator rights")));
             }
             Privilege::Credentials => warnings.push(format!("{}.", wording.join(difference, CREDENTIALS))),
+            Privilege::Exemption(policy) => {
+                let path = path_of("access_policies", policy.as_str());
+                warnings.push(format!("{path}: {}", wording.join(difference, "an exemption")));
+            }
             Privilege::Application { id, .. } => {
                 warnings.push(format!(
                     "{}: {}",
@@ -94,7 +98,12 @@ impl Wording {
     }
 
     fn clauses(self, difference: &Difference) -> Vec<String> {
-        let sides = [(&difference.gained, "gain"), (&difference.lost, "lose")];
+        let sides = [
+            (&difference.gained, "gain"),
+            (&difference.gained_eligibility, "be able to activate"),
+            (&difference.lost, "lose"),
+            (&difference.lost_eligibility, "no longer be able to activate"),
+        ];
         let affected = sides.into_iter().filter(|(tally, _)| tally.count() > 0);
         affected.map(|(tally, verb)| format!("{} will {verb}", self.count(tally))).collect()
     }

@@ -38,8 +38,8 @@ pub(super) struct Item<'i> {
     pub(super) name: &'i str,
     pub(super) fields: &'i Fields,
     pub(super) stored: Option<&'i Entry>,
-    /// The keys of all listed objects of its section.
-    pub(super) listed: &'i BTreeSet<String>,
+    /// The keys of all groups that the configuration lists.
+    pub(super) listed_groups: &'i BTreeSet<String>,
 }
 
 impl Entry {

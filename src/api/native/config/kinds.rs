@@ -6,7 +6,7 @@ mod directories;
 mod email_templates;
 mod grants;
 mod group_requests;
-mod groups;
+pub(super) mod groups;
 mod networks;
 mod password_source;
 mod providers;

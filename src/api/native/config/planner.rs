@@ -15,6 +15,7 @@ use super::document::{self, Listed, mistake, path_of};
 use super::entry::{Entries, Fields, Item, patch};
 use super::kind::{Kind, Scope, Steps};
 use super::kinds::KINDS;
+use super::kinds::groups::Groups;
 use super::{ConfigRequest, PlanView, access_warnings};
 use crate::app::access_preview::{keep_readable, start_timer};
 use crate::app::read_budget::run_optional;
@@ -190,15 +191,21 @@ impl Planner<'_> {
     fn write(&mut self, parts: &mut [Part<'_>]) -> Result<(), Problem> {
         let passes: [Pass; 2] =
             [|kind, scope, item| kind.declare(scope, item), |kind, scope, item| kind.write(scope, item)];
+        let groups = parts.iter().filter(|part| part.kind.section().name == Groups.section().name);
+        let listed_groups = groups.flat_map(|part| part.listed.keys().cloned()).collect();
         for pass in passes {
-            parts.iter_mut().try_for_each(|part| self.write_part(part, pass))?;
+            parts.iter_mut().try_for_each(|part| self.write_part(part, pass, &listed_groups))?;
         }
         let revocations = std::mem::take(&mut self.revocations);
         revocations.into_iter().try_for_each(|(path, actions)| self.run(&path, actions))
     }
 
-    fn write_part(&mut self, part: &mut Part<'_>, pass: Pass) -> Result<(), Problem> {
-        let listed = &part.listed.keys().cloned().collect();
+    fn write_part(
+        &mut self,
+        part: &mut Part<'_>,
+        pass: Pass,
+        listed_groups: &BTreeSet<String>,
+    ) -> Result<(), Problem> {
         for (key, Listed { name, fields }) in &mut part.listed {
             let Some(suspect) = fields.as_mut().filter(|_| self.mistakes.len() <= MAX_MISTAKES) else {
                 continue;
@@ -214,7 +221,7 @@ impl Planner<'_> {
                             1,
                         ));
                     }
-                    let item = Item { name, fields, stored: part.stored.get(key), listed };
+                    let item = Item { name, fields, stored: part.stored.get(key), listed_groups };
                     let mut steps =
                         if item.is_as_exported() { Steps::default() } else { pass(part.kind, scope, item)? };
                     let actions = std::mem::take(&mut steps.actions);

@@ -153,7 +153,7 @@ struct StepView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     granted_by: Option<GrantorView>,
-    /// For the user's own membership in a group: when it ends (RFC 3339).
+    /// For the user's own membership in a group, or a role that expires: when it ends (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     expires_at: Option<Rfc3339>,

@@ -128,6 +128,8 @@ const COLUMNS: [&str; 21] = [
     "reason",
     "error",
 ];
+/// The last ones, which are about one application.
+const ITEM_COLUMNS: usize = 14;
 
 impl OffboardingVisibility {
     pub fn of(caller: &Caller, rows: &View) -> Result<Self, Rejection> {
@@ -137,12 +139,22 @@ impl OffboardingVisibility {
         })
     }
 
+    pub(super) const fn hides_more_than(self, other: Self) -> bool {
+        (other.may_read_clients && !self.may_read_clients)
+            || (other.may_read_services && !self.may_read_services)
+    }
+
     /// The login of whoever has confirmed the item.
     pub fn find_login(self, item: &Item) -> Option<&str> {
         let Some(Proof::Confirmed { login }) = &item.proof else { return None };
         let is_service = matches!(item.state, State::Ended { confirmed_by: Some(Principal::Service(_)), .. });
         login.as_deref().filter(|_| self.may_read_services || !is_service)
     }
+}
+
+/// The beginning of a CSV file.
+pub(super) fn format_header() -> String {
+    [spreadsheet::BEGINNING, spreadsheet::line(COLUMNS).as_str()].concat()
 }
 
 /// What sets an item apart from the others of its application. `None` if it is the only one.
@@ -202,15 +214,24 @@ impl OffboardingView {
 
     /// Each row is one item, and can be read without the others.
     pub(super) fn to_csv(&self) -> String {
-        let mut file = [spreadsheet::BEGINNING, spreadsheet::line(COLUMNS).as_str()].concat();
-        file.extend(self.items.iter().map(|item| self.format_row(item, false)));
-        file.extend(self.unopened.iter().map(|item| self.format_row(item, true)));
-        file
+        format_header() + &self.format_items()
     }
 
-    fn format_row(&self, item: &ItemView, is_unopened: bool) -> String {
-        let flag = |is_set: bool| if is_set { "true" } else { "false" };
-        let cells: [&str; COLUMNS.len()] = [
+    /// The rows in a list of leavers, which must also have those without any application.
+    pub(super) fn format_listed(&self) -> String {
+        if self.items.is_empty() && self.unopened.is_empty() {
+            return spreadsheet::line(self.list_user_cells().into_iter().chain([""; ITEM_COLUMNS]));
+        }
+        self.format_items()
+    }
+
+    fn format_items(&self) -> String {
+        let unopened = self.unopened.iter().map(|item| self.format_row(item, true));
+        self.items.iter().map(|item| self.format_row(item, false)).chain(unopened).collect()
+    }
+
+    fn list_user_cells(&self) -> [&str; COLUMNS.len() - ITEM_COLUMNS] {
+        [
             self.user.as_str(),
             self.login.as_deref().unwrap_or_default(),
             self.status,
@@ -218,6 +239,11 @@ impl OffboardingView {
             flag(self.complete),
             flag(self.strict),
             self.offline_tokens_until.as_ref().map_or("", Rfc3339::as_str),
+        ]
+    }
+
+    fn format_row(&self, item: &ItemView, is_unopened: bool) -> String {
+        let cells: [&str; ITEM_COLUMNS] = [
             &item.client,
             &item.name,
             flag(is_unopened),
@@ -233,7 +259,7 @@ impl OffboardingView {
             item.reason.unwrap_or_default(),
             item.error.as_deref().unwrap_or_default(),
         ];
-        spreadsheet::line(cells)
+        spreadsheet::line(self.list_user_cells().into_iter().chain(cells))
     }
 }
 
@@ -274,6 +300,10 @@ impl ItemView {
             assumed: item.is_assumed,
         }
     }
+}
+
+const fn flag(is_set: bool) -> &'static str {
+    if is_set { "true" } else { "false" }
 }
 
 const fn reason_of(delay: &Delay) -> &'static str {

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "يمنح الوصول إلى",
         earlier: "الطلبات السابقة",
         administration: "صلاحيات المسؤول",
+        exemption: "استثناء من سياسة وصول",
         sent: "تم إرسال الطلب",
         skipped: "تم التخطي",
         nothing_to_request: "لا يوجد ما يمكنك طلبه.",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Udělí přístup",
         earlier: "Dřívější žádosti",
         administration: "Práva správce",
+        exemption: "Výjimka ze zásady přístupu",
         sent: "Žádost odeslána",
         skipped: "Přeskočeno",
         nothing_to_request: "Není o co požádat.",

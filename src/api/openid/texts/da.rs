@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Giver adgang til",
         earlier: "Tidligere anmodninger",
         administration: "Administratorrettigheder",
+        exemption: "Undtagelse fra en adgangspolitik",
         sent: "Anmodningen er sendt",
         skipped: "Sprunget over",
         nothing_to_request: "Der er intet, du kan anmode om.",

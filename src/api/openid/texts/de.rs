@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Gewährt Zugriff auf",
         earlier: "Frühere Anträge",
         administration: "Administratorrechte",
+        exemption: "Ausnahme von einer Zugriffsrichtlinie",
         sent: "Antrag gesendet",
         skipped: "Übersprungen",
         nothing_to_request: "Es gibt nichts, was Sie beantragen können.",

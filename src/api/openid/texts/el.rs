@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Δίνει πρόσβαση σε",
         earlier: "Προηγούμενα αιτήματα",
         administration: "Δικαιώματα διαχειριστή",
+        exemption: "Εξαίρεση από πολιτική πρόσβασης",
         sent: "Το αίτημα στάλθηκε",
         skipped: "Παραλείφθηκαν",
         nothing_to_request: "Δεν υπάρχει κάτι που μπορείτε να ζητήσετε.",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Gives access to",
         earlier: "Earlier requests",
         administration: "Administrator rights",
+        exemption: "Exemption from an access policy",
         sent: "Request sent",
         skipped: "Skipped",
         nothing_to_request: "There is nothing that you can request.",

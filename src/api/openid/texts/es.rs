@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Da acceso a",
         earlier: "Solicitudes anteriores",
         administration: "Permisos de administrador",
+        exemption: "Exención de una política de acceso",
         sent: "Solicitud enviada",
         skipped: "Omitidas",
         nothing_to_request: "No hay nada que puedas solicitar.",

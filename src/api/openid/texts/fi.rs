@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Myönnettävät oikeudet",
         earlier: "Aiemmat pyynnöt",
         administration: "Ylläpitäjän oikeudet",
+        exemption: "Poikkeus pääsykäytännöstä",
         sent: "Pyyntö lähetetty",
         skipped: "Ohitettu",
         nothing_to_request: "Pyydettäviä käyttöoikeuksia ei ole.",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Donne accès à",
         earlier: "Demandes précédentes",
         administration: "Droits d’administrateur",
+        exemption: "Exemption d’une règle d’accès",
         sent: "Demande envoyée",
         skipped: "Ignorées",
         nothing_to_request: "Vous ne pouvez demander aucun accès.",

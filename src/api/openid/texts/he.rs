@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "מעניקה גישה אל",
         earlier: "בקשות קודמות",
         administration: "הרשאות מנהל מערכת",
+        exemption: "פטור ממדיניות גישה",
         sent: "הבקשה נשלחה",
         skipped: "דולגו",
         nothing_to_request: "אין גישה שאפשר לבקש.",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "इनका ऐक्सेस मिलेगा",
         earlier: "पिछले अनुरोध",
         administration: "एडमिन के अधिकार",
+        exemption: "ऐक्सेस नीति से छूट",
         sent: "अनुरोध भेजा गया",
         skipped: "छोड़े गए",
         nothing_to_request: "अनुरोध करने के लिए कुछ नहीं है।",

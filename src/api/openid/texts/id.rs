@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Memberi akses ke",
         earlier: "Permintaan sebelumnya",
         administration: "Hak administrator",
+        exemption: "Pengecualian dari kebijakan akses",
         sent: "Permintaan terkirim",
         skipped: "Dilewati",
         nothing_to_request: "Tidak ada yang dapat Anda minta.",

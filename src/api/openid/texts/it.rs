@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Dà accesso a",
         earlier: "Richieste precedenti",
         administration: "Diritti di amministratore",
+        exemption: "Esenzione da un criterio di accesso",
         sent: "Richiesta inviata",
         skipped: "Ignorate",
         nothing_to_request: "Non c’è nulla che puoi richiedere.",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "付与されるアクセス権",
         earlier: "以前の申請",
         administration: "管理者権限",
+        exemption: "アクセスポリシーの適用除外",
         sent: "申請を送信しました",
         skipped: "スキップ",
         nothing_to_request: "申請できるものはありません。",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "부여되는 접근 권한",
         earlier: "이전 요청",
         administration: "관리자 권한",
+        exemption: "액세스 정책 예외",
         sent: "요청을 보냈습니다",
         skipped: "건너뜀",
         nothing_to_request: "요청할 수 있는 항목이 없습니다.",

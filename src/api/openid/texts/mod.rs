@@ -458,6 +458,7 @@ pub struct RequestTexts {
     pub gains: &'static str,
     pub earlier: &'static str,
     pub administration: &'static str,
+    pub exemption: &'static str,
     pub sent: &'static str,
     pub skipped: &'static str,
     pub nothing_to_request: &'static str,

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Gir tilgang til",
         earlier: "Tidligere forespørsler",
         administration: "Administratorrettigheter",
+        exemption: "Unntak fra en tilgangsregel",
         sent: "Forespørselen er sendt",
         skipped: "Hoppet over",
         nothing_to_request: "Det er ingenting du kan be om.",

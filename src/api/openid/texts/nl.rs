@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Geeft toegang tot",
         earlier: "Eerdere aanvragen",
         administration: "Beheerdersrechten",
+        exemption: "Uitzondering op een toegangsbeleid",
         sent: "Aanvraag verstuurd",
         skipped: "Overgeslagen",
         nothing_to_request: "Er is niets wat je kunt aanvragen.",

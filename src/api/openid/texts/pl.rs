@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Daje dostęp do",
         earlier: "Wcześniejsze wnioski",
         administration: "Uprawnienia administratora",
+        exemption: "Wyłączenie z zasady dostępu",
         sent: "Wniosek wysłany",
         skipped: "Pominięto",
         nothing_to_request: "Nie ma dostępu, o który możesz poprosić.",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Dá acesso a",
         earlier: "Solicitações anteriores",
         administration: "Direitos de administrador",
+        exemption: "Isenção de uma política de acesso",
         sent: "Solicitação enviada",
         skipped: "Ignoradas",
         nothing_to_request: "Não há nada que você possa solicitar.",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Oferă acces la",
         earlier: "Cereri anterioare",
         administration: "Drepturi de administrator",
+        exemption: "Exceptare de la o politică de acces",
         sent: "Cerere trimisă",
         skipped: "Omise",
         nothing_to_request: "Nu există nimic de solicitat.",

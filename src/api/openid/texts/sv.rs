@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Ger åtkomst till",
         earlier: "Tidigare förfrågningar",
         administration: "Administratörsbehörighet",
+        exemption: "Undantag från en åtkomstpolicy",
         sent: "Förfrågan har skickats",
         skipped: "Överhoppade",
         nothing_to_request: "Det finns inget du kan begära.",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Verilecek erişim",
         earlier: "Önceki istekler",
         administration: "Yönetici hakları",
+        exemption: "Erişim ilkesinden muafiyet",
         sent: "İstek gönderildi",
         skipped: "Atlandı",
         nothing_to_request: "İsteyebileceğiniz bir erişim yok.",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Надає доступ до",
         earlier: "Попередні запити",
         administration: "Права адміністратора",
+        exemption: "Виняток із політики доступу",
         sent: "Запит надіслано",
         skipped: "Пропущено",
         nothing_to_request: "Немає доступу, який можна запитати.",

@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "Cấp quyền truy cập vào",
         earlier: "Yêu cầu trước đây",
         administration: "Quyền quản trị viên",
+        exemption: "Miễn áp dụng chính sách truy cập",
         sent: "Đã gửi yêu cầu",
         skipped: "Đã bỏ qua",
         nothing_to_request: "Không có gì để bạn yêu cầu.",

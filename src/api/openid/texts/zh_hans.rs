@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "将获得的权限",
         earlier: "以往的申请",
         administration: "管理员权限",
+        exemption: "访问策略豁免",
         sent: "申请已提交",
         skipped: "已跳过",
         nothing_to_request: "没有可申请的权限。",

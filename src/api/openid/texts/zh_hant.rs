@@ -342,6 +342,7 @@ pub(super) const TEXTS: Texts = Texts {
         gains: "將取得的權限",
         earlier: "先前的申請",
         administration: "管理員權限",
+        exemption: "存取政策豁免",
         sent: "申請已送出",
         skipped: "已略過",
         nothing_to_request: "沒有可申請的權限。",

@@ -252,8 +252,7 @@ fn format_row(
     let user = &profile.user;
     let item = path.steps.last().map(|step| &step.to);
     let latest = path.latest_step();
-    let role_end = holding.and_then(|holding| holding.expires_at);
-    let end = path.steps.iter().filter_map(|step| step.expires_at).chain(user_end).chain(role_end).min();
+    let end = path.find_end().into_iter().chain(user_end).min();
 
     let cells: [String; COLUMNS.len()] = [
         user.id.to_string(),

@@ -22,7 +22,7 @@ pub struct Step {
     pub granted_at: Option<Timestamp>,
     /// `None` if it was never recorded.
     pub granted_by: Option<GrantedBy>,
-    /// The end date of a membership.
+    /// The end date of a membership or a binding.
     pub expires_at: Option<Timestamp>,
 }
 
@@ -94,6 +94,11 @@ impl Path {
     /// Whether the user has the access only after an activation.
     pub fn are_all_eligible(paths: &[Self]) -> bool {
         !paths.is_empty() && paths.iter().all(Self::is_eligible)
+    }
+
+    /// When its first grant ends.
+    pub fn find_end(&self) -> Option<Timestamp> {
+        self.steps.iter().filter_map(|step| step.expires_at).min()
     }
 
     /// The newest grant: the one that completed the path.

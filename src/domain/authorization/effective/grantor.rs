@@ -1,4 +1,4 @@
-//! Who granted a membership, a binding or an entry of an access rule, and when.
+//! Who granted a membership, an eligibility, a binding or an entry of an access rule, and when.
 //!
 //! # Why not the audit log
 //! It forgets after its retention, most of it is in files, and it cannot be searched by membership. Access outlives all that.
@@ -67,6 +67,8 @@ pub(crate) enum Edge<'e> {
     Member(GroupId, Principal),
     /// The second group is a member of the first.
     Nesting(GroupId, GroupId),
+    /// The users of the second group may activate the first.
+    Eligibility(GroupId, GroupId),
     Binding(&'e BindingKey),
     Rule(&'e ClientId, &'e Match),
 }
@@ -109,6 +111,9 @@ impl Edge<'_> {
                 tables::GROUP_MEMBER.tag().path(&[&group::member_key(*group, member)])
             }
             Self::Nesting(group, child) => tables::GROUP_CHILD.tag().path(&[&nested::key(*group, *child)]),
+            Self::Eligibility(group, eligible) => {
+                tables::ELIGIBLE_GROUP.tag().path(&[&nested::key(*eligible, *group)])
+            }
             Self::Binding(key) => match key.member() {
                 Some(member) => tables::MEMBERSHIP.tag().path(&[&membership::key(&member, &key.role)]),
                 None => tables::BINDING.tag().path(&[&key.to_bytes()]),
@@ -126,7 +131,7 @@ impl Edge<'_> {
     }
 
     /// When it was granted, and by whom. Grants from before [`level::GRANTORS`] have no grantor, and the
-    /// entries of rules from then have no time either.
+    /// entries of rules from then have no time either. Eligibilities from before [`level::ELIGIBILITY_GRANTORS`] have neither.
     pub(crate) fn find_origin(
         &self,
         rows: &dyn Read,
@@ -155,7 +160,7 @@ impl Edge<'_> {
             Self::Binding(key) => {
                 crate::binding::find(rows, account, key)?.map(|one| one.validity.created_at)
             }
-            Self::Rule(..) => None,
+            Self::Eligibility(..) | Self::Rule(..) => None,
         })
     }
 }
@@ -178,6 +183,12 @@ impl Edges {
         // Whoever moves the end date grants the role anew.
         for change in diff.of(&tables::BINDING)? {
             edges.note(tables::BINDING.tag().path(&[&change.key]), change.is_removed());
+        }
+
+        if diff.touches(&tables::ELIGIBLE_GROUP) && level::of(diff.after)? >= level::ELIGIBILITY_GRANTORS {
+            for change in diff.of(&tables::ELIGIBLE_GROUP)? {
+                edges.note(tables::ELIGIBLE_GROUP.tag().path(&[&change.key]), change.is_removed());
+            }
         }
 
         edges.note_end_dates(diff)?;

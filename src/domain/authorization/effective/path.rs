@@ -34,7 +34,7 @@ pub struct Step {
     pub granted_at: Option<Timestamp>,
     /// `None` if it was never recorded.
     pub granted_by: Option<Grantor>,
-    /// The end date of a membership.
+    /// The end date of a membership or a binding.
     pub expires_at: Option<Timestamp>,
 }
 
@@ -303,16 +303,10 @@ impl<'r> Tracer<'r> {
         let mut path = Path::with_capacity(chain.len() + ending.len());
         if let Some((&first, rest)) = chain.split_first()
             && let Some(eligible) = self.graph.activatable.find_chain(first)
+            && let Some(&last) = eligible.last()
         {
             self.push_steps(&mut path, None, &eligible)?;
-            path.push(Step {
-                to: Entitlement::Group(first),
-                is_open_to_all: false,
-                is_eligible: true,
-                granted_at: None,
-                granted_by: None,
-                expires_at: None,
-            });
+            path.push(self.read_step(&Edge::Eligibility(first, last), &Entitlement::Group(first))?);
             self.push_steps(&mut path, Some(first), rest)?;
         } else {
             self.push_steps(&mut path, None, chain)?;
@@ -344,9 +338,13 @@ impl<'r> Tracer<'r> {
         let is_open_to_all = matches!(edge, Edge::Rule(_, Match::Everyone));
         let expires_at = match edge {
             Edge::Member(group, member) => end_date::of_member(self.rows, self.account, *group, member)?,
-            Edge::Nesting(..) | Edge::Binding(_) | Edge::Rule(..) => None,
+            Edge::Binding(key) => {
+                binding::find(self.rows, self.account, key)?.and_then(|found| found.validity.expires_at)
+            }
+            Edge::Nesting(..) | Edge::Eligibility(..) | Edge::Rule(..) => None,
         };
-        Ok(Step { to: to.clone(), is_open_to_all, is_eligible: false, granted_at, granted_by, expires_at })
+        let is_eligible = matches!(edge, Edge::Eligibility(..));
+        Ok(Step { to: to.clone(), is_open_to_all, is_eligible, granted_at, granted_by, expires_at })
     }
 }
 

@@ -4,8 +4,9 @@
 //! functions that decide at a sign-in or a permission check are asked about each of these, before and after.
 //!
 //! Disabled users count, because they have the access again when they are enabled. The assurance that a rule requires does not:
-//! it depends on the session.
+//! it depends on the session. What users can activate counts too: see [`activation`].
 
+mod activation;
 mod comparison;
 mod holdings;
 mod provisioned;
@@ -16,6 +17,7 @@ use core::net::IpAddr;
 use std::collections::BTreeMap;
 
 use super::Grantor;
+use crate::access_policy::PolicyName;
 use crate::apply::dispatch;
 use crate::authority::Caller;
 use crate::binding::Target;
@@ -43,6 +45,8 @@ pub enum Privilege {
     Administration,
     /// Those that a lesser administrator has set. New administrative rights revoke them.
     Credentials,
+    /// From this access policy, also if it only reports.
+    Exemption(PolicyName),
     Application {
         name: Label,
         id: ClientId,
@@ -67,6 +71,10 @@ pub enum Privilege {
 pub struct Difference {
     pub gained: Tally,
     pub lost: Tally,
+    /// Users who do not have it afterwards, and only then can get it by an activation.
+    pub gained_eligibility: Tally,
+    /// Users who could get it by an activation, and afterwards neither can nor have it.
+    pub lost_eligibility: Tally,
     /// Those who lose one way to the privilege, by a way that remains.
     pub kept: BTreeMap<Way, Tally>,
 }
@@ -176,7 +184,7 @@ pub(crate) fn of_changes(
             preview.differences.entry(Privilege::Credentials).or_default().lost.add(principal);
         }
 
-        for (privilege, outcome) in comparison.compare(&principal)? {
+        for (privilege, outcome) in comparison.compare_with_activations(&principal)? {
             let is_further = privilege.is_resource_role() && !preview.differences.contains_key(&privilege);
             if is_further && resource_roles == MAX_RESOURCE_ROLES {
                 preview.is_complete = false;
@@ -208,15 +216,27 @@ impl Privilege {
 }
 
 impl Difference {
-    /// Whether somebody gains or loses the privilege.
+    /// Whether somebody gains or loses the privilege, or the right to activate it.
     pub fn changes_access(&self) -> bool {
-        self.gained.count() + self.lost.count() > 0
+        self.count_gains() + self.count_losses() > 0
+    }
+
+    /// Those who gain the privilege, or the right to activate it.
+    pub const fn count_gains(&self) -> usize {
+        self.gained.count() + self.gained_eligibility.count()
+    }
+
+    /// Those who lose the one or the other.
+    pub const fn count_losses(&self) -> usize {
+        self.lost.count() + self.lost_eligibility.count()
     }
 
     fn tally_of(&mut self, outcome: Outcome) -> &mut Tally {
         match outcome {
             Outcome::Gained => &mut self.gained,
             Outcome::Lost => &mut self.lost,
+            Outcome::GainedEligibility => &mut self.gained_eligibility,
+            Outcome::LostEligibility => &mut self.lost_eligibility,
             Outcome::Kept(way) => self.kept.entry(way).or_default(),
         }
     }

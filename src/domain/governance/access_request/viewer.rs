@@ -10,7 +10,8 @@ use crate::authority::{self, Caller, KnownRights};
 use crate::credential::origin;
 use crate::group::GroupCommand;
 use crate::{
-    AccessRequestId, AccountId, Action, GroupId, Noun, Principal, Read, Rejection, Timestamp, UserId,
+    AccessRequestId, AccountId, Action, GroupId, Noun, Principal, Read, Rejection, TimeRange, Timestamp,
+    UserId,
 };
 
 pub struct RequestViewer<'r> {
@@ -32,6 +33,8 @@ pub struct RequestFilter {
     pub state: Option<RequestState>,
     pub group: Option<GroupId>,
     pub user: Option<UserId>,
+    /// When they were sent.
+    pub period: TimeRange,
     /// Only those that the caller may decide now.
     pub is_decidable: bool,
 }
@@ -92,6 +95,11 @@ impl<'r> RequestViewer<'r> {
         for _ in 0..MAX_EXAMINED / READ_AT_ONCE {
             let (candidates, has_more) = self.read_candidates(rows, filter, before)?;
             for request in candidates {
+                // All others are older still.
+                if filter.period.since.is_some_and(|since| request.created_at < since) {
+                    return Ok(RequestPage { requests, next: None });
+                }
+
                 let number = request.number;
                 if self.is_match(filter, &request) {
                     if requests.len() == limit {
@@ -144,6 +152,7 @@ impl<'r> RequestViewer<'r> {
 
     fn is_match(&mut self, filter: &RequestFilter, request: &AccessRequest) -> bool {
         filter.state.is_none_or(|state| state == request.state_at(self.now))
+            && filter.period.contains(request.created_at)
             && filter.group.is_none_or(|group| group == request.reference.group)
             && if filter.is_decidable { self.may_decide(request) } else { self.may_see(&request.reference) }
     }

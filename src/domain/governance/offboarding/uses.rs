@@ -158,7 +158,7 @@ pub(super) fn list_users(rows: &dyn Read, account: AccountId) -> Result<BTreeSet
     keys.into_iter().map(|(key, _)| record::parse_user(key.get(..16).ok_or(Rejection::Damaged)?)).collect()
 }
 
-pub(super) fn has_any(rows: &dyn Read, account: AccountId, user: UserId) -> bool {
+pub(crate) fn has_any(rows: &dyn Read, account: AccountId, user: UserId) -> bool {
     tables::APPLICATION_USE.count(rows, account, user.uuid().as_bytes(), 1) > 0
 }
 

@@ -4,14 +4,12 @@ use super::{Expiring, Pending, has_passed};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
 use crate::{
-    AccountId, Audited, Context, GroupId, Principal, Rejection, Rows, Timestamp, UserId, audit, level, user,
+    AccountId, Audited, Context, GroupId, Principal, Rejection, Rows, Timestamp, UserId, audit, user,
 };
 
 /// Replaces the date, also one that has been applied.
 pub(super) fn set(context: &mut Context<'_>, of: Expiring, date: Option<Timestamp>) -> Result<(), Rejection> {
-    forget_expiry(context, of);
-    forget(context, of)?;
-    tables::KEPT_END_DATE.set(context.rows, context.account, &of.key(), None)?;
+    clear(context, of)?;
     let Some(at) = date else { return Ok(()) };
 
     tables::END_DATE.put(context.rows, context.account, &of.key(), &at)?;
@@ -35,10 +33,17 @@ pub(crate) fn inherit(
     audit::append_caused(context, "user.set-end-date", &target, cause, &before, &after)
 }
 
-/// Nobody applies the date of a deleted user. But it holds for the user's identities, and if a restore brings the user back.
-pub(crate) fn keep_after_deletion(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
-    let of = Expiring::User(id);
-    if context.level >= level::KEPT_END_DATES
+/// Call this when somebody grants anew what may have had a date.
+pub(crate) fn clear(context: &mut Context<'_>, of: Expiring) -> Result<(), Rejection> {
+    forget_expiry(context, of);
+    forget(context, of)?;
+    tables::KEPT_END_DATE.set(context.rows, context.account, &of.key(), None)
+}
+
+/// Nobody applies the date of a deleted user or a removed member. But it holds if a restore brings them back, and for the user's
+/// identities.
+pub(crate) fn keep_after_deletion(context: &mut Context<'_>, of: Expiring) -> Result<(), Rejection> {
+    if of.is_date_kept_at(context.level)
         && let Some(date) = of.stored_date(context.rows, context.account)?
     {
         tables::KEPT_END_DATE.put(context.rows, context.account, &of.key(), &date)?;
@@ -46,8 +51,8 @@ pub(crate) fn keep_after_deletion(context: &mut Context<'_>, id: UserId) -> Resu
     forget(context, of)
 }
 
-/// Deletes the date of a user or membership that ends in another way.
-pub(crate) fn forget(context: &mut Context<'_>, of: Expiring) -> Result<(), Rejection> {
+/// Deletes the date that has not been applied.
+pub(super) fn forget(context: &mut Context<'_>, of: Expiring) -> Result<(), Rejection> {
     let account = context.account;
     let Some(at) = of.stored_date(context.rows, account)? else { return Ok(()) };
     let pending = Pending { of, at };
@@ -67,8 +72,7 @@ pub(crate) fn keep_out(
     tables::EXPIRY.put(context.rows, context.account, &Expiring::Member(group, member).key(), &context.at)
 }
 
-/// Call this when somebody grants anew what has expired.
-pub(crate) fn forget_expiry(context: &mut Context<'_>, of: Expiring) {
+fn forget_expiry(context: &mut Context<'_>, of: Expiring) {
     if of.has_expired(context.rows, context.account) {
         tables::EXPIRY.delete(context.rows, context.account, &of.key());
     }

@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use super::Plan;
 use crate::access_policy::{AccessPolicyCommand, NetworkName, PolicyName};
-use crate::authority::{self, Caller, Me};
+use crate::authority::{self, Caller, Me, permission};
 use crate::console::ConsoleCommand;
 use crate::directory::DirectoryCommand;
 use crate::federation::{FederationCommand, ProviderRef};
-use crate::group::GroupCommand;
+use crate::group::{self, GroupCommand};
 use crate::mail::outbox::MailCommand;
 use crate::mail::text::TextKind;
 use crate::openid::OpenIdCommand;
@@ -18,6 +18,7 @@ use crate::rows::{encode, tables};
 use crate::webhook::WebhookCommand;
 use crate::{
     AccountId, Action, Context, GroupId, Label, Principal, Read, Rejection, RoleName, ServiceId, WebhookId,
+    level,
 };
 
 /// New variants go at the end: they are part of row keys.
@@ -108,6 +109,31 @@ pub fn list_owned(rows: &dyn Read, account: AccountId) -> Result<Vec<Ownership>,
 /// Forgets a deleted object, so that a new one with its name is not pruned.
 pub(crate) fn forget(context: &mut Context<'_>, object: &Object) -> Result<(), Rejection> {
     tables::OWNERSHIP.set(context.rows, context.account, &encode(object)?, None)
+}
+
+/// Call this before a group gets the `name`. Files know groups by name, so it may now get the rights of another. Unless the caller
+/// could have given it those, its adoption then counts only for the caller.
+pub(crate) fn note_rename(
+    context: &mut Context<'_>,
+    id: GroupId,
+    name: Option<&Label>,
+) -> Result<(), Rejection> {
+    let Some(name) = name.filter(|_| context.level >= level::RENAMED_ADOPTIONS) else { return Ok(()) };
+    let object = Object::Group(id);
+    let Some(ownership) = ownership_of(context.rows, context.account, &object)? else { return Ok(()) };
+    let Some(me) = Me::of_caller(context)? else { return Ok(()) };
+
+    let only_for = Some(*me.principal());
+    let is_trusted = is_allowed(me.need(permission::EVERYTHING))?;
+    if is_trusted || group::existing(context, id)?.name.folded() == name.folded() {
+        return Ok(());
+    }
+    tables::OWNERSHIP.put(
+        context.rows,
+        context.account,
+        &encode(&object)?,
+        &Ownership { only_for, ..ownership },
+    )
 }
 
 /// Makes the configuration of a plan the owner of its objects. Returns whether anything has changed.

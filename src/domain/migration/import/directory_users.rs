@@ -10,13 +10,14 @@ use crate::authority::permission;
 use crate::directory::{ExternalName, imported, ldap};
 use crate::federation::provider;
 use crate::user::{User, UserStatus};
-use crate::{Action, Rejection, factor};
+use crate::{Action, Rejection, factor, level};
 
 /// How the source protects the user of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EntryProtection {
     /// See [`super::ImportedUser::source_id`].
     pub user: String,
+    /// The ID of the entry, or its login if the source knows only that.
     pub subject: ExternalName,
     pub has_mfa: bool,
     pub is_disabled: bool,
@@ -46,7 +47,10 @@ impl Step<'_> {
         let own = self.find_created_user(&stated.user)?.map(|user| user.id);
 
         for row in provider::list(self.context.rows, account)? {
-            let found = ldap::find_user(self.context.rows, account, row.value.uid, &stated.subject)?;
+            let mut found = ldap::find_user(self.context.rows, account, row.value.uid, &stated.subject)?;
+            if found.is_none() && self.context.level >= level::AWAITED_LOGINS {
+                found = ldap::find_user_by_login(self.context.rows, account, row.value.uid, &stated.subject)?;
+            }
             let Some(id) = found.filter(|id| Some(*id) != own) else { continue };
             let Some(user) = self.find_user(id)? else { continue };
 

@@ -108,6 +108,8 @@ impl Earlier<'_> {
                 && row.value.is_active()
                 && recognition::find_creating_mark(rows, account, source, &row.value)?.is_some()
                 && directory::of_user(rows, account, mark.user)?.is_none()
+                // The source lists such a user only while it stores something for her.
+                && !directory::imported::is_known_by_login(rows, account, mark.user)?
             {
                 missing.push(Removal::User(mark.user));
             }

@@ -8,12 +8,13 @@ use super::step::{Step, attempt, recoverable};
 use super::{Digests, EmailState, ImportedUser, Unstated, baseline, chosen_ids, invitations, recognition};
 use crate::authority::permission;
 use crate::federation::identity::AddedBy;
+use crate::offboarding::uses;
 use crate::openid::{self, legacy_id};
 use crate::saml::imported as name_ids;
 use crate::user::{self, User, UserStatus};
 use crate::{
-    Noun, Principal, Rejection, UserId, audit, factor, federation, group, language, mail, membership,
-    operator, password_source,
+    Noun, Principal, Rejection, UserId, audit, factor, federation, group, language, level, mail, membership,
+    operator, password_source, provisioning,
 };
 
 impl Step<'_> {
@@ -160,8 +161,27 @@ impl Step<'_> {
         {
             return Ok(true);
         }
+        if let Some(uuid) = uuid
+            && self.is_of_former_user(UserId::new(uuid))?
+        {
+            return Ok(true);
+        }
         Ok(legacy_id::is_taken(rows, account, text)
             || openid::keycloak::subject::is_of_other(rows, account, text, uuid.map(UserId::new))?)
+    }
+
+    /// A restore removes users without a trace in their table, but applications still know them. The ID would give an importer
+    /// their accounts there. One who may link those anyway can repeat an import after a restore, and keep the IDs.
+    fn is_of_former_user(&self, id: UserId) -> Result<bool, Rejection> {
+        let (rows, account) = (&*self.context.rows, self.context.account);
+        if self.context.level < level::FORMER_USER_IDS || !provisioning::restore::has_happened(rows, account)?
+        {
+            return Ok(false);
+        }
+        if recoverable(provisioning::may_change(&self.me()?))?.is_ok() {
+            return Ok(false);
+        }
+        Ok(uses::has_any(rows, account, id) || provisioning::has_link(rows, account, id)?)
     }
 
     pub(super) fn set_email_state(&mut self, user: &User, state: EmailState) -> Result<(), Rejection> {

@@ -2,8 +2,8 @@
 //!
 //! What has expired does not come back for a moment, to expire again: applications would get the user in between.
 //!
-//! The date of a user who is gone stays in `KEPT_END_DATE`. It moves there with a user whom the restore removes, and back with one
-//! whom it brings back.
+//! The date of a user or membership that is gone stays in `KEPT_END_DATE`. It moves there with one that the restore removes, and
+//! back with one that it brings back.
 
 use super::merge::{Value, Versions, decode};
 use super::revoked::{group_in, member_in, user_in};
@@ -81,7 +81,7 @@ impl EndDates<'_> {
         Ok(missing.map(|key| (key, Some(empty.clone()))).collect())
     }
 
-    /// The row that keeps a user's date in force, if the merge deletes the current row under `rest`.
+    /// The row that keeps a date in force, if the merge deletes the current row under `rest`.
     pub(super) fn find_successor(
         &self,
         (table, rest): (TableTag, &[u8]),
@@ -110,7 +110,7 @@ impl EndDates<'_> {
     }
 
     fn keep_date(&self, of: Expiring, date: &[u8]) -> Result<Option<Successor>, Rejection> {
-        let is_gone = matches!(of, Expiring::User(_)) && !of.exists(self.now, self.account)?;
+        let is_gone = of.is_date_kept_at(level::of(self.now)?) && !of.exists(self.now, self.account)?;
         Ok(is_gone.then(|| (tables::KEPT_END_DATE.key(self.account, &of.key()), Some(date.to_vec()))))
     }
 

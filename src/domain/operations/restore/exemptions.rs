@@ -71,7 +71,7 @@ pub(super) fn select_exempt(
 }
 
 /// The group that a key begins with.
-pub(super) fn first_group_in(key: &[u8]) -> Result<GroupId, Rejection> {
+fn first_group_in(key: &[u8]) -> Result<GroupId, Rejection> {
     key.first_chunk().map(|id| GroupId::new(Uuid::from_bytes(*id))).ok_or(Rejection::Damaged)
 }
 
@@ -101,6 +101,9 @@ fn find_missing(
         GROUP_CHILD => lacks_child(first_group_in(key)?, group_in(key)?),
         GRANTED if let Some(nesting) = GROUP_CHILD.strip_from(key) => {
             find_missing(now, account, GROUP_CHILD, nesting)?
+        }
+        GRANTED if let Some(eligibility) = ELIGIBLE_GROUP.strip_from(key) => {
+            find_missing(now, account, ELIGIBLE_GROUP, eligibility)?
         }
         GROUP_PARENT => lacks_child(group_in(key)?, first_group_in(key)?),
         ELIGIBLE_GROUP if !tables::ELIGIBLE_GROUP.has(now, account, key) => Some(group_in(key)?),

@@ -1,19 +1,22 @@
 //! Tells an operator what the restore of an account does to access. No command runs this: a node compares its own views.
 
+mod rights;
+
 use std::collections::BTreeSet;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::exemptions::{first_group_in, select_exempt};
+use super::exemptions::select_exempt;
 use super::merge::Merge;
-use super::revoked::{Revoked, group_in, user_in};
+use super::revoked::{Revoked, user_in};
 use super::staged::{Backup, Staged};
 use super::terms::{RestoreOptions, Terms};
 use super::{API_KEY_TABLES, RestoredRow, merge_at_once, reopening};
 use crate::authority::Caller;
 use crate::binding::{BindingKey, Grantee};
 use crate::credential::tombstone;
+use crate::effective::group_right::{self, GroupRight};
 use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::{Table, Ungated, is_row, prefix_of, prefix_of_table, tables};
 use crate::user::{self, User, UserStatus};
@@ -29,7 +32,7 @@ pub struct Report {
     pub is_new: bool,
     /// Users, service accounts and applications that were disabled or deleted, and are enabled afterwards. Also a closed account.
     pub enabled: Items,
-    /// Who gets a group or a role back, which role a permission, and which resource a parent.
+    /// Who gets a group, a role, an application or the right to an activation back, which role a permission, and which resource a parent.
     pub regained: Items,
     /// Those that are enabled in the backup, and disabled afterwards.
     pub disabled: Items,
@@ -150,7 +153,7 @@ pub(super) fn compare(
 
         sides.compare_users(terms.as_ref(), at, &mut report)?;
         sides.compare_programs(&mut report)?;
-        sides.list_regained(&mut report.regained)?;
+        sides.list_regained(at, &mut report.regained)?;
         sides.list_left_out(&mut report.left_out)?;
         sides.list_exemptions(&mut report.left_out)?;
     } else {
@@ -280,19 +283,17 @@ impl Sides<'_> {
         })
     }
 
-    fn list_regained(&self, regained: &mut Items) -> Result<(), Rejection> {
+    fn list_regained(&self, at: Timestamp, regained: &mut Items) -> Result<(), Rejection> {
+        // These come first, because the list is cut, and one of them can reach many users.
+        self.list_regained_group_rights(regained)?;
+        self.list_regained_applications(regained)?;
+        self.list_regained_delegations(regained)?;
+
         self.each_added(&tables::MEMBERSHIP, regained, |key| {
             let (member, role) = membership::parse_key(key)?;
             Ok(self.name_principal(member)?.with(&format!("role {role}")))
         })?;
-        self.each_added(&tables::GROUP_MEMBER, regained, |key| {
-            let (group, member) = group::parse_member_key(key)?;
-            Ok(self.name_principal(member)?.with(&format!("group {}", self.name_group(group)?.name)))
-        })?;
-        self.each_added(&tables::GROUP_CHILD, regained, |key| {
-            let parent = first_group_in(key)?;
-            Ok(self.name_group(group_in(key)?)?.with(&format!("group {}", self.name_group(parent)?.name)))
-        })?;
+        self.list_regained_members(at, regained)?;
         self.each_added(&tables::BINDING, regained, |key| {
             let BindingKey { grantee, on, role } = BindingKey::from_bytes(key).ok_or(Rejection::Damaged)?;
             let item = match grantee {
@@ -389,29 +390,37 @@ impl Sides<'_> {
         })?;
         let exempt = select_exempt(self.before, self.account, &groups)?;
 
+        let mut lost_activations = BTreeSet::new();
         for (rows, is_saved) in [(self.before, false), (self.backup, true)] {
             // The restore may remove the member or the group, with their names.
             let names = Sides { after: rows, ..*self };
             let change = if is_saved { "does not return to" } else { "may be locked out: leaves" };
 
-            for (table, is_nesting) in [(&tables::GROUP_MEMBER, false), (&tables::GROUP_CHILD, true)] {
-                self.each(table, rows, |key, _| {
-                    let outer = first_group_in(key)?;
-                    if !exempt.contains(&outer) || table.has(self.after, self.account, key) {
-                        return Ok(());
-                    }
+            let mut add = |member: Item, change: &str, outer: GroupId| -> Result<(), Rejection> {
+                let name = names.name_group(outer)?.name;
+                left_out
+                    .add(member.with(&format!("{change} the group {name}, which an access policy exempts")));
+                Ok(())
+            };
 
-                    let member = if is_nesting {
-                        names.name_group(group_in(key)?)?
-                    } else {
-                        names.name_principal(group::parse_member_key(key)?.1)?
-                    };
-                    let name = names.name_group(outer)?.name;
-                    left_out.add(
-                        member.with(&format!("{change} the group {name}, which an access policy exempts")),
-                    );
-                    Ok(())
-                })?;
+            self.each(&tables::GROUP_MEMBER, rows, |key, _| {
+                let (outer, member) = group::parse_member_key(key)?;
+                if !exempt.contains(&outer) || tables::GROUP_MEMBER.has(self.after, self.account, key) {
+                    return Ok(());
+                }
+                add(names.name_principal(member)?, change, outer)
+            })?;
+
+            for lost in group_right::compare_all(rows, self.after, self.account)? {
+                if let Some(outer) =
+                    lost.right.target().filter(|outer| !lost.is_gained && exempt.contains(outer))
+                {
+                    if !matches!(lost.right, GroupRight::Activation(_)) {
+                        add(names.name_group(lost.group)?, change, outer)?;
+                    } else if lost_activations.insert((lost.group, outer)) {
+                        add(names.name_group(lost.group)?, "cannot activate", outer)?;
+                    }
+                }
             }
         }
         Ok(())

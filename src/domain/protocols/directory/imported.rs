@@ -1,20 +1,42 @@
 //! Imported users whom their source had from an LDAP directory. Each waits for the entry with its ID, and keeps its factors.
+//! If the source knows only the login, an ID that is derived from that stands in.
 //!
 //! # Why the ID is no attribute
 //! Whoever writes it chooses the user who gets the entry's groups. So only an import by a holder of `*` does.
 
+use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use super::{ExternalName, users};
 use crate::factor::{self, Factor};
-use crate::federation::identity;
+use crate::federation::{identity, provider};
 use crate::rows::tables;
 use crate::user::{self, User, UserStatus};
-use crate::{AccountId, Context, Read, Rejection, UserId, import};
+use crate::{AccountId, Context, Read, Rejection, UserId, import, level};
+
+/// The beginning of each [`id_of_login`].
+const LOGIN_MARK: &[u8] = b"uid=";
 
 /// The ID of an entry, wherever its server puts the hyphens. IDs of other forms, such as logins, repeat between directories.
 pub fn parse_entry_id(text: &str) -> Option<Uuid> {
     Uuid::try_parse(&text.replace('-', "")).ok()
+}
+
+/// What a user waits for whose entry is known only by its login.
+pub fn id_of_login(login: &str) -> Uuid {
+    let digest = Sha256::digest(login.to_lowercase().as_bytes());
+    let bytes = [LOGIN_MARK, digest.as_slice()].concat();
+    Uuid::from_bytes(bytes.first_chunk().copied().unwrap_or_default())
+}
+
+/// Whether the import has named the user's entry by its login.
+pub(crate) fn is_known_by_login(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<bool, Rejection> {
+    let row = tables::IMPORTED_ENTRY.get(rows, account, user.uuid().as_bytes())?;
+    Ok(row.and_then(|row| row.value).is_some_and(|entry| entry.as_bytes().starts_with(LOGIN_MARK)))
 }
 
 /// Whether an import has brought the user as one of a directory. It stays so after the link.
@@ -42,13 +64,22 @@ pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Reje
     tables::IMPORTED_ENTRY.set(context.rows, context.account, user.uuid().as_bytes(), None)
 }
 
-/// The user who waits for the entry with this ID.
+/// The user who waits for the entry with this ID or login. Logins repeat between directories, so they count only if there is one.
 pub(super) fn find_waiting(
     rows: &dyn Read,
     account: AccountId,
     subject: &ExternalName,
+    login: &ExternalName,
 ) -> Result<Option<UserId>, Rejection> {
-    parse_entry_id(subject.as_str()).map_or(Ok(None), |entry| find_by_id(rows, account, entry))
+    let by_id =
+        parse_entry_id(subject.as_str()).map_or(Ok(None), |entry| find_by_id(rows, account, entry))?;
+    if by_id.is_some() || level::of(rows)? < level::AWAITED_LOGINS {
+        return Ok(by_id);
+    }
+
+    let Some(user) = find_by_id(rows, account, id_of_login(login.as_str()))? else { return Ok(None) };
+    let directories = provider::list(rows, account)?.iter().filter(|row| row.value.ldap().is_some()).count();
+    Ok((directories == 1).then_some(user))
 }
 
 /// Call this when a directory gets the user. Otherwise a sync would take back a user whom an administrator has made local.

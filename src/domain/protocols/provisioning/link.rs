@@ -119,6 +119,12 @@ pub fn find_user_link(
     tables::USER_LINK.get(rows, account, &link_key(id, user.uuid()))
 }
 
+/// Whether any application has a link for this ID, whose user may be gone.
+pub(crate) fn has_link(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
+    let all = super::list(rows, account)?;
+    Ok(all.iter().any(|(_, row)| tables::USER_LINK.has(rows, account, &link_key(row.value.id, user.uuid()))))
+}
+
 pub fn find_group_link(
     rows: &dyn Read,
     account: AccountId,

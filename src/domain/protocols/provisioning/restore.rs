@@ -41,6 +41,11 @@ pub fn is_paused_since_restore(
         && find_last(rows, account)?.is_some_and(|at| settings.updated_at <= at))
 }
 
+/// Whether the account was ever restored while it had applications.
+pub(crate) fn has_happened(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+    Ok(find_last(rows, account)?.is_some())
+}
+
 /// A cluster from the backup of an earlier release cannot store the row.
 pub(super) fn find_last(rows: &dyn Read, account: AccountId) -> Result<Option<Timestamp>, Rejection> {
     if let Some(row) = tables::RESTORED_AT.get(rows, account, &[])? {

@@ -8,6 +8,7 @@ use proptest::prelude::*;
 use super::pools::{GROUPS, ROLES, account, any_group, any_role, any_user, group, role, session, user};
 use super::steps::{self, By, Step};
 use super::world::World;
+use crate::access_request::{AccessRequestCommand, Eligible, RequestSettings};
 use crate::effective::{self, Audience, Entitlement, Grantor, Path, Source};
 use crate::end_date::EndDateCommand;
 use crate::group::{self as groups, GroupCommand, nested};
@@ -147,6 +148,7 @@ fn check_rows(rows: &dyn Read, account: AccountId) {
     let mut grants = memberships.iter().filter(|(key, _)| is_recorded(key)).count()
         + tables::GROUP_MEMBER.count(rows, account, &[], usize::MAX)
         + tables::GROUP_CHILD.count(rows, account, &[], usize::MAX)
+        + tables::ELIGIBLE_GROUP.count(rows, account, &[], usize::MAX)
         + tables::BINDING.count(rows, account, &[], usize::MAX);
 
     let rules = tables::CLIENT_ACCESS.scan(rows, account, &[], None, usize::MAX).unwrap();
@@ -280,5 +282,35 @@ fn whoever_changes_the_end_date_of_a_member_is_the_grantor() {
                 Some(Grantor::by(Principal::User(user(grantor)), Source::Direct))
             );
         }
+    }
+}
+
+#[test]
+fn whoever_makes_a_group_eligible_is_the_grantor() {
+    let since = crate::level::ELIGIBILITY_GRANTORS;
+    let root = Principal::User(user(0));
+    for (level, grantor) in [(since - 1, None), (since, Some(Grantor::by(root, Source::Direct)))] {
+        let mut world = new_world();
+        tables::LEVEL.put(&mut world.rows, &[], &level).unwrap();
+        let add = GroupCommand::AddMember { group: group(0), member: Principal::User(user(2)) };
+        world.must(account(0), &Actor::System, Action::Group(add));
+
+        let settings = RequestSettings {
+            eligible: Eligible::Groups([group(0)].into()),
+            needs_approval: false,
+            max_duration: crate::Lifetime::from_secs(3_600),
+        };
+        let configure =
+            |settings| Action::AccessRequest(AccessRequestCommand::Configure { group: group(1), settings });
+        let by = Actor::SignedIn { principal: root, session: session(0) };
+        world.must(account(0), &by, configure(Some(settings)));
+
+        let goal = effective::PathGoal::Audience(Audience::Of(Entitlement::Group(group(1))));
+        let tracer = effective::Tracer::with_eligible(&world.rows, account(0), user(2)).unwrap();
+        let step = tracer.find_path(&goal).unwrap().unwrap().remove(1);
+        assert_eq!((step.is_eligible, step.granted_by), (true, grantor));
+
+        world.must(account(0), &by, configure(None));
+        check_rows(&world.rows, account(0));
     }
 }

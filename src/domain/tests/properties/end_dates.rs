@@ -101,7 +101,8 @@ fn list_dates(world: &World) -> Vec<(Expiring, Option<Timestamp>)> {
 
     let date_of = |one: Expiring| {
         let applied = tables::EXPIRY.get(rows, of, &one.key()).unwrap().map(|row| row.value);
-        applied.or(one.stored_date(rows, of).unwrap().filter(|_| one.exists(rows, of).unwrap()))
+        let kept = tables::KEPT_END_DATE.get(rows, of, &one.key()).unwrap().map(|row| row.value);
+        applied.or(one.stored_date(rows, of).unwrap().filter(|_| one.exists(rows, of).unwrap())).or(kept)
     };
     everything.map(|one| (one, date_of(one))).collect()
 }
@@ -157,4 +158,27 @@ proptest! {
         check_indexes(&world, account(0));
         prop_assert_eq!(earliest(&world), before);
     }
+}
+
+#[test]
+fn a_removed_member_whose_date_has_passed_is_not_reported_as_regained() {
+    let mut world = new_world();
+    let (group, member) = (group(0), Principal::User(user(2)));
+    world.must(account(0), &Actor::System, Action::Group(GroupCommand::AddMember { group, member }));
+    let saved = backup(&world.rows, account(0));
+
+    let date = START.plus(HOUR);
+    let add = EndDateCommand::AddMember { group, member, expires_at: Some(date) };
+    world.must(account(0), &Actor::System, Action::EndDate(add));
+    world.must(account(0), &Actor::System, Action::Group(GroupCommand::RemoveMember { group, member }));
+
+    for (at, regained) in [(START, 1), (date, 0)] {
+        let options = crate::restore::RestoreOptions::default();
+        let report = crate::restore::preview(&world.rows, account(0), at, saved.clone(), &options).unwrap();
+        assert_eq!(report.regained.total, regained);
+    }
+
+    restore(&mut world.rows, date, account(0), &saved).unwrap();
+    assert_eq!(end_date::check(&world.rows, account(0), &member, date), Err(crate::Rejection::ExpiryPending));
+    assert_eq!(end_date::list_due(&world.rows, account(0), date, &BTreeSet::new()), Ok(vec![member]));
 }

@@ -1,4 +1,5 @@
-//! A preview equals the difference that the change really makes, for every principal.
+//! A preview equals the difference that the change really makes, for every principal. What a user can activate counts too, and
+//! the report of a restore is held against the same oracle.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,7 +8,13 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 
 use super::pools::{account, any_group, any_role, any_user, group, role, user};
+use super::restores::{backup, execute, restore};
 use super::world::World;
+use crate::access_policy::{
+    AccessPolicy, AccessPolicyCommand, Applications, Case, Circumstances, Outcome, PolicyName, PolicyState,
+    Requirement,
+};
+use crate::access_request::{self, AccessRequestCommand, Eligible, RequestSettings, settings};
 use crate::authority::{self, Caller, permission};
 use crate::binding::{BindingKey, Grantee, Target};
 use crate::decision::{self, Facts, Question};
@@ -16,12 +23,15 @@ use crate::effective::preview::{self, Difference, Preview, Privilege, Tally, Way
 use crate::group::GroupCommand;
 use crate::openid::OpenIdCommand;
 use crate::openid::access::{self, AccessChanges};
+use crate::openid::assurance::Assurance;
 use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
 use crate::openid::options::ClientOption;
+use crate::restore::RestoreOptions;
 use crate::role::{NewRole, RoleChanges};
+use crate::testing::MemoryRows;
 use crate::{
-    Action, Actor, Command, Label, Origin, Permission, Principal, Read, Timestamp, UserId, effective,
-    user as users,
+    Action, Actor, Command, GroupId, Label, Lifetime, Origin, Permission, Principal, Read, Timestamp, UserId,
+    effective, user as users,
 };
 
 const CLIENTS: [&str; 2] = ["wiki", "vault"];
@@ -39,6 +49,29 @@ fn change_client(n: usize, setting: ClientSetting) -> Action {
 
 fn set_rule(n: usize, rule: Option<AccessChanges>) -> Action {
     change_client(n, ClientSetting::Option(ClientOption::Access(rule)))
+}
+
+fn set_eligible(group: GroupId, eligible: BTreeSet<GroupId>, needs_approval: bool) -> Action {
+    let max_duration = Lifetime::from_secs(3_600);
+    let settings = (!eligible.is_empty()).then_some(RequestSettings {
+        eligible: Eligible::Groups(eligible),
+        needs_approval,
+        max_duration,
+    });
+    Action::AccessRequest(AccessRequestCommand::Configure { group, settings })
+}
+
+fn set_exempt(except_groups: BTreeSet<GroupId>) -> Action {
+    Action::AccessPolicy(AccessPolicyCommand::SetPolicy(AccessPolicy {
+        name: PolicyName::parse("mfa").unwrap(),
+        applications: Applications::All,
+        administration: false,
+        except_groups,
+        outside: None,
+        require: Some(Requirement::TwoFactors),
+        max_age: None,
+        state: PolicyState::ReportOnly,
+    }))
 }
 
 fn new_world() -> World {
@@ -73,9 +106,14 @@ fn any_action() -> BoxedStrategy<Action> {
         prop::collection::btree_set(one, 0..3)
     };
     let members = vec(any_user().prop_map(Principal::User), 0..4);
+    let groups = || prop::collection::btree_set(any_group(), 0..2);
 
     prop_oneof![
         30 => super::access::action(),
+        6 => (any_group(), groups(), prop::bool::weighted(0.2))
+            .prop_map(|(group, eligible, needs_approval)| set_eligible(group, eligible, needs_approval))
+            .boxed(),
+        2 => groups().prop_map(set_exempt).boxed(),
         6 => (0..CLIENTS.len(), prop::option::weighted(0.85, rule)).prop_map(|(n, rule)| set_rule(n, rule)).boxed(),
         1 => (0..CLIENTS.len(), prop::bool::weighted(0.7))
             .prop_map(|(n, is_enabled)| change_client(n, ClientSetting::IsEnabled(is_enabled)))
@@ -107,6 +145,12 @@ fn privileges_of(rows: &dyn Read, id: UserId, now: Timestamp) -> BTreeSet<Privil
     if effective::users_of(rows, account, &Audience::Administrators, None, 100).unwrap().contains(&id) {
         held.insert(Privilege::Administration);
     }
+    let wiki = client(0);
+    let target = crate::access_policy::Target::Application(&wiki);
+    let case = Case { who, target, circumstances: Circumstances::of_bind(Assurance::Password, now) };
+    for result in case.explain(rows, account).unwrap() {
+        held.extend((result.outcome == Outcome::ExemptGroup).then_some(Privilege::Exemption(result.policy)));
+    }
     for client in access::clients_admitting(rows, account, id).unwrap().into_iter().map(|row| row.value) {
         held.insert(Privilege::Application { name: client.name, id: client.id });
     }
@@ -121,12 +165,52 @@ fn privileges_of(rows: &dyn Read, id: UserId, now: Timestamp) -> BTreeSet<Privil
     held
 }
 
+fn list_users(rows: &dyn Read) -> Vec<UserId> {
+    users::list(rows, account(0), None, usize::MAX).unwrap().iter().map(|row| row.value.id).collect()
+}
+
+/// For each user: what she has, and what she would have as a member of all groups that she may activate.
+fn list_holdings(rows: &MemoryRows, now: Timestamp) -> BTreeMap<UserId, [BTreeSet<Privilege>; 2]> {
+    let mut activated = rows.clone();
+    for (group, _) in
+        settings::list(rows, account(0)).unwrap().into_iter().filter(|(_, one)| !one.needs_approval)
+    {
+        for id in list_users(rows) {
+            if access_request::is_eligible(rows, account(0), id, group).unwrap() {
+                let add = GroupCommand::AddMember { group, member: Principal::User(id) };
+                activated.apply(now, &execute(account(0), Action::Group(add))).unwrap();
+            }
+        }
+    }
+
+    let holdings_of = |id| (id, [rows, &activated].map(|rows| privileges_of(rows, id, now)));
+    list_users(rows).into_iter().map(holdings_of).collect()
+}
+
+/// Who gains and who loses the right to activate each privilege.
+fn real_eligibilities(before: &MemoryRows, after: &MemoryRows, now: Timestamp) -> Sides {
+    let mut sides = Sides::new();
+    let earlier = list_holdings(before, now);
+    for (id, [has, can]) in list_holdings(after, now) {
+        let [had, could] = &earlier[&id];
+        let was_eligible = could - had;
+        for (side, privileges) in
+            [&(&can - &has) - &was_eligible, &was_eligible - &can].into_iter().enumerate()
+        {
+            for privilege in privileges {
+                sides.entry(privilege).or_default()[side].push(Principal::User(id));
+            }
+        }
+    }
+    sides
+}
+
 /// Who gains and who loses each privilege.
 type Sides = BTreeMap<Privilege, [Vec<Principal>; 2]>;
 
 fn real_difference(before: &dyn Read, after: &dyn Read, now: Timestamp) -> Sides {
     let mut sides = Sides::new();
-    for id in users::list(before, account(0), None, usize::MAX).unwrap().iter().map(|row| row.value.id) {
+    for id in list_users(before) {
         let who = Principal::User(id);
         let [had, has] = [before, after].map(|rows| privileges_of(rows, id, now));
         for (side, privileges) in [&has - &had, &had - &has].into_iter().enumerate() {
@@ -157,9 +241,10 @@ fn real_difference(before: &dyn Read, after: &dyn Read, now: Timestamp) -> Sides
     sides
 }
 
-fn check(preview: &Preview, before: &dyn Read, after: &dyn Read, now: Timestamp) {
+fn check(preview: &Preview, before: &MemoryRows, after: &MemoryRows, now: Timestamp) {
     assert!(preview.is_complete);
     let mut real = real_difference(before, after, now);
+    let mut eligibilities = real_eligibilities(before, after, now);
 
     for (privilege, difference) in &preview.differences {
         let is_unknown = matches!(privilege, Privilege::Permission(one) | Privilege::ResourcePermission(one)
@@ -173,6 +258,16 @@ fn check(preview: &Preview, before: &dyn Read, after: &dyn Read, now: Timestamp)
         assert_eq!(told, real.remove(privilege).unwrap_or_default(), "{privilege:?}");
         assert_eq!([difference.gained.users, difference.lost.users], told.map(|first| first.len()));
 
+        if !matches!(privilege, Privilege::ResourcePermission(_)) {
+            let told = [&difference.gained_eligibility, &difference.lost_eligibility]
+                .map(|tally| tally.first.clone());
+            assert_eq!(
+                told,
+                eligibilities.remove(privilege).unwrap_or_default(),
+                "to activate {privilege:?}"
+            );
+        }
+
         for keeper in difference.kept.values().flat_map(|tally| &tally.first) {
             let Principal::User(id) = keeper else { panic!("{keeper} is no user") };
             assert!([before, after].iter().all(|rows| privileges_of(*rows, *id, now).contains(privilege)));
@@ -180,6 +275,7 @@ fn check(preview: &Preview, before: &dyn Read, after: &dyn Read, now: Timestamp)
     }
 
     assert_eq!(real, Sides::new(), "missing from the preview");
+    assert_eq!(eligibilities, Sides::new(), "activations that are missing from the preview");
 }
 
 proptest! {
@@ -203,6 +299,64 @@ proptest! {
             }
         }
     }
+
+    /// Each restore undoes so little that one entry in its report cannot hide the lack of another.
+    #[test]
+    fn a_restore_reports_whatever_somebody_can_get_again(changes in vec(vec(any_action(), 1..3), 20..60)) {
+        let mut world = new_world();
+        for actions in changes {
+            let saved = backup(&world.rows, account(0));
+            for action in actions {
+                drop(world.rows.apply(world.at, &execute(account(0), action)));
+            }
+
+            let options = RestoreOptions::default();
+            let report = crate::restore::preview(&world.rows, account(0), world.at, saved.clone(), &options).unwrap();
+            let mut restored = world.rows.clone();
+            restore(&mut restored, world.at, account(0), &saved).unwrap();
+
+            let before = list_holdings(&world.rows, world.at);
+            for (id, [has, can]) in list_holdings(&restored, world.at) {
+                let [had, could] = &before[&id];
+                for gained in has.difference(had).chain(can.difference(could)) {
+                    prop_assert!(report.regained.total > 0, "{} regains {:?} unreported", id, gained);
+                    prop_assert!(!matches!(gained, Privilege::Exemption(_)), "{} becomes exempt", id);
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_restore_names_the_activations_and_applications_that_come_back() {
+    let mut world = new_world();
+    let only = |n| Some(AccessChanges { groups: Some(vec![group(n)]), ..AccessChanges::default() });
+    for action in [set_eligible(group(0), [group(1)].into(), false), set_rule(0, only(0))] {
+        world.must(account(0), &Actor::System, action);
+    }
+    let saved = backup(&world.rows, account(0));
+    let report = |world: &World| {
+        let options = RestoreOptions::default();
+        crate::restore::preview(&world.rows, account(0), world.at, saved.clone(), &options).unwrap()
+    };
+    let lines = |list: crate::restore::Items| -> Vec<String> {
+        list.items.iter().map(|item| format!("{}: {}", item.name, item.detail)).collect()
+    };
+
+    for action in [set_eligible(group(0), BTreeSet::new(), false), set_rule(0, only(2))] {
+        world.must(account(0), &Actor::System, action);
+    }
+    assert_eq!(
+        lines(report(&world).regained),
+        ["group-1: may activate the group group-0", "group-0: application wiki"]
+    );
+
+    world.must(account(0), &Actor::System, set_exempt([group(0)].into()));
+    assert_eq!(lines(report(&world).regained), ["group-0: application wiki"]);
+    assert_eq!(
+        lines(report(&world).left_out),
+        ["group-1: cannot activate the group group-0, which an access policy exempts"]
+    );
 }
 
 /// User 3 is in the groups 1 and 2, which are both inside group 0. That has role 1, and is allowed to use the wiki.

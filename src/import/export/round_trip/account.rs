@@ -180,6 +180,7 @@ impl Random {
             position: Position::default(),
             has_list_id: false,
             directory_entry: None,
+            directory_login: None,
             carried: crate::Carried::default(),
             has_unproven_id: false,
             source_login: None,

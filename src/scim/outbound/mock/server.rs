@@ -40,6 +40,7 @@ impl Server {
         let handled = match (request.method, segments.as_slice()) {
             (Method::Patch, _) if self.has(Quirk::PatchNotFound) => Err(fail(404, "There is no such route.")),
             (Method::Patch, _) if self.has(Quirk::PatchNotAllowed) => Err(fail(405, "PATCH is not allowed.")),
+            (Method::Patch, _) if self.has(Quirk::PatchUnprocessable) => Err(fail(422, "Use PUT.")),
             (Method::Get, _) if self.has(Quirk::NoEmailFilter) && query.starts_with("filter=email") => {
                 Err(fail(400, "The filter is not supported."))
             }

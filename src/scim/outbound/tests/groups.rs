@@ -44,9 +44,9 @@ fn a_group_that_no_filter_finds_is_linked_after_the_conflict() {
 #[test]
 fn a_renamed_group_keeps_its_members() {
     for (dialect, quirks, name, requests) in [
-        (Dialect::Generic, &[][..], "Platform", "PATCH"),
+        (Dialect::Generic, &[][..], "Platform", "PATCH GET"),
         (Dialect::Generic, &[Quirk::NoPatch][..], "Platform", "PATCH GET PUT"),
-        (Dialect::Aws, &[][..], "Platform", "PATCH"),
+        (Dialect::Aws, &[][..], "Platform", "PATCH GET"),
         (Dialect::Atlassian, &[][..], "Ops", ""),
     ] {
         let (application, mut client) = connect(dialect, quirks);
@@ -94,6 +94,7 @@ fn each_application_gets_a_removal_that_it_understands() {
         (Dialect::Generic, &[Quirk::SkipsRemovalsByFilter][..]),
         (Dialect::Generic, &[Quirk::PatchNotFound][..]),
         (Dialect::Generic, &[Quirk::PatchNotAllowed][..]),
+        (Dialect::Generic, &[Quirk::PatchUnprocessable][..]),
         (Dialect::Aws, &[][..]),
         (Dialect::Aws, &[Quirk::StrictMembers][..]),
     ] {
@@ -172,7 +173,7 @@ fn a_cursor_that_repeats_ends_the_listing() {
 
 #[test]
 fn without_patch_members_are_merged_unless_they_are_hidden() {
-    for quirk in [Quirk::PatchNotFound, Quirk::PatchNotAllowed] {
+    for quirk in [Quirk::PatchNotFound, Quirk::PatchNotAllowed, Quirk::PatchUnprocessable] {
         let (application, mut client) = connect(Dialect::Generic, &[quirk]);
         let (group, users) = insert_ops(&application);
         let hidden = respond(200, &json!({"id": group, "displayName": "Ops"}));
@@ -194,7 +195,7 @@ fn hidden_members_do_not_hide_a_failed_removal() {
     let hidden = || Some(respond(200, &json!({"id": group, "displayName": "Ops"})));
 
     let rejected = || Some(Fault::status(400));
-    application.queue_faults([rejected(), hidden(), rejected(), hidden()]);
+    application.queue_faults([rejected(), hidden(), rejected(), hidden(), None, hidden()]);
     assert!(is_rejected(&run(client.remove_members(&group, &users[..1]))));
 
     let member = respond(200, &json!({"id": users[0], "groups": [{"value": group}]}));
@@ -219,4 +220,14 @@ fn a_failed_listing_does_not_hide_why_a_change_was_rejected() {
         let detail = result.unwrap_err().to_string();
         assert!(detail.starts_with("HTTP 400") && detail.contains("HTTP 501"), "{detail}");
     }
+}
+
+#[test]
+fn an_ignored_name_of_a_group_is_sent_as_a_put() {
+    let (application, mut client) = connect(Dialect::Generic, &[]);
+    let (group, _) = insert_ops(&application);
+    application.queue_faults([Some(Fault::Respond(crate::outbound::Response::new(204, "")))]);
+
+    run(client.rename_group(&group, "Platform")).unwrap();
+    assert_eq!(application.group_id("Platform"), Some(group));
 }

@@ -109,6 +109,7 @@ fn an_update_sets_and_clears_our_attributes_and_keeps_the_others() {
     for (quirks, requests) in [
         (&[][..], "PATCH"),
         (&[Quirk::NoPatch][..], "PATCH GET PUT"),
+        (&[Quirk::PatchUnprocessable][..], "PATCH GET PUT"),
         (&[Quirk::IgnoresPatch][..], "PATCH GET PUT"),
     ] {
         let (application, mut client) = connect(Dialect::Generic, quirks);
@@ -137,6 +138,15 @@ fn an_ignored_update_of_an_active_user_is_sent_as_a_put() {
 
     run(client.update_user(&id, &amara(&[("title", "CTO")]))).unwrap();
     assert_eq!(application.user(AMARA).unwrap()["title"], "CTO");
+}
+
+#[test]
+fn an_ignored_name_is_noticed_although_the_response_has_no_body() {
+    let (application, mut client) = connect(Dialect::Generic, &[Quirk::IgnoresPatch, Quirk::NoContent]);
+    let id = run(client.create_user(&amara(&[]))).unwrap().id;
+
+    run(client.update_user(&id, &amara(&[("name.familyName", "Eze")]))).unwrap();
+    assert_eq!(application.user(AMARA).unwrap()["name"]["familyName"], "Eze");
 }
 
 #[test]
@@ -175,6 +185,7 @@ fn a_deactivation_changes_nothing_else() {
 fn a_deactivation_counts_only_if_it_took_effect() {
     for (quirks, is_done) in [
         (&[Quirk::NoPatch][..], true),
+        (&[Quirk::PatchUnprocessable][..], true),
         (&[Quirk::IgnoresPatch][..], true),
         (&[Quirk::IgnoresPatch, Quirk::IgnoresPut][..], false),
     ] {

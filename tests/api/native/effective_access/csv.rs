@@ -84,6 +84,27 @@ async fn a_row_ends_at_the_earlier_date_of_user_and_membership() {
 }
 
 #[tokio::test]
+async fn each_path_to_a_role_has_its_own_end() {
+    let company = Company::new().await;
+    let (world, account) = (&company.world, &company.account);
+    let end = "2098-01-31T12:00:00.000Z";
+    account.role(world, "editor", &["record:edit"]).await;
+    account
+        .send(world, 0, "POST", "/groups/Engineering/members", json!({"member": "users/bob"}))
+        .await
+        .is(200);
+    for (principal, expires_at) in [("users/bob", Some(end)), ("groups/Engineering", None)] {
+        let binding =
+            json!({"principal": principal, "role": "editor", "on": "record/1", "expires_at": expires_at});
+        account.send(world, 0, "POST", "/bindings", binding).await.is(201);
+    }
+
+    let file = company.download("/users/bob/access?format=csv").await;
+    let rows = (1..file.len()).filter(|row| cell(&file, *row, "resource") == "record/1");
+    assert_eq!(rows.map(|row| cell(&file, row, "expires_at")).collect::<Vec<_>>(), [end, ""]);
+}
+
+#[tokio::test]
 async fn a_file_of_several_parts_has_each_user_once() {
     const USERS: usize = 2_100;
     let company = Company::new().await;

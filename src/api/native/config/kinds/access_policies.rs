@@ -1,21 +1,32 @@
 //! The section `access_policies`.
 
+use serde::Deserialize;
 use serde_json::{Value, json};
+use utoipa::ToSchema;
 
 use crate::domain::Action;
 use crate::domain::access_policy::{self, AccessPolicyCommand, PolicyState};
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
+use crate::domain::effective::GroupRight;
 use crate::http::problem::Problem;
 use crate::native::access_policies::{
     AccessPolicySettings, PolicyView, find_stopped_binds, stops_enrollment,
 };
+use crate::native::config::adoption::check_named_groups;
 use crate::native::config::change::{Change, Verb};
-use crate::native::config::entry::{Entry, Item, into_fields, without};
+use crate::native::config::entry::{Entry, Item, into_fields, parse, without};
 use crate::native::config::kind::{Kind, Scope, Section, Steps};
 use crate::native::config::schema::Schema;
 
 pub(super) struct AccessPolicies;
+
+#[derive(Deserialize, ToSchema)]
+struct PolicyFields {
+    /// Required to exempt a group that is not listed, and has members.
+    #[serde(default)]
+    adopt: bool,
+}
 
 impl Kind for AccessPolicies {
     fn section(&self) -> Section {
@@ -28,13 +39,13 @@ impl Kind for AccessPolicies {
     }
 
     fn schema(&self) -> Schema {
-        Schema::of::<AccessPolicySettings>().without(&["name"])
+        Schema::of::<AccessPolicySettings>().without(&["name"]).and::<PolicyFields>()
     }
 
     /// A forgotten value would widen or weaken the policy.
     fn reject_null(&self, field: &str) -> Option<&'static str> {
         match field {
-            "except_groups" => None,
+            "except_groups" | "adopt" => None,
             "outside" => Some("name a network, or omit the field to apply the policy everywhere"),
             _ => Some("has no value: add one, or omit the field"),
         }
@@ -67,8 +78,14 @@ impl Kind for AccessPolicies {
     }
 
     fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {
-        let settings: AccessPolicySettings = item.parse()?;
+        let PolicyFields { adopt } = item.parse()?;
+        let settings: AccessPolicySettings = parse(&without(item.fields.clone(), &["adopt"]))?;
         let policy = settings.parse(item.name, |name, field| scope.group(name, field))?;
+
+        if !adopt {
+            let right = GroupRight::Exemption(policy.name.clone());
+            check_named_groups(scope, item, &right, policy.except_groups.iter().copied())?;
+        }
         Ok(vec![Action::AccessPolicy(AccessPolicyCommand::SetPolicy(policy))].into())
     }
 

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::domain::access_request::{AccessRequestCommand, Eligible, settings};
+use crate::domain::effective::GroupRight;
 use crate::domain::{Action, GroupId, Rejection};
 use crate::http::problem::Problem;
 use crate::native::access_requests::settings::RequestsField;
@@ -19,20 +20,19 @@ pub(super) fn read(scope: Scope<'_>, group: GroupId) -> Result<Value, Rejection>
     Ok(field)
 }
 
-/// `check_adoption` gets each group whose users could activate this one, and whether they can already.
+/// `check_adoption` gets the groups whose users could activate this one.
 pub(super) fn write(
     scope: Scope<'_>,
     group: GroupId,
     listed: Option<&RequestsField>,
-    check_adoption: impl Fn(GroupId, bool) -> Result<(), Problem>,
+    check_adoption: impl Fn(GroupRight, &[GroupId]) -> Result<(), Problem>,
 ) -> Result<Option<Action>, Problem> {
     let new = listed.map(|one| one.parse_with(|name, field| scope.group(name, field))).transpose()?;
     if let Some(new) = &new
         && let Eligible::Groups(eligible) = &new.eligible
         && !new.needs_approval
     {
-        let activating = settings::list_activating(scope.rows, scope.account, group)?;
-        eligible.iter().try_for_each(|one| check_adoption(*one, activating.contains(one)))?;
+        check_adoption(GroupRight::Activation(group), &eligible.iter().copied().collect::<Vec<_>>())?;
     }
 
     // A cluster of an earlier feature level would reject even a command without an effect.

@@ -11,17 +11,19 @@ use super::group_requests;
 use crate::domain::authority::permission;
 use crate::domain::binding::Grantee;
 use crate::domain::configuration::Object;
+use crate::domain::effective::GroupRight;
 use crate::domain::group::{self, GroupChanges, GroupCommand, NewGroup, nested};
 use crate::domain::{Action, GroupId, Label, Noun, Rejection, directory};
 use crate::http::problem::Problem;
 use crate::names::given;
 use crate::native::access_requests::settings::RequestsField;
+use crate::native::config::adoption::check_named_groups;
 use crate::native::config::change::{Change, Verb};
 use crate::native::config::entry::{Entry, Item};
 use crate::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed, new_id};
 use crate::native::config::schema::Schema;
 
-pub(super) struct Groups;
+pub(in crate::native::config) struct Groups;
 
 #[derive(Deserialize, ToSchema)]
 struct GroupFields {
@@ -120,23 +122,17 @@ impl Kind for Groups {
         let GroupFields { groups, requests, adopt, .. } = item.parse()?;
         let found = group::find_named(scope.rows, scope.account, group::parse_name(item.name)?.as_str())?;
         let (id, mut steps) = (found.ok_or(Rejection::NotFound(Noun::Group))?.value.id, Steps::default());
-        let check_adoption = |other: GroupId, is_linked: bool| -> Result<(), Problem> {
-            let name = scope.group_names([other])?.pop_first().unwrap_or_default();
-            if !adopt
-                && !item.listed.contains(&self.key(&name))
-                && brings_strangers(scope, id, other, is_linked)?
-            {
-                return Err(adoption_needed(&format!("the group `{name}` is not listed, and has members")));
-            }
-            Ok(())
+        let check_adoption = |right: GroupRight, named: &[GroupId]| {
+            if adopt { Ok(()) } else { check_named_groups(scope, item, &right, named.iter().copied()) }
         };
 
         steps.actions.extend(group_requests::write(scope, id, requests.as_ref(), check_adoption)?);
-        for name in BTreeSet::from_iter(&groups) {
-            let member = scope.group(name, "groups")?;
-            check_adoption(member, nested::is_child(scope.rows, scope.account, id, member))?;
-            steps.actions.push(Action::Group(GroupCommand::AddGroup { group: id, member }));
-        }
+        let members = BTreeSet::from_iter(&groups).into_iter().map(|name| scope.group(name, "groups"));
+        let members = members.collect::<Result<Vec<_>, _>>()?;
+        check_adoption(GroupRight::Nesting(id), &members)?;
+        steps.actions.extend(
+            members.into_iter().map(|member| Action::Group(GroupCommand::AddGroup { group: id, member })),
+        );
         item.parse::<Grants>()?.write(scope, Grantee::Group(id), &mut steps)?;
         if !adopt && needs_adoption(scope, id)? {
             return Err(adoption_needed("this group exists already and has members"));
@@ -181,17 +177,4 @@ fn needs_adoption(scope: Scope<'_>, id: GroupId) -> Result<bool, Rejection> {
     let has_members = !group::members_of(scope.rows, scope.account, id, None, 1)?.is_empty()
         || (is_managed(scope, id)? && !nested::children_of(scope.rows, scope.account, id)?.is_empty());
     Ok(has_members && !scope.has_adopted(&Object::Group(id))?)
-}
-
-/// Whether a group that is not listed passes the roles of `parent` to members whom nobody has checked. `is_linked` says that
-/// it does so already, by nesting or by activation.
-fn brings_strangers(
-    scope: Scope<'_>,
-    parent: GroupId,
-    child: GroupId,
-    is_linked: bool,
-) -> Result<bool, Rejection> {
-    let is_adopted = |id| scope.has_adopted(&Object::Group(id));
-    let is_checked = is_adopted(child)? || (is_linked && is_adopted(parent)?);
-    Ok(!is_checked && !nested::all_members_of(scope.rows, scope.account, child, None, 1)?.is_empty())
 }

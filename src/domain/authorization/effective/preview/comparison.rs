@@ -7,7 +7,7 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::holdings::{BoundRole, Holdings};
-use super::written::{Application, Written, permissions_of};
+use super::written::{Application, Exemption, Written, permissions_of};
 use super::{Privilege, Sides, Way};
 use crate::authority::permission::is_administrative;
 use crate::binding::{Grantee, Target};
@@ -16,14 +16,16 @@ use crate::group::{self, nested};
 use crate::openid::access::Access;
 use crate::{GroupId, Permission, Principal, Read, Rejection, RoleName, effective, operator, role, user};
 
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq)]
 pub(super) enum Outcome {
     Gained,
     Lost,
+    GainedEligibility,
+    LostEligibility,
     Kept(Way),
 }
 
-type Outcomes = Vec<(Privilege, Outcome)>;
+pub(super) type Outcomes = Vec<(Privilege, Outcome)>;
 
 pub(super) struct Comparison<'c> {
     sides: Sides<'c>,
@@ -63,9 +65,29 @@ impl<'c> Comparison<'c> {
         !self.has_stopped.get()
     }
 
+    pub(super) const fn sides(&self) -> Sides<'c> {
+        self.sides
+    }
+
+    /// Compares rows that differ from its own only in the principal's memberships.
+    pub(super) fn compare_on(
+        &mut self,
+        sides: Sides<'_>,
+        principal: &Principal,
+    ) -> Result<Outcomes, Rejection> {
+        let mut other = Comparison::new(sides, self.written, self.has_time);
+        other.known = std::mem::take(&mut self.known);
+        let outcomes = other.compare(principal);
+
+        self.has_stopped.set(self.has_stopped.get() || other.has_stopped.get());
+        self.known = other.known;
+        outcomes
+    }
+
     pub(super) fn compare(&mut self, principal: &Principal) -> Result<Outcomes, Rejection> {
         let case = self.read_case(principal)?;
         let mut outcomes = case.compare_roles();
+        outcomes.extend(self.written.exemptions.iter().filter_map(|one| case.compare_exemption(one)));
 
         let mut is_root = false;
         if let Principal::User(id) = principal {
@@ -261,6 +283,16 @@ impl Case<'_> {
             Some((Privilege::Role { on, name }, outcome))
         });
         outcomes.collect()
+    }
+
+    fn compare_exemption(&self, exemption: &Exemption) -> Option<(Privilege, Outcome)> {
+        let Exemption { policy, before, after } = exemption;
+        let mut earlier = before.iter().filter(|id| self.before.groups.contains(**id)).peekable();
+        let had = earlier.peek().is_some();
+        let is_cut = earlier.any(|id| self.cut_groups.contains(id) || !after.contains(id));
+
+        let way = after.iter().find(|id| self.after.groups.contains(**id)).map(|id| self.after.way_into(*id));
+        Outcome::of(had, way, is_cut).map(|outcome| (Privilege::Exemption(policy.clone()), outcome))
     }
 
     /// Whether the principal loses a way to a group or a role that the rule names.

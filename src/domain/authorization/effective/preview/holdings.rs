@@ -55,7 +55,7 @@ impl Holdings {
         }
     }
 
-    fn way_into(&self, group: GroupId) -> Way {
+    pub(super) fn way_into(&self, group: GroupId) -> Way {
         let starts = self.starts.get_or_init(|| self.groups.map_starts());
         Way::Group(starts.get(&group).copied().unwrap_or(group))
     }

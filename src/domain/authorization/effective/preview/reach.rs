@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use super::written::Written;
 use super::{MAX_PRINCIPALS, Sides};
 use crate::binding::{self, Filter, Grantee};
-use crate::group::{self, nested};
-use crate::{Principal, Rejection, user};
+use crate::effective::group_right;
+use crate::{Principal, Rejection, group, user};
 
 pub(super) struct Reach {
     pub(super) principals: BTreeSet<Principal>,
@@ -62,7 +62,7 @@ pub(super) fn find_principals(
     while let Some(group) = pending.pop().filter(|_| reach.is_complete) {
         if visited.insert(group) {
             reach.add(group::members_of(rows, account, group, None, LIMIT)?);
-            pending.extend(nested::children_of(rows, account, group)?);
+            pending.extend(group_right::list_sources(rows, account, group)?);
             reach.is_complete &= has_time();
         }
     }

@@ -8,7 +8,10 @@ use uuid::Uuid;
 
 use super::Sides;
 use super::provisioned::Provisioned;
+use crate::access_policy::{self, PolicyName};
 use crate::binding::{self, BindingKey, Filter, Grantee};
+use crate::effective::group_right::{self, GroupRight, RightChange};
+use crate::end_date::Expiring;
 use crate::offboarding::assumed::ways_into;
 use crate::openid::access::{self, Access};
 use crate::openid::client::{self, Client, ClientId};
@@ -24,7 +27,7 @@ use crate::{
 pub(super) struct Written {
     /// Those who got or lost a group, a role or a binding of their own.
     pub(super) principals: BTreeSet<Principal>,
-    /// The groups that got or lost an outer group or a binding.
+    /// The groups that got or lost a binding or a [`GroupRight`].
     pub(super) groups: BTreeSet<GroupId>,
     /// The removed nestings: the outer group, then the inner one.
     pub(super) unnested: Vec<(GroupId, GroupId)>,
@@ -33,6 +36,15 @@ pub(super) struct Written {
     /// All applications, changed or not.
     pub(super) applications: Vec<Application>,
     pub(super) provisioned: Vec<Provisioned>,
+    /// Those of all policies that exist afterwards. Nobody loses anything with a deleted one.
+    pub(super) exemptions: Vec<Exemption>,
+}
+
+/// The groups that a policy exempts on both sides.
+pub(super) struct Exemption {
+    pub(super) policy: PolicyName,
+    pub(super) before: BTreeSet<GroupId>,
+    pub(super) after: BTreeSet<GroupId>,
 }
 
 /// An application with its rule on both sides. Where nobody reaches it, the rule admits nobody.
@@ -56,13 +68,24 @@ impl Application {
 impl Written {
     pub(super) fn read(sides: Sides<'_>, changes: &Changes) -> Result<Self, Rejection> {
         let applications = list_applications(sides)?;
-        let mut written = Self { applications, provisioned: Provisioned::list(sides)?, ..Self::default() };
+        let mut written = Self {
+            applications,
+            provisioned: Provisioned::list(sides)?,
+            exemptions: list_exemptions(sides)?,
+            ..Self::default()
+        };
 
         for key in changed_keys(sides, changes, &tables::MEMBERSHIP) {
             written.principals.insert(membership::parse_key(&key)?.0);
         }
         for key in changed_keys(sides, changes, &tables::GROUP_MEMBER) {
             written.principals.insert(group::parse_member_key(&key)?.1);
+        }
+        // An activation that becomes an ordinary membership makes its user eligible for further groups.
+        for key in changed_keys(sides, changes, &tables::END_DATE) {
+            if let Expiring::Member(_, member) = Expiring::from_key(&key)? {
+                written.principals.insert(member);
+            }
         }
         // A new operator can lose credentials.
         let operators = tables::OPERATOR.key(&[]);
@@ -82,17 +105,12 @@ impl Written {
             written.add_hidden(sides, void.value.range)?;
         }
 
-        for key in changed_keys(sides, changes, &tables::GROUP_CHILD) {
-            let (outer, inner) = parse_nesting(&key).ok_or(Rejection::Damaged)?;
-            written.groups.insert(inner);
-            if !tables::GROUP_CHILD.has(sides.after, sides.account, &key) {
-                written.unnested.push((outer, inner));
+        let rights = group_right::compare_written(sides.before, sides.after, sides.account, changes)?;
+        for RightChange { group, right, is_gained } in rights {
+            written.groups.insert(group);
+            if let (GroupRight::Nesting(outer), false) = (right, is_gained) {
+                written.unnested.push((outer, group));
             }
-        }
-
-        // Users who become eligible can lose credentials.
-        for key in changed_keys(sides, changes, &tables::ELIGIBLE_GROUP) {
-            written.groups.insert(crate::access_request::eligibility::parse_key(&key)?.0);
         }
 
         for key in changed_keys(sides, changes, &tables::ROLE_MANAGES) {
@@ -156,9 +174,15 @@ fn changed_keys<V: Serialize + DeserializeOwned>(
         .collect()
 }
 
-fn parse_nesting(key: &[u8]) -> Option<(GroupId, GroupId)> {
-    let (outer, inner) = key.split_first_chunk()?;
-    Some((GroupId::new(Uuid::from_bytes(*outer)), GroupId::new(Uuid::from_slice(inner).ok()?)))
+fn list_exemptions(sides: Sides<'_>) -> Result<Vec<Exemption>, Rejection> {
+    let mut exemptions = Vec::new();
+    for row in access_policy::list(sides.after, sides.account)? {
+        let right = GroupRight::Exemption(row.value.name.clone());
+        let before = right.list_groups(sides.before, sides.account)?;
+        let after = right.list_groups(sides.after, sides.account)?;
+        exemptions.push(Exemption { policy: row.value.name, before, after });
+    }
+    Ok(exemptions)
 }
 
 fn list_applications(sides: Sides<'_>) -> Result<Vec<Application>, Rejection> {

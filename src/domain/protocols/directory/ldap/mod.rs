@@ -24,6 +24,7 @@ pub use command::LdapSourceCommand;
 pub use groups::{GroupEntry, find_group, linked_groups};
 pub use settings::{Attribute, Ldap, LdapChanges, LdapUrl, MAX_URLS, Preset};
 pub use sign_in::LdapProof;
+pub(crate) use users::find_user_by_login;
 pub use users::{UserEntry, active_users, find_user, name_holders, password_version, subject_of};
 
 use super::{Directory, index, lifecycle};

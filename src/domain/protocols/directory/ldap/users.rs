@@ -3,7 +3,7 @@
 //! | case | result |
 //! |---|---|
 //! | a user is linked to the entry's ID | that user, whatever the names are now |
-//! | an imported user waits for the entry's ID | linked, unless that is an administrator |
+//! | an imported user waits for the entry's ID or login | linked, unless that is an administrator |
 //! | the entry is disabled, or the end date of its last user has passed | nobody |
 //! | an administrator has handed a user with its login or email address to the directory | linked; an administrator only by the login |
 //! | `verified-email`, a user has its address, and that is in `domains` | taken over, unless that is an administrator |
@@ -60,6 +60,17 @@ pub fn find_user(
     subject: &ExternalName,
 ) -> Result<Option<UserId>, Rejection> {
     Ok(users::with_external_id(rows, account, directory_id(provider), subject.as_str())?.first().copied())
+}
+
+/// The user whom the provider manages for the entry with this login.
+pub(crate) fn find_user_by_login(
+    rows: &dyn Read,
+    account: AccountId,
+    provider: ProviderUid,
+    login: &ExternalName,
+) -> Result<Option<UserId>, Rejection> {
+    let Some(id) = users::find_by_user_name(rows, account, login.as_str())? else { return Ok(None) };
+    Ok(subject_of(rows, account, provider, id)?.map(|_| id))
 }
 
 /// The ID of the entry of a user whom the provider manages. `None` for a user who was handed over and has no entry yet.
@@ -129,7 +140,7 @@ pub(super) fn store(
     };
     let link = |context: &mut Context<'_>| {
         vacate_names(context, source, id, entry)?;
-        if imported::find_waiting(context.rows, context.account, &entry.subject)? == Some(id) {
+        if imported::find_waiting(context.rows, context.account, &entry.subject, &entry.login)? == Some(id) {
             handover::link_imported(context, &source.directory, id, &entry.login)?;
         }
         let state = UserState { active: Some(!entry.is_disabled), ..state_of(context, id, entry)? };
@@ -264,7 +275,7 @@ fn existing_for(
     {
         return Ok(Some(id));
     }
-    if let Some(id) = imported::find_waiting(rows, account, &entry.subject)? {
+    if let Some(id) = imported::find_waiting(rows, account, &entry.subject, &entry.login)? {
         return Ok(Some(id));
     }
     if entry.is_disabled {
